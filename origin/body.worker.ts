@@ -3,7 +3,7 @@
 // the minimum rate continues, but is reported, so that it returns its slot. The first read must come within the
 // origin's own time limit, or the body is considered abandoned. Nothing is buffered.
 
-import type { After } from "../config/runtime/timers.ts";
+import type { After } from "../config/runtime/time/timers.ts";
 import { KiB, type Millis, millis } from "../config/runtime/units.ts";
 import { chunksOf } from "./chunks.ts";
 import type { BytesReader } from "./early-body.worker.ts";

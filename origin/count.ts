@@ -1,9 +1,9 @@
 // Counts requests to origins in the metrics: answers by status, failures by kind, and the breaker's transitions, and
 // the client's state. One table, so that no new kind of failure is forgotten: the compiler requires its label.
 
+import { type ReadableFields, signOfCache } from "../config/runtime/http/sign-of-cache.ts";
 import { BREAKER_STATES, type LABEL_VALUES } from "../config/runtime/metrics/metric-catalogue.ts";
 import type { Tally } from "../config/runtime/metrics/tally.ts";
-import { type ReadableFields, signOfCache } from "../config/runtime/sign-of-cache.ts";
 import type { Millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
 import type { OriginState } from "./origin.ts";

@@ -2,7 +2,7 @@
 // watched, paced, shared and passed on, which costs several times as much as the request itself. A body that takes
 // longer remains a stream from its first byte, so its header need not wait for it.
 
-import type { After } from "../config/runtime/timers.ts";
+import type { After } from "../config/runtime/time/timers.ts";
 import { KiB, millis } from "../config/runtime/units.ts";
 import { type ReadAhead, readAhead } from "./read-ahead.ts";
 

@@ -37,7 +37,7 @@ const TABLE = {
   /** The transfer coding is not supported. */
   http_response_transfer_coding: { status: 502, elsewhere: "safe" },
   http_response_header_section_size: { status: 502, elsewhere: "safe" },
-  /** A bucket is in another region, or at another address (config/runtime/bucket-redirect.ts). */
+  /** A bucket is in another region, or at another address (config/runtime/http/bucket-redirect.ts). */
   "bucket-redirect": { status: 502, proxyError: "proxy_configuration_error", elsewhere: "safe" },
   /** No slot became free in time: the origin is slower than its limit of requests allows. */
   connection_limit_reached: { status: 503, elsewhere: "all" },

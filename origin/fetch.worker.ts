@@ -7,10 +7,10 @@
 import { boundAs, type Environment, secretNamed } from "../config/rpc/environment.worker.ts";
 import { configOf, ownRegion } from "../config/rpc/nodes.worker.ts";
 import { linkedBinding } from "../config/rpc/reload.ts";
-import { bucketRedirect } from "../config/runtime/bucket-redirect.ts";
-import { isEventStream } from "../config/runtime/event-stream.ts";
-import type { After } from "../config/runtime/timers.ts";
-import { now } from "../config/runtime/timers.worker.ts";
+import { bucketRedirect } from "../config/runtime/http/bucket-redirect.ts";
+import { isEventStream } from "../config/runtime/http/event-stream.ts";
+import type { After } from "../config/runtime/time/timers.ts";
+import { now } from "../config/runtime/time/timers.worker.ts";
 import { millis, seconds, toMillis } from "../config/runtime/units.ts";
 import { originBinding } from "../config/schema/origin-binding.ts";
 import { readsAs } from "../config/schema/reserved-fields.ts";

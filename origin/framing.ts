@@ -2,7 +2,7 @@
 // 9112 section 6.3). A repeated, malformed or inapplicable length could otherwise be read differently by the next tier.
 // Control characters in its fields become spaces. It reads no body: the platform has found its end by the same rules.
 
-import { withoutControls } from "../config/runtime/field-value.ts";
+import { withoutControls } from "../config/runtime/http/field-value.ts";
 import type { OriginError } from "./failure.ts";
 
 type FieldLines = readonly (readonly [name: string, value: string])[];

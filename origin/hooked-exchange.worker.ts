@@ -2,8 +2,8 @@
 // What it passes to `next` is checked and signed like any other request, and can go only to the same origin.
 
 import type { Environment } from "../config/rpc/environment.worker.ts";
-import type { After } from "../config/runtime/timers.ts";
-import { now } from "../config/runtime/timers.worker.ts";
+import type { After } from "../config/runtime/time/timers.ts";
+import { now } from "../config/runtime/time/timers.worker.ts";
 import { type AroundOrigin, HookFailed } from "./own-code.worker.ts";
 import type { OriginRequest } from "./ports.ts";
 

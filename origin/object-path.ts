@@ -3,7 +3,7 @@
 // `?response-content-type=text/html` turns an uploaded picture into a page. `GET /` also lists the bucket, so a folder
 // always means its index page.
 
-import { UNESCAPE_ROUNDS, unescapedOnce } from "../config/runtime/spelling/unescaping.ts";
+import { UNESCAPE_ROUNDS, unescapedOnce } from "../config/runtime/url/unescaping.ts";
 
 /** The path of an object, from a request's path and query: `/docs/?a=1` means `/docs/index.html`. */
 export function objectPath(target: string): string {

@@ -6,7 +6,7 @@
 // such as a maintenance page, and the next visitor may be one whom it serves. Such answers only make the site's other
 // origins come first (failover.ts).
 
-import { isEventStream } from "../config/runtime/event-stream.ts";
+import { isEventStream } from "../config/runtime/http/event-stream.ts";
 import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import { Admission, type Turn } from "./admission/admission.ts";

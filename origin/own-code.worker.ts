@@ -2,7 +2,7 @@
 // bundled only for a project with a meridian.worker.ts, and registers itself here when the script starts.
 
 import type { Environment } from "../config/rpc/environment.worker.ts";
-import type { After } from "../config/runtime/timers.ts";
+import type { After } from "../config/runtime/time/timers.ts";
 import type { OriginRequest } from "./ports.ts";
 
 /** What an attempt tells the team's `fetchOrigin` (edge/own-code/public-types.worker.ts). */

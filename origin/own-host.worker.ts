@@ -8,7 +8,7 @@ import { coversHost, hostPattern, isWildcardInZoneOf } from "../config/deploymen
 import type { Environment } from "../config/rpc/environment.worker.ts";
 import { deployedAs } from "../config/rpc/own-environment.worker.ts";
 import { makeMac, verifyMac } from "../config/rpc/peer-signature.worker.ts";
-import { isLoopback } from "../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../config/runtime/url/loopback.ts";
 import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Target } from "./resolve-origin.ts";

@@ -4,7 +4,7 @@
 // `fetchOrigin`. Only edges send it. They are in the zone, so it needs no mark.
 
 import type { Environment } from "../config/rpc/environment.worker.ts";
-import { after, now } from "../config/runtime/timers.worker.ts";
+import { after, now } from "../config/runtime/time/timers.worker.ts";
 import { seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import { errorOfReply, originFailure } from "./failure.ts";

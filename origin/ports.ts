@@ -2,7 +2,7 @@
 // connection. Fields are end-to-end: the caller has removed hop-by-hop fields (RFC 9110 section 7.6.1) and added those
 // that the origin should get.
 
-import type { After } from "../config/runtime/timers.ts";
+import type { After } from "../config/runtime/time/timers.ts";
 import type { EpochMillis, Millis } from "../config/runtime/units.ts";
 import type { OriginError, OriginFailure } from "./failure.ts";
 

@@ -2,7 +2,7 @@
 // which the body ends or fails is kept for its reader. Small chunks are gathered in one buffer, because thousands of
 // them would cost many times their bytes.
 
-import type { After } from "../config/runtime/timers.ts";
+import type { After } from "../config/runtime/time/timers.ts";
 import type { Millis } from "../config/runtime/units.ts";
 
 /** The next chunk of a body, or undefined at its end. It rejects if the body fails. */

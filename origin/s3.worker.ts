@@ -6,7 +6,7 @@
 
 import { AwsV4Signer } from "aws4fetch";
 import { type Environment, secretNamed } from "../config/rpc/environment.worker.ts";
-import { USER_AGENT } from "../config/runtime/user-agent.ts";
+import { USER_AGENT } from "../config/runtime/http/user-agent.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import { hasDotSegment } from "./object-path.ts";
 import type { OriginRequest } from "./ports.ts";

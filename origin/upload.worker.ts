@@ -4,7 +4,7 @@
 // which some servers refuse.
 
 import { LIMITS } from "../config/limits.ts";
-import type { After } from "../config/runtime/timers.ts";
+import type { After } from "../config/runtime/time/timers.ts";
 import { epochMillis, millis } from "../config/runtime/units.ts";
 import { Pace } from "./pace.ts";
 import type { Gathering, UploadState } from "./ports.ts";

@@ -1,7 +1,7 @@
 // How `meridian deploy` asks a host whether the new version answers there. The request names the version, and the
 // answer only confirms or denies it: it reveals nothing, and involves neither a cache nor an origin.
 
-import type { ObjectLimit } from "../runtime/plan-limits.ts";
+import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
 /** In a request, the id of a version of the script. In the response, a `DeploymentMatch`. */
 export const DEPLOYMENT_FIELD = "meridian-deployment";

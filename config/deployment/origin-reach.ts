@@ -3,7 +3,7 @@
 // the URL that it fetches. `resolveOverride` selects another server, but only if both names are in the Worker's zone;
 // otherwise the platform ignores it silently (Cloudflare's documents, "Request").
 
-import { parseIpAddress } from "../runtime/world/ip-address.ts";
+import { parseIpAddress } from "../runtime/geo/ip-address.ts";
 import { originBinding } from "../schema/origin-binding.ts";
 import type { Config, Origin } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";

@@ -2,8 +2,8 @@
 // whose bodies stream and which may go to another region (edge/upstream/reach.worker.ts), and those of the control API,
 // which reports why a node refused (control-plane/api/nodes.worker.ts).
 
-import type { After } from "../runtime/timers.ts";
-import { within } from "../runtime/timers.worker.ts";
+import type { After } from "../runtime/time/timers.ts";
+import { within } from "../runtime/time/timers.worker.ts";
 import type { Node } from "./ports.worker.ts";
 
 /** The address of every node; the path is the node's own. */

@@ -9,8 +9,8 @@
 // **Decided: the cycles stay.** Without them, pushes would become polls, which keep idle objects billed.
 
 import { LIMITS } from "../limits.ts";
-import { isTooDeep } from "../runtime/object-fault.ts";
-import type { After } from "../runtime/timers.ts";
+import { isTooDeep } from "../runtime/platform/object-fault.ts";
+import type { After } from "../runtime/time/timers.ts";
 import { millis } from "../runtime/units.ts";
 
 /** Invocations in one chain of calls; the platform refuses the next call (Cloudflare, "Errors and exceptions"). */

@@ -1,7 +1,7 @@
 // What the local launcher tells a region's process about the data centres that it emulates. The front door names the
 // data centre of each request, and a binding says where the edges' calls lead. Deployments read neither.
 
-import type { Coordinates } from "../runtime/world/regions.ts";
+import type { Coordinates } from "../runtime/geo/regions.ts";
 
 /**
  * The field with the code of a request's data centre. It needs no signature: locally, any client may choose its place.

@@ -5,7 +5,7 @@
 import { LIMITS } from "../limits.ts";
 import { log } from "../runtime/log.worker.ts";
 import type { MeterAcknowledgement, Recipient, Tally } from "../runtime/metrics/tally.ts";
-import { sleep } from "../runtime/timers.worker.ts";
+import { sleep } from "../runtime/time/timers.worker.ts";
 import type { Node } from "./ports.worker.ts";
 
 /**

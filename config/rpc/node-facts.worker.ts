@@ -4,10 +4,10 @@
 
 import { TRIAL_BINDING } from "../deployment/trial.ts";
 import { shortHash } from "../runtime/hash.ts";
-import type { After } from "../runtime/timers.ts";
-import { within } from "../runtime/timers.worker.ts";
+import { USER_AGENT } from "../runtime/http/user-agent.ts";
+import type { After } from "../runtime/time/timers.ts";
+import { within } from "../runtime/time/timers.worker.ts";
 import { epochMillis, type Millis, millis } from "../runtime/units.ts";
-import { USER_AGENT } from "../runtime/user-agent.ts";
 import { originBinding } from "../schema/origin-binding.ts";
 import { boundAs, type Environment } from "./environment.worker.ts";
 import type { NodeFacts, NodeTime } from "./node-facts.ts";

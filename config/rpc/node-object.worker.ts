@@ -2,11 +2,11 @@
 // to other nodes are bounded by that (call-depth.ts). The object's `env` carries the bound to `nodesOf`, so an object
 // must use its own `this.env`, and never keep it where other objects of the isolate find it.
 // An object has one set of timers. It takes a request, an alarm or the answer to a call only once no timer holds its
-// clock back, so it never dates a message before its arrival (config/runtime/timers.ts).
+// clock back, so it never dates a message before its arrival (config/runtime/time/timers.ts).
 
 import { DurableObject } from "cloudflare:workers";
-import type { After, Timers } from "../runtime/timers.ts";
-import { now, timersOfObject } from "../runtime/timers.worker.ts";
+import type { After, Timers } from "../runtime/time/timers.ts";
+import { now, timersOfObject } from "../runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../runtime/units.ts";
 import { CallDepth, depthOf, FIRST_DEPTH } from "./call-depth.ts";
 import type { Environment } from "./environment.worker.ts";

@@ -3,8 +3,8 @@
 // regions are reached over a service binding, with signed requests. The configuration is bundled, or JSON from the
 // local launcher.
 
-import { sendAgain } from "../runtime/object-fault.ts";
-import { isRegionId, type RegionId } from "../runtime/world/regions.ts";
+import { isRegionId, type RegionId } from "../runtime/geo/regions.ts";
+import { sendAgain } from "../runtime/platform/object-fault.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
 import { withSiteActions } from "../schema/site-actions.ts";
 import type { CompiledConfig } from "../version/compiled.ts";

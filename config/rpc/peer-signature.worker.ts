@@ -6,9 +6,9 @@
 
 import { LIMITS } from "../limits.ts";
 import { base64url } from "../runtime/digest.worker.ts";
+import type { RegionId } from "../runtime/geo/regions.ts";
 import { ownCopy } from "../runtime/own-copy.ts";
 import { MiB } from "../runtime/units.ts";
-import type { RegionId } from "../runtime/world/regions.ts";
 
 /**
  * Nonces that are remembered for twice a signature's maximum age, with 140 bytes each. Beyond it requests are refused,

@@ -4,7 +4,7 @@
 // itself repeats a call that did not reach its object, for up to ten seconds. A refusing region can therefore look like
 // a silent one, so every caller has its own timeout.
 
-import type { RegionId } from "../runtime/world/regions.ts";
+import type { RegionId } from "../runtime/geo/regions.ts";
 
 /** A shard, hub or meter, in any region. `fetch` rejects if it cannot be reached. */
 export interface Node {

@@ -2,7 +2,7 @@
 // documentation leaves open. These are observations only; `meridian doctor` judges them. `POST /v1/diagnosis/origins`
 // uses the same objects to time origins.
 
-import type { RegionId } from "../runtime/world/regions.ts";
+import type { RegionId } from "../runtime/geo/regions.ts";
 
 /** A resource at a configured origin. */
 export interface ProbedUrl {

@@ -3,11 +3,11 @@
 
 import { gzipSync } from "node:zlib";
 import { LIMITS } from "../limits.ts";
+import { USER_AGENT } from "../runtime/http/user-agent.ts";
 import { retryAfterOf } from "../runtime/telemetry/backoff.ts";
 import type { PartialSuccess } from "../runtime/telemetry/otlp.ts";
-import type { After } from "../runtime/timers.ts";
-import { within } from "../runtime/timers.worker.ts";
-import { USER_AGENT } from "../runtime/user-agent.ts";
+import type { After } from "../runtime/time/timers.ts";
+import { within } from "../runtime/time/timers.worker.ts";
 import type { ReceiverSecret } from "../schema/telemetry-schema.ts";
 import { type Environment, secretNamed } from "./environment.worker.ts";
 

@@ -3,7 +3,7 @@
 // costs little and hides no other.
 
 import { type LogDetails, logLine } from "./log-line.ts";
-import { type Bucket, takeFrom } from "./token-bucket.ts";
+import { type Bucket, takeFrom } from "./time/token-bucket.ts";
 import { epochMillis } from "./units.ts";
 
 /**

@@ -2,9 +2,9 @@
 // both are counted over all slots of the real ring. They differ slightly from the weights' own proportions.
 // A count takes milliseconds for a few shards, and longer for hundreds, so no request of a Worker makes one.
 
+import type { RegionId } from "./geo/regions.ts";
 import { lotsOf, ownerOf, SLOT_BITS } from "./ring-slots.ts";
 import { setLatest } from "./set-latest.ts";
-import type { RegionId } from "./world/regions.ts";
 
 const SLOTS = 2 ** SLOT_BITS;
 /** Two rings for each region, at 64 KiB each. The dashboard asks for the same ones whenever it draws. */

@@ -3,8 +3,8 @@
 // -ln(u)/weight, which is lowest with probability weight/sum. The ring (edge/ring/ring.ts) routes keys by these scores,
 // and the command line and the dashboard count them (ring-shares.ts).
 
+import type { RegionId } from "./geo/regions.ts";
 import { hash32, mix32 } from "./hash.ts";
-import type { RegionId } from "./world/regions.ts";
 
 /**
  * 256 slots for each of 256 shards: even then each shard's load is within about 20 % of its share, and within 5 % with

@@ -8,7 +8,7 @@
 // regions answer. A rollback gets new keys, because the earlier responses may have missed changes. A failed canary returns
 // to the earlier keys, which the other regions have used all along.
 
-import type { RegionId } from "./world/regions.ts";
+import type { RegionId } from "./geo/regions.ts";
 
 /** The dot of the event that has the version, as `formatDot` writes it; "0" is the compiled configuration. */
 export type VersionId = string;

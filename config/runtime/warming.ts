@@ -2,8 +2,8 @@
 // decides which URLs are allowed (a configured route, within its residency) and follows the path of clients' requests.
 // The types are here because the control plane does not depend on the edge.
 
+import type { RegionId } from "./geo/regions.ts";
 import type { Bytes, Millis } from "./units.ts";
-import type { RegionId } from "./world/regions.ts";
 
 /** A body that is read once. Reading throws if the body ends early, and leaving it cancels the rest. */
 export type Chunks = AsyncIterable<Uint8Array>;

@@ -4,10 +4,10 @@
 
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
-import { KEY_ID } from "../runtime/spelling/signed-url.ts";
-import { sparedBy } from "../runtime/spelling/spared-paths.ts";
+import { parseIpNetwork } from "../runtime/geo/ip-network.ts";
 import { KiB } from "../runtime/units.ts";
-import { parseIpNetwork } from "../runtime/world/ip-network.ts";
+import { KEY_ID } from "../runtime/url/signed-url.ts";
+import { sparedBy } from "../runtime/url/spared-paths.ts";
 import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
 import { hostPattern } from "./route-parts.ts";
 import { cookieName, countryList, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";

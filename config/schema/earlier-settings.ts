@@ -4,7 +4,7 @@
 
 import { LIMITS } from "../limits.ts";
 import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
-import { normalHost } from "../runtime/spelling/normal-host.ts";
+import { normalHost } from "../runtime/url/normal-host.ts";
 import type { Report } from "./rules.ts";
 import { formatPath } from "./schema-errors.ts";
 

@@ -2,7 +2,7 @@
 // form. The edge applies them, and `doctor` checks them. Invariant: a deployed site's public name is replaced only if
 // `originHeader` says so, because its origin may be configured with that name.
 
-import { withoutPort } from "../runtime/spelling/host-aliases.ts";
+import { withoutPort } from "../runtime/url/host-aliases.ts";
 import { READS_FORWARDED_HOST } from "./frameworks.ts";
 import type { Origin, Route } from "./schema.ts";
 

@@ -3,9 +3,9 @@
 // validate.ts has the rules between fields.
 
 import * as z from "zod";
-import { normalHost } from "../runtime/spelling/normal-host.ts";
-import { countryPlace } from "../runtime/world/country-places.ts";
-import { REGION_IDS } from "../runtime/world/regions.ts";
+import { countryPlace } from "../runtime/geo/country-places.ts";
+import { REGION_IDS } from "../runtime/geo/regions.ts";
+import { normalHost } from "../runtime/url/normal-host.ts";
 
 /** Reports a fault of the field at `path`. */
 export type Report = (detail: string, ...path: PropertyKey[]) => void;

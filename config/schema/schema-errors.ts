@@ -2,8 +2,8 @@
 // messages list neither the known fields for an unknown one nor the alternatives of a union.
 
 import type { z } from "zod";
-import { expectationOf } from "../runtime/expectation.ts";
-import { isSlip } from "../runtime/slip.ts";
+import { expectationOf } from "../runtime/text/expectation.ts";
+import { isSlip } from "../runtime/text/slip.ts";
 
 /** One fault. */
 export interface ConfigError {

@@ -3,9 +3,9 @@
 // regions. A route's residency applies to shields as it does to shards, because they see the same responses.
 // With `replicas`, only regions with the same nearest server shield each other.
 
+import { roundTrip } from "../runtime/geo/distance.ts";
+import type { RegionId } from "../runtime/geo/regions.ts";
 import { memoizedFor } from "../runtime/memoized.ts";
-import { roundTrip } from "../runtime/world/distance.ts";
-import type { RegionId } from "../runtime/world/regions.ts";
 import { nearestFirst } from "./origin-group.ts";
 import { configuredShields, originPlace, regionPlace, regionsOf } from "./places.ts";
 import type { Config, Origin } from "./schema.ts";

@@ -1,7 +1,7 @@
 // Rules between the fields of routes, and between routes and the rest: references exist, lifetimes fit the retention,
 // and no route is hidden by an earlier one.
 
-import { normalizePart } from "../runtime/spelling/normal-url.ts";
+import { normalizePart } from "../runtime/url/normal-url.ts";
 import { allCovered, methodsCovered } from "./covering.ts";
 import { longLeaseOf } from "./edge-lease.ts";
 import { withFramework } from "./frameworks.ts";

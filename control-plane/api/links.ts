@@ -5,7 +5,7 @@
 // itself; those regions are `unreachable` and nothing more is claimed. The same applies for the seconds until every hub
 // has noticed a loss.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { RegionView } from "./observe/region-view.ts";
 
 export interface Links {

@@ -2,7 +2,7 @@
 // response is all of it. After a disconnect the work continues for some seconds. A client that was cut off repeats the
 // request for the rest, and warm URLs then cost the origin nothing.
 
-import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
+import { withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { limitsOf, mayRead } from "../access/token-limits.ts";
 import { noteStart } from "./access/audit.worker.ts";

@@ -4,7 +4,7 @@
 
 import type { Context, Hono, MiddlewareHandler } from "hono";
 import * as z from "zod";
-import { readShape } from "../../config/runtime/read-shape.ts";
+import { readShape } from "../../config/runtime/text/read-shape.ts";
 import type { AccessScope } from "../../config/schema/control-access.ts";
 import { regionsOf } from "../../config/schema/places.ts";
 import { bearerToken, type TokenRecord } from "../access/access.ts";

@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool } from "undici";
-import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
 import { MiB, type Millis, millis } from "../../config/runtime/units.ts";
+import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import { observe } from "../latency/observation.ts";
 import type { ProbePlace } from "../latency/places.ts";
 import { LONG_HEADERS } from "../site/long-headers.ts";

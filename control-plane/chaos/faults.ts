@@ -1,7 +1,7 @@
 // The faults that `meridian chaos` can cause in the local run, as the calls to the launcher's endpoint that begin and
 // end them (local/admin.node.ts).
 
-import { isRegionId } from "../../config/runtime/world/regions.ts";
+import { isRegionId } from "../../config/runtime/geo/regions.ts";
 
 /**
  * The run that faults are caused in: its regions, and its links as `FROM>TO`, where TO is a region or `origin:NAME`.

@@ -5,7 +5,7 @@
 // White space and quotes around a value are ignored. A service token of Cloudflare Access comes from two variables.
 
 import type { Command } from "commander";
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
 import { InvalidProxyError } from "../client/proxy.node.ts";
 import { bareValue } from "../input/bare-value.ts";

@@ -4,7 +4,7 @@
 import { access, constants, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { bareValue } from "../input/bare-value.ts";
 import { readSavedRun, type SavedRun } from "../latency/compare/saved-run.node.ts";
 import { parseSlowdownLimit, type SlowdownLimit } from "../latency/compare/slowdown-limit.ts";

@@ -2,7 +2,7 @@
 // The sitemaps that an index lists are URLs, so the API reads those.
 
 import { statSync } from "node:fs";
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import { InvalidSitemap, type Sitemap, SitemapReader } from "../api/prefetch/sitemap.ts";
 import { LIST_LIMITS } from "../lists/limits.ts";
 import { quoted } from "../lists/scopes.ts";

@@ -3,7 +3,7 @@
 // (Cloudflare's documentation, "Service tokens" and "Browser Integrity Check"). No text from here contains a secret,
 // or the query of a redirect.
 
-import { limitOfResponse, PLAN_LIMITS, type PlanLimit } from "../../config/runtime/plan-limits.ts";
+import { limitOfResponse, PLAN_LIMITS, type PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { challengeAdvice, isChallenge, isOnWorkersDev, WORKERS_DEV_CHALLENGE_ADVICE } from "./cloudflare-challenge.ts";
 
 /** A service token of Cloudflare Access. Both parts may be unset variables: then none is sent. */

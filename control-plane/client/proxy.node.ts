@@ -3,7 +3,7 @@
 // It uses no package, because the standalone relay and the GitHub Action have none.
 
 import http from "node:http";
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 
 /** A proxy's variable has no usable URL. The message omits the value, which may contain a password. */
 export class InvalidProxyError extends Error {}

@@ -1,7 +1,7 @@
 // When a call to the control API is repeated, and after which pause. The published client, the command line and the
 // relay all go by this. A purge has an idempotency key, so repeating it is always safe.
 
-import { isDaily, type PlanLimit } from "../../config/runtime/plan-limits.ts";
+import { isDaily, type PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { CLIENT_LIMITS } from "./limits.ts";
 
 /** The statuses of faults that pass: a rate limit, and nodes that cannot be reached. */

@@ -5,8 +5,8 @@
 // polls, which pass no shard. More shards would send an overloaded origin still more requests, so it gets no such advice.
 
 import type { z } from "zod";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { statsSchema } from "../api/schemas.ts";
 import { connectionsFor, shardsFor, shardsForConnections } from "./needed-shards.ts";
 

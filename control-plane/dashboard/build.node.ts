@@ -8,8 +8,8 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import * as z from "zod";
+import { worldOutline } from "../../config/runtime/geo/world-outline.node.ts";
 import type { JsonMembers } from "../../config/runtime/parse-json.ts";
-import { worldOutline } from "../../config/runtime/world/world-outline.node.ts";
 import { answersSchema } from "./answers.ts";
 import type { Shape, Shapes } from "./check.ts";
 

@@ -1,7 +1,7 @@
 // The actions available to views. A view receives the state and these controls only: it neither calls the API nor keeps
 // state, so every view is a function of the state.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Choices } from "./site.ts";
 import type { Action } from "./state.ts";
 

@@ -1,7 +1,7 @@
 // Places links and labels on the map. A link is an arc from one point towards another, with an arrow at its end.
 // The lines of both directions between two regions curve to opposite sides, since each curves to its own left.
 
-import type { Coordinates } from "../../config/runtime/world/regions.ts";
+import type { Coordinates } from "../../config/runtime/geo/regions.ts";
 
 /** In units of the map. */
 export type MapPoint = readonly [x: number, y: number];

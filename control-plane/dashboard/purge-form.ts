@@ -1,7 +1,7 @@
 // The purge form as a value: the text for each kind of scope, the resulting request body, and the fields of the API's
 // errors. form-lists.ts reads the texts.
 
-import { formatPlural } from "../../config/runtime/wording.ts";
+import { formatPlural } from "../../config/runtime/text/wording.ts";
 import { NOTHING_TO_REFILL, refillFaults, refillNotes } from "../client/refill-result.ts";
 import { type FormLists, type ListKind, listsOf, USUAL } from "./form-lists.ts";
 import { formatClock, formatMillis } from "./format.ts";

@@ -2,8 +2,8 @@
 // region counts from zero again, which must never yield a negative rate. A region that was silent for a while is
 // compared with its last report, so that nothing is lost or counted twice.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import { instantOf, type RegionReport, reportOf, type Sample } from "./model.ts";
 

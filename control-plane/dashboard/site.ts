@@ -2,7 +2,7 @@
 
 import { endingsOf } from "../../config/runtime/metrics/endings.ts";
 import { type HitCounts, hitRatioOf } from "../../config/runtime/metrics/hit-ratio.ts";
-import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
+import { pathStart } from "../../config/runtime/url/normal-url.ts";
 import { failuresOf } from "../api/observe/site-fault.ts";
 import { formatBytes, formatCount, formatMillis, formatRatio } from "./format.ts";
 import type { SiteTraffic, UrlRow } from "./model.ts";

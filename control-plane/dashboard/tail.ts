@@ -1,7 +1,7 @@
 // The live tail as a value: its filters, whether it listens, and the latest requests. `api-client.browser.ts` reads
 // the stream.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import type { PageProblem, PageTailEvent } from "./model.ts";
 

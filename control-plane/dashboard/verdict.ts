@@ -1,8 +1,8 @@
 // The answer to "is it well, and if not, what?": one sentence, since when, what it means and what to do. The most
 // urgent alert decides; the others follow it as a list.
 
+import { formatPlural } from "../../config/runtime/text/wording.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { formatPlural } from "../../config/runtime/wording.ts";
 import { failuresOf } from "../api/observe/site-fault.ts";
 import { healthOf, instantOf } from "./model.ts";
 import { type AlertNow, alertsIn, isLimitedIn, nowOf, type PageState, trafficIn } from "./state.ts";

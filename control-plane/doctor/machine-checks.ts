@@ -1,7 +1,7 @@
 // Whether this machine can run Meridian and its tests.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Bytes } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { regionsThatFit } from "../local/prepare/region-count.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 

@@ -2,7 +2,7 @@
 
 import { exec, execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { REGION_IDS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { REGION_IDS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { isFree } from "../local/prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../local/prepare/ports.ts";
 import { usableMemory } from "../local/prepare/usable-memory.node.ts";

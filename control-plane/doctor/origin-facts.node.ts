@@ -1,7 +1,7 @@
 // Requests a page and a file twice from each origin. If there is a cache in front of it, the second response comes from
 // there. Then it requests a few pages that the first one leads to, since a site may tag only its articles or products.
 
-import { bucketRedirect } from "../../config/runtime/bucket-redirect.ts";
+import { bucketRedirect } from "../../config/runtime/http/bucket-redirect.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 import { isExampleOrigin } from "../local/prepare/effective-config.ts";
 import { crawl, someOfEachKind } from "../site/crawl.ts";

@@ -3,7 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probe-facts.ts";
-import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import { FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
 import type { Trial } from "../api/observe/diagnosis.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient } from "../operations/client.node.ts";

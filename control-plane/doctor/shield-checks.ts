@@ -3,8 +3,8 @@
 // result is `ok` only if every region was timed, and never worse than a warning.
 
 import type { OriginTimes, RegionTimes } from "../../config/rpc/probe-facts.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { CLEARLY_NEARER } from "../../config/schema/places.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
 import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";

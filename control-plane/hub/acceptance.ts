@@ -2,7 +2,7 @@
 // stored it too. A purge that is not durable in time is refused but stays in the log: it still spreads, and a retry
 // with the same key finds it. An unneeded purge costs a refetch; a false acknowledgement would break the guarantee.
 
-import { storageFault } from "../../config/runtime/storage-fault.ts";
+import { storageFault } from "../../config/runtime/platform/storage-fault.ts";
 import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { respelt, scopeKey } from "../purge/scope.ts";
 import { type Dot, formatDot } from "../purge/vector.ts";

@@ -4,7 +4,7 @@
 // - Saves that keep coming share a purge. Some programs save while their editor types, and a small origin cannot render
 //   all pages that often. Each host has its own pace.
 
-import { type Bucket, type Rate, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, type Rate, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Scope } from "../purge/event.ts";
 import { hostOfPagesTag } from "../purge/purge-target.ts";

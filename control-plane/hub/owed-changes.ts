@@ -8,10 +8,10 @@
 // After the first ten, a purge is sent once a second, and a widened one once a minute. For a silent region, that is
 // once a minute and once an hour, and also when it returns.
 
-import { storageFault } from "../../config/runtime/storage-fault.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { storageFault } from "../../config/runtime/platform/storage-fault.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { bytesOf, isWide, widened } from "../purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../purge/wire.ts";

@@ -2,8 +2,8 @@
 // of the platform; tests and the simulator provide their own. Calls to nodes reject if a node is unreachable or late;
 // that is expected, and each caller handles it.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { PurgeSet } from "../purge/purge-set.ts";
 import type { Vector } from "../purge/vector.ts";
 import type {

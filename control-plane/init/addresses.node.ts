@@ -2,7 +2,7 @@
 // No service but the machine's resolver is asked.
 
 import { lookup } from "node:dns/promises";
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { GEO_DATABASE, openGeoDatabase } from "../local/door/geo-database.node.ts";
 import { socketHost } from "../site/origin-address.node.ts";
 import type { RegisteredAddress } from "./place-proposal.ts";

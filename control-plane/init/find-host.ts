@@ -2,7 +2,7 @@
 // right one gives a page whose links do not lead past the CDN. The server's own name is preferred: it needs no setting,
 // and can always be deployed. Other names come from the server's redirects and from WordPress's link to its API.
 
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { resolved } from "../site/response.ts";
 import { type AskSite, mentions, redirectOf, type Seen } from "./seen.ts";

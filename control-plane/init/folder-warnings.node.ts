@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { readTextLeniently } from "../input/read-text.node.ts";
 import { viteBaseOf } from "./programs.ts";
 import type { AskSite } from "./seen.ts";

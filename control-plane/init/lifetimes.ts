@@ -1,6 +1,6 @@
 // What the cache's rules make of the lifetimes in a look, and the warning that follows if one is long and nothing purges.
 
-import { tagsIn } from "../../config/runtime/tag-fields.ts";
+import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
 import { configSchema, type Route, routeSchema } from "../../config/schema/schema.ts";
 import type { Directives } from "../../edge/http/cache-control.ts";
 import { type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";

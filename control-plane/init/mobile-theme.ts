@@ -1,7 +1,7 @@
 // Finds out whether phones get other pages, with the browsers and the comparison of `doctor`. A difference counts
 // only if each browser gets the same page twice, apart from times and tokens.
 
-import { DEVICE_AGENTS } from "../../config/runtime/browser-fields.ts";
+import { DEVICE_AGENTS } from "../../config/runtime/http/browser-fields.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../site/agents.ts";
 import { htmlOf, pathOnly } from "../site/response.ts";
 import { departureFrom, patternOf, wordsOf } from "../site/stable-text.ts";

@@ -4,8 +4,8 @@
 // can: then all of them agree, and nothing is rewritten. Otherwise a warning says what to change in the site, and `init`
 // has to succeed again after that change. Invariant: only evidence makes a setting replace the public name in `Origin`.
 
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";

@@ -2,11 +2,11 @@
 // not where its server runs, so a proposal is never more than a guess. There is none for a proxy's address, for a
 // private one, or for a country with two regions.
 
-import { signOfCache } from "../../config/runtime/sign-of-cache.ts";
-import { countryPlace } from "../../config/runtime/world/country-places.ts";
-import { greatCircle } from "../../config/runtime/world/distance.ts";
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
-import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { countryPlace } from "../../config/runtime/geo/country-places.ts";
+import { greatCircle } from "../../config/runtime/geo/distance.ts";
+import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
+import { signOfCache } from "../../config/runtime/http/sign-of-cache.ts";
 import { type OriginPlace, type PlaceChoice, regionNearest, regionText, shieldFor } from "./place.ts";
 import type { Seen } from "./seen.ts";
 

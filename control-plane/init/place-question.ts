@@ -1,7 +1,7 @@
 // Asks a person where the origin runs. Only an answer confirms a proposal: at the end of the input, the place stays
 // unknown.
 
-import { REGION_IDS } from "../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../config/runtime/geo/regions.ts";
 import { type PlaceChoice, parsePlace, placeText, regionText } from "./place.ts";
 import type { PlaceProposal } from "./place-proposal.ts";
 

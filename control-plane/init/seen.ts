@@ -1,6 +1,6 @@
 // The responses of `init`'s look at a site, each with the path that it was requested for.
 
-import { someOf } from "../../config/runtime/wording.ts";
+import { someOf } from "../../config/runtime/text/wording.ts";
 import { hostsIn, mediaTypeOf, redirectTarget, type SeenResponse } from "../site/response.ts";
 import type { ZoneSign } from "../site/zone-signs.ts";
 

@@ -1,7 +1,7 @@
 // Sets `tagHeader` for a site that lists its tags for Varnish, in a header that Meridian does not read by itself.
 // Without the setting, a purge by tag would succeed and remove nothing.
 
-import { tagsIn } from "../../config/runtime/tag-fields.ts";
+import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { adoptTags, hasTooManyTags, MAX_TAGS } from "../../edge/http/tags.ts";
 import { fieldsOf } from "../site/response.ts";

@@ -2,7 +2,7 @@
 // countries' own, and those of the cities after which time zones are named. A city only ever becomes a hint, because
 // several countries may have one of that name.
 
-import { countryCodes, countryPlace } from "../../config/runtime/world/country-places.ts";
+import { countryCodes, countryPlace } from "../../config/runtime/geo/country-places.ts";
 
 /** Everyday names that the locale data lacks. */
 const OTHER_NAMES = `AE UAE, CD DR Congo, CI Ivory Coast, CV Cabo Verde, CZ Czech Republic, GB Britain, GB England,

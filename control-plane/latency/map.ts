@@ -3,11 +3,11 @@
 // `speed-4`, so that light and dark pages define their own. It uses only the report's data.
 
 import { geoInterpolate } from "d3-geo";
-import { type Coordinates, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
+import { type Coordinates, REGION_IDS, REGIONS } from "../../config/runtime/geo/regions.ts";
 import type { PlaceReport } from "./report.ts";
 import { escapeHtml } from "./text.ts";
 
-/** The land's outline, and the projection of a place onto it (`config/runtime/world/world-outline.node.ts`). */
+/** The land's outline, and the projection of a place onto it (`config/runtime/geo/world-outline.node.ts`). */
 export interface Outline {
   readonly path: string;
   readonly project: (place: Coordinates) => readonly [x: number, y: number];

@@ -5,8 +5,8 @@
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
-import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
 import { epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import { processClock } from "./clock.node.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { ConnectionPool, type LoadClock, sendAtRate } from "./load.ts";

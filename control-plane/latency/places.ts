@@ -1,8 +1,8 @@
 // The places to measure from, sent as `Meridian-From` (local mode only). It parses the user's list and has a default
 // place per region; it never guesses coordinates: they come from the user, from the list below, or are absent.
 
-import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
-import { type Coordinates, isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
+import { parseMeridianFrom } from "../../config/runtime/geo/meridian-from.ts";
+import { type Coordinates, isRegionId, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { cityHint, countryNamed } from "../input/place-names.ts";
 import { quoted } from "../lists/scopes.ts";
 import { LATENCY_LIMITS } from "./limits.ts";

@@ -1,7 +1,7 @@
 // Builds the page of a latency report: reads the style and draws the land. It needs no network.
 
 import { readFile } from "node:fs/promises";
-import { worldOutline } from "../../config/runtime/world/world-outline.node.ts";
+import { worldOutline } from "../../config/runtime/geo/world-outline.node.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { type ComparedRun, drawPage } from "./page.ts";
 import type { LatencyReport } from "./report.ts";

@@ -1,7 +1,7 @@
 // The path that probes and the clients of `meridian chaos` request. They write it into the request as it is, so it is
 // escaped here: the runtime answers 400 to characters such as `<`, which browsers and `fetch` never send unescaped.
 
-import { isPlain } from "../../config/runtime/printable.ts";
+import { isPlain } from "../../config/runtime/text/printable.ts";
 
 /** `text` as a browser sends it. Undefined unless it begins with `/`, and has no fragment and no control character. */
 export function requestPath(text: string): string | undefined {

@@ -1,7 +1,7 @@
 // Where a measurement's clients and its origin are, according to the local run and the control API.
 
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
-import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
+import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/geo/regions.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import type { ApiExplanation } from "../api/observe/explanation.ts";
 import { ROUTES } from "../api/routes.ts";
 import { missingPlaces } from "../deploy/checks/missing-place.ts";

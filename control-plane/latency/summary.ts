@@ -3,7 +3,7 @@
 
 import { remembered } from "../../config/runtime/memoized.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
-import type { PlanLimit } from "../../config/runtime/plan-limits.ts";
+import type { PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { ConnectionFault } from "../site/connection-faults.ts";
 import { quantile } from "./compare/quantiles.ts";

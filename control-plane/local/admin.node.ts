@@ -11,8 +11,8 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { isRegionId, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
-import { isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
 import type { Cables } from "./link/links.node.ts";
 import type { RunWaits } from "./supervision/run-waits.ts";
 

@@ -34,7 +34,7 @@ export async function askLauncher(
 }
 
 /**
- * Gives a run the timeouts of a deployment (config/runtime/waits.ts), until the returned function is called or this process
+ * Gives a run the timeouts of a deployment (config/runtime/time/waits.ts), until the returned function is called or this process
  * ends.
  */
 export async function beginExperiment({ admin, token = "" }: LauncherAddress): Promise<() => void> {

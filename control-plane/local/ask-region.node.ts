@@ -3,9 +3,9 @@
 
 import { createHmac } from "node:crypto";
 import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
+import { isRegionId, type RegionId } from "../../config/runtime/geo/regions.ts";
+import { WAITS_PATH, type Waits } from "../../config/runtime/time/waits.ts";
 import type { Millis } from "../../config/runtime/units.ts";
-import { WAITS_PATH, type Waits } from "../../config/runtime/waits.ts";
-import { isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
 import type { Refusal, TokenCommand } from "../hub/commands.ts";
 import { coversAll, type Vector } from "../purge/vector.ts";
 

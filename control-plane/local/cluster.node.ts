@@ -5,9 +5,9 @@
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LIMITS } from "../../config/limits.ts";
+import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts";
+import type { Waits } from "../../config/runtime/time/waits.ts";
 import type { Millis } from "../../config/runtime/units.ts";
-import type { Waits } from "../../config/runtime/waits.ts";
-import type { Coordinates, RegionId } from "../../config/runtime/world/regions.ts";
 import type { Controls, RegionStatus } from "./admin.node.ts";
 import { askBehind, askDrained, askHealth, sendClock, sendWaits } from "./ask-region.node.ts";
 import { closeDoor } from "./door/door.node.ts";

@@ -1,7 +1,7 @@
 // The launcher's events, which a terminal shows as text and `--json` prints one per line.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 export type LaunchEvent =
   /** A step of the start is complete, or a long one begins. */

@@ -12,7 +12,7 @@ import {
   Log as RuntimeLog,
   type V4WorkerOptions,
 } from "miniflare";
-import { IMAGES_BINDING } from "../../config/runtime/images-binding.ts";
+import { IMAGES_BINDING } from "../../config/runtime/platform/images-binding.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { COMPATIBILITY, type Script } from "./bundle/bundle.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";

@@ -3,7 +3,7 @@
 // and therefore has the purge. An example with five regions: if a network is split into three and two regions, the
 // three continue, and the two get no leases.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { RegionSet } from "../purge/wire.ts";
 
 /** The number of regions that is more than half of `regions`. */

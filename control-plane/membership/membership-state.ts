@@ -2,9 +2,9 @@
 // configuration, and tokens. A hub derives it from all events that its vector covers. So if one of two hubs covers an
 // event but no longer has its fact, the fact is void, even if the other hub still has it.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, MiB } from "../../config/runtime/units.ts";
 import type { VersionId } from "../../config/runtime/version.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type {
   ActivationEvent,
   ControlEvent,

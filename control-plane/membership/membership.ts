@@ -1,7 +1,7 @@
 // The current hubs, from logged join events: one member for each region, its newest incarnation. Wall clocks only break
 // ties between incarnations that do not know of each other.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { JoinEvent } from "../purge/event.ts";
 import { isLater } from "../purge/log-order.ts";
 import type { HubId } from "../purge/vector.ts";

@@ -2,7 +2,7 @@
 // meter keeps the last ten minutes, and all regions are judged together. A refusal is cached for a minute, so one
 // attempt stands for any number of visitors.
 
-import { isImageFault } from "../../config/runtime/image-reasons.ts";
+import { isImageFault } from "../../config/runtime/explain/image-reasons.ts";
 import { type ImageSpan, type Measurements, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 

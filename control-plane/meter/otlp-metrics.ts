@@ -2,11 +2,11 @@
 // which the meter's ledger began, which a restart keeps. So a message that is lost costs nothing. Each ledger has its
 // own series: a collector would take every turn between two writers of one series for a reset.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { METRICS, type MetricName, metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { attributesOf, inNanoseconds } from "../../config/runtime/telemetry/otlp.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ScrapedMetrics } from "./hub-metrics.ts";
 
 /**

@@ -1,6 +1,7 @@
 // Metrics in Prometheus's text exposition format 0.0.4: one family at a time, with HELP and TYPE, then a line for each
 // series of each region. It only formats. https://prometheus.io/docs/instrumenting/exposition_formats/
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
 import {
   LABEL_VALUES,
@@ -18,7 +19,6 @@ import {
   type SeriesKey,
   seriesKey,
 } from "../../config/runtime/metrics/tally.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 /** Media type of the exposition. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";

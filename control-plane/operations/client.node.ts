@@ -9,7 +9,7 @@ import { Agent, type Dispatcher, Pool, ProxyAgent, request } from "undici";
 import type { z } from "zod";
 import { upgradeAnswer } from "../../config/legacy/outputs.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { readShape } from "../../config/runtime/read-shape.ts";
+import { readShape } from "../../config/runtime/text/read-shape.ts";
 import { type AnswerOf, type ApiRoute, type Given, type LineOf, schemaOf } from "../api/route.ts";
 import { problemSchema } from "../api/schemas.ts";
 import type { ServiceToken, ServiceTokenNames } from "../client/cloudflare-access.ts";

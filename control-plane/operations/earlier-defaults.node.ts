@@ -2,8 +2,8 @@
 // `status`. It only reads: the user decides whether a value was meant.
 
 import { type EarlierDefault, earlierDefaultsIn } from "../../config/legacy/filled-versions.ts";
+import { someOf } from "../../config/runtime/text/wording.ts";
 import { COMPILED, type VersionId } from "../../config/runtime/version.ts";
-import { someOf } from "../../config/runtime/wording.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient, FailedAnswer } from "./client.node.ts";
 

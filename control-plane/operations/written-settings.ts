@@ -1,8 +1,8 @@
 // A run's routes and origins without the defaults that validation has filled in. A version stores these, so that it
 // gets the defaults of whichever release reads it. Pure. Invariant: validating the result gives the run's settings.
 
+import { REGION_IDS } from "../../config/runtime/geo/regions.ts";
 import type { JsonMembers } from "../../config/runtime/parse-json.ts";
-import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { upgradeSettings } from "../../config/schema/earlier-settings.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { durationSeconds } from "../../config/schema/rules.ts";

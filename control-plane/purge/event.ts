@@ -2,9 +2,9 @@
 // configuration, tokens, and requests that only the audit log needs. Every event has a dot, which identifies it, and
 // its format's version. A hub keeps events of a later version and forwards them, without reading them.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis, Seconds } from "../../config/runtime/units.ts";
 import type { VersionContent, VersionId } from "../../config/runtime/version.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 import type { Dot, HubId } from "./vector.ts";
 

@@ -4,7 +4,7 @@
 // case: origins written for Cloudflare rely on that ("Purge cache by cache-tags" in its documentation).
 
 import { ownCopy } from "../../config/runtime/own-copy.ts";
-import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { Scope } from "./event.ts";
 import { absoluteUrls } from "./scope.ts";
 

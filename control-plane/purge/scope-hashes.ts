@@ -3,8 +3,8 @@
 // parameters, so a URL has one hash for its path and one for each parameter. `/a?x&y` then names `/a?x` and `/a` too.
 
 import { hash32 } from "../../config/runtime/hash.ts";
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { Scope } from "./event.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
 import { absoluteUrls } from "./scope.ts";

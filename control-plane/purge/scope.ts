@@ -2,8 +2,8 @@
 // decide what a scope matches. Normalizing is idempotent, so hubs, shards and receipts spell a scope the same way.
 
 import { LIMITS } from "../../config/limits.ts";
-import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalHost } from "../../config/runtime/url/normal-host.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Scope } from "./event.ts";
 
 /** A normalized scope, or why the text is invalid. */

@@ -4,7 +4,7 @@
 // itself, so joining commutes, associates and is idempotent. Settle times never decide whether a stored response is
 // valid: the purge set does.
 
-import { unmarked } from "../../config/runtime/marked-tag.ts";
+import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { type EpochMillis, epochMillis, type Seconds, seconds } from "../../config/runtime/units.ts";
 import type { MinVersion, PurgeEvent } from "./event.ts";
 import { PURGE_LIMITS } from "./limits.ts";

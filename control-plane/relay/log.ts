@@ -1,8 +1,8 @@
 // The relay's log. Programs ignore the relay's answers, so the log is the only place where a failure shows. Lines quote
 // requests, so they are cut and made printable.
 
-import { printable } from "../../config/runtime/printable.ts";
-import { someOf } from "../../config/runtime/wording.ts";
+import { printable } from "../../config/runtime/text/printable.ts";
+import { someOf } from "../../config/runtime/text/wording.ts";
 import type { Receipt } from "../client/messages.ts";
 import { textOf } from "../purge/scope.ts";
 import type { Purge } from "./purge-forms.ts";

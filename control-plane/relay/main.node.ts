@@ -2,7 +2,7 @@
 // of `meridian relay`, but knows no local run. The client's build bundles it into one file without dependencies.
 
 import { parseArgs } from "node:util";
-import { printable } from "../../config/runtime/printable.ts";
+import { printable } from "../../config/runtime/text/printable.ts";
 import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
 import { proxyGlobalFetch } from "../client/proxy.node.ts";
 import type { ApiEndpoint } from "../client/transport.web.ts";

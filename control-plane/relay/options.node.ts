@@ -3,7 +3,7 @@
 
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import type { ListenAddress } from "./listener.node.ts";
 
 /** Varnish's usual port. */

@@ -6,9 +6,9 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
+import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
 import { Backlog } from "./backlog.ts";
 import { type Health, isHealthCheck } from "./health.ts";

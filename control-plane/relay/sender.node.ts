@@ -3,7 +3,7 @@
 
 import { randomUUID } from "node:crypto";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { type Bucket, secondsUntil, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, secondsUntil, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { API_SCOPE_BURST, API_SCOPES_PER_SECOND } from "../api/access/purge-quota.ts";
 import { CLIENT_LIMITS } from "../client/limits.ts";

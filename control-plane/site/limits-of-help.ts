@@ -1,8 +1,8 @@
 // The two cases in which no setting makes a site fast, which `init` and `doctor` name before anything else: the program
 // lets no two guests share a page, or no region is near its server.
 
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { targetsOf } from "../../edge/http/terms.ts";

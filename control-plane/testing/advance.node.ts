@@ -10,8 +10,8 @@
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
-import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/test-run.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/testing/test-run.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 
 /** How long an advance waits for a moment at which nothing is under way. */

@@ -4,7 +4,7 @@
 // an object that has more members, such as a row of a table of cases.
 
 import { inspect } from "node:util";
-import { isSlip } from "../../config/runtime/slip.ts";
+import { isSlip } from "../../config/runtime/text/slip.ts";
 
 /** The options that tests use most, whose misspellings are refused. */
 const COMMON = ["from", "status", "method", "headers", "body", "since"];

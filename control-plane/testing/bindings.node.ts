@@ -1,8 +1,8 @@
 // The team's own bindings as a test sees them. `cdn.env` sends its calls to the binding server, which makes them on the
 // real binding. Stubs go the other way: they stay in the test's process, and the runtime calls them.
 
-import type { Chain, Outcome } from "../../config/runtime/test-run.ts";
-import { CHAIN, outcomeOf, pack, resultOf, unpack } from "../../config/runtime/test-values.web.ts";
+import type { Chain, Outcome } from "../../config/runtime/testing/test-run.ts";
+import { CHAIN, outcomeOf, pack, resultOf, unpack } from "../../config/runtime/testing/test-values.web.ts";
 import { isOptions } from "./arguments.node.ts";
 
 type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;

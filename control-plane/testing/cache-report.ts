@@ -1,7 +1,7 @@
 // What Meridian did with a request, from its members of the response's `Cache-Status` (edge/http/cache-status.ts). Those of
 // other caches, such as the origin's own, do not count.
 
-import { listOf } from "../../config/runtime/structured.ts";
+import { listOf } from "../../config/runtime/http/structured.ts";
 
 export interface CacheReport {
   /**

@@ -1,11 +1,11 @@
 // `meridian/test`: the local run inside a team's own tests (docs/reference/cache-tests.md). This file and what it imports run in the
 // test's process, on Node 20 or newer. The CDN itself runs in others (launcher-process.node.ts).
 
-import { type Advice, adviceLines } from "../../config/runtime/advice.ts";
-import { explainCause, generalRemedyOf } from "../../config/runtime/causes.ts";
-import { CF_FIELD } from "../../config/runtime/test-run.ts";
+import { type Advice, adviceLines } from "../../config/runtime/explain/advice.ts";
+import { explainCause, generalRemedyOf } from "../../config/runtime/explain/causes.ts";
+import { countryPlace } from "../../config/runtime/geo/country-places.ts";
+import { CF_FIELD } from "../../config/runtime/testing/test-run.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
-import { countryPlace } from "../../config/runtime/world/country-places.ts";
 import { MeridianClient } from "../client/client.web.ts";
 import type { Receipt } from "../client/messages.ts";
 import { withDocumentPaths } from "../package/locations.node.ts";

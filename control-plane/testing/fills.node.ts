@@ -1,8 +1,8 @@
 // Waits until a run for tests has no fill under way. It requests no page, so counts of origin requests stay exact.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { FILLS_PATH } from "../../config/runtime/test-run.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { FILLS_PATH } from "../../config/runtime/testing/test-run.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import type { Results } from "./messages.ts";
 

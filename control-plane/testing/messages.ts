@@ -1,8 +1,8 @@
 // The messages between a test's process and the launcher that it has started (launcher-process.node.ts, main.node.ts).
 
-import type { Advice } from "../../config/runtime/advice.ts";
-import type { Chain, Outcome } from "../../config/runtime/test-run.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Advice } from "../../config/runtime/explain/advice.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import type { Chain, Outcome } from "../../config/runtime/testing/test-run.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import type { Probe } from "../../edge/advice/probes.ts";
 import type { PurgeRequest, Receipt } from "../client/messages.ts";

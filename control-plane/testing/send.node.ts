@@ -6,7 +6,7 @@ import { type IncomingMessage, request as sendHttp } from "node:http";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
 import { SCHEME_FIELD } from "../../config/rpc/client-assertion.ts";
-import { BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
+import { BROWSER_LANGUAGE } from "../../config/runtime/http/browser-fields.ts";
 import { MiB } from "../../config/runtime/units.ts";
 
 /** Unless the test gives its own. Users' tests depend on them, so they do not follow Chrome. Node 20 cannot decode zstd. */

@@ -1,10 +1,10 @@
 // Starts a local run for a team's tests: on free ports, without distances, and with endless patience
-// (config/runtime/waits.ts). Options that cannot be used are refused before anything starts.
+// (config/runtime/time/waits.ts). Options that cannot be used are refused before anything starts.
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { printable } from "../../config/runtime/printable.ts";
-import { isRegionId, REGION_IDS } from "../../config/runtime/world/regions.ts";
+import { isRegionId, REGION_IDS } from "../../config/runtime/geo/regions.ts";
+import { printable } from "../../config/runtime/text/printable.ts";
 import type { Config, ConfigInput, Route } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { bundleAndStop } from "../local/bundle/bundle.node.ts";

@@ -3,7 +3,7 @@
 // address, and a client without a country only by the code "XX", which means "unknown" as on the platform. This is
 // coarse: addresses are shared, and countries are guesses.
 
-import { type NetworkSet, networkSet } from "../../config/runtime/world/ip-network.ts";
+import { type NetworkSet, networkSet } from "../../config/runtime/geo/ip-network.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 
 interface Clients {

@@ -6,9 +6,9 @@
 // **Decided: a preflight without a password, token or signature never reaches a protected origin.** Any client can send one, and
 // many applications answer OPTIONS like GET.
 
-import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
-import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { normalHost } from "../../config/runtime/url/normal-host.ts";
+import { withoutSignature } from "../../config/runtime/url/signed-url.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";

@@ -3,7 +3,7 @@
 
 import { boundAs, type Environment, secretNamed } from "../../config/rpc/environment.worker.ts";
 import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
-import type { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
+import type { TokenChecker } from "../../config/runtime/http/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { BeforePorts } from "./before.ts";

@@ -4,10 +4,10 @@
 // client's flood; it is not a quota. Fields: Retry-After (RFC 9110 section 10.2.3), RateLimit and RateLimit-Policy
 // (draft-ietf-httpapi-ratelimit-headers).
 
+import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type Bucket, type Rate, secondsUntil, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, type Rate, secondsUntil, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis, Seconds } from "../../config/runtime/units.ts";
-import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { FieldLine } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -3,7 +3,7 @@
 // would lead to another host (RFC 9110 section 10.2.2, RFC 3986 section 4.2).
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { isSpared, sparedBy } from "../../config/runtime/spelling/spared-paths.ts";
+import { isSpared, sparedBy } from "../../config/runtime/url/spared-paths.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { RedirectList } from "../../config/schema/site-actions.ts";
 import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";

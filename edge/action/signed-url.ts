@@ -1,10 +1,12 @@
 // Whether a URL has a valid signature of the site for this path, client and time (format:
-// config/runtime/spelling/signed-url.ts). The parameters are removed first, so that neither the key nor the origin sees them; a
+// config/runtime/url/signed-url.ts). The parameters are removed first, so that neither the key nor the origin sees them; a
 // cookie with the same content is also removed. This file decides everything except the HMAC: it returns the texts that
 // a valid signature may cover, and the platform's HMAC compares in constant time. Anything not understood is refused.
 
 import { signedFolders } from "../../config/legacy/signed-folder.ts";
-import { normalizePart, normalizeUrl, targetOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { normalizePart, normalizeUrl, targetOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
 import {
   type Grant,
   KEY_ID,
@@ -13,9 +15,7 @@ import {
   SIGNATURE_PARAMETERS,
   signedTarget,
   signedUrlText,
-} from "../../config/runtime/spelling/signed-url.ts";
-import type { EpochMillis } from "../../config/runtime/units.ts";
-import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
+} from "../../config/runtime/url/signed-url.ts";
 import type { Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import { isBelow } from "../route/folded-path.ts";

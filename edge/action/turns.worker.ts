@@ -4,7 +4,7 @@
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
-import { after, now } from "../../config/runtime/timers.worker.ts";
+import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { shieldRegions } from "../../config/schema/shields.ts";

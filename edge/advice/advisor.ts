@@ -5,8 +5,8 @@
 // Invariant: advice turns a miss into a hit under the routes in use, or prevents wrong or old pages. So it ends once
 // followed, except for lines that the owner leaves as comments.
 
-import { type Advice, type AdviceStep, HEADING_PATHS } from "../../config/runtime/advice.ts";
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { type Advice, type AdviceStep, HEADING_PATHS } from "../../config/runtime/explain/advice.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
 import { changingCookiesAdvice, withCookieBypass } from "./changing-cookies.ts";

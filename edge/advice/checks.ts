@@ -2,7 +2,7 @@
 // does not show which header matters. So this advice lists the candidates and a way to test them, and promises no gain.
 // If all visitors of a URL sent the same kind of credential, the advice is to put that header into the key.
 
-import { explainCause } from "../../config/runtime/causes.ts";
+import { explainCause } from "../../config/runtime/explain/causes.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { isCredential, kindOfField } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";

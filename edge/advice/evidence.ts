@@ -4,8 +4,8 @@
 
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isSentByRoute } from "../request/withheld.ts";

@@ -4,8 +4,8 @@
 // Invariant: followed as printed, advice shares nothing more at such a path. If that needs more exceptions than fit a
 // screen, it is dropped.
 
-import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { withCookieBypass } from "./changing-cookies.ts";

@@ -2,8 +2,8 @@
 // its fill. Traffic cannot show that an origin answers everybody alike. So the advice names that condition, its lines
 // are comments, and a tool's probes never lead to it.
 
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { MiB } from "../../config/runtime/units.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import { contradictionsOfSameForAll } from "../../config/schema/validate-routes.ts";
 import { namesFile } from "../request/static-files.ts";
 import { anyOf } from "../route/match-route.ts";

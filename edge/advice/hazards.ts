@@ -5,7 +5,7 @@
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { TOP_NAME_CHARACTERS } from "../../config/runtime/metrics/tops.ts";
-import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { partsOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
 import { kindOfField } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";

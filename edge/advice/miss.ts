@@ -2,11 +2,11 @@
 // of cookies and request headers: `Cookie: cart=8f3a` comes back as `cart=1`. Invariant: the caching rules treat the
 // stand-ins like the originals.
 
-import { BROWSER_ACCEPT } from "../../config/runtime/browser-fields.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
+import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-fields.ts";
 import { MISS_CHARACTERS, type Miss } from "../../config/runtime/metrics/miss.ts";
-import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { withTarget } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";

@@ -5,7 +5,7 @@
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
-import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { partsOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { targetsOf } from "../http/terms.ts";

@@ -1,8 +1,8 @@
 // What one write shows about where editors save. Edges count it in the list `saves`, and editors.ts turns that into
 // advice. In doubt a member's write is a save: a needless purge costs a fetch, and a missing one leaves old pages.
 
-import { isEventStream } from "../../config/runtime/event-stream.ts";
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { isEventStream } from "../../config/runtime/http/event-stream.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import { type AnsweredRequest, isEdit, isWrite, namesNoEdit, senderKindOf } from "../request/edits.ts";
 import { senderPathOf, updatesItsPage } from "./hazards.ts";
 import { withoutQuery } from "./miss.ts";

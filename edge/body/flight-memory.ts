@@ -3,7 +3,7 @@
 // Once no entries are left to evict, no new flight starts.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type MemoryShares, sharesOf } from "../../config/runtime/memory-budget.ts";
+import { type MemoryShares, sharesOf } from "../../config/runtime/platform/memory-budget.ts";
 import { type Bytes, bytes, KiB } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 

@@ -2,7 +2,7 @@
 // this one mechanism. It knows keys and work, and nothing of HTTP or purges: its owner decides whether a request may
 // still join.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { flightMemory } from "./flight-memory.ts";

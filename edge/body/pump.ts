@@ -4,7 +4,7 @@
 // origin's connection indefinitely.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { BodyBuffer } from "./body-buffer.ts";
 import { flightMemory } from "./flight-memory.ts";

@@ -2,7 +2,7 @@
 // its connection is cut, no error arrives, and all requests for the URL would join the dead fetch. Only the sender's
 // pauses count, not the reader's.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config } from "../../config/schema/schema.ts";

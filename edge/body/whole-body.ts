@@ -2,7 +2,7 @@
 // shared at an edge.** If Bob read from Ann's stream and Ann disconnected, the platform could end her request, and Bob
 // would get half a body. A slow body is not held back: each reader gets it from the shard, which owns the fetch.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import { readAhead } from "../../origin/read-ahead.ts";
 import type { Body } from "./source.ts";

@@ -4,8 +4,8 @@
 // then recalls by name whatever changes, each URL once. A quiet shard's isolate ends after a few changes. A busy one
 // soon recalls everything instead, and knows its copies from then on.
 
+import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Changed } from "../../control-plane/purge/changes.ts";
 import { scopeHash } from "../../control-plane/purge/recent-purges.ts";

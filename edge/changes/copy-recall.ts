@@ -2,7 +2,7 @@
 // its hub, from where every later lease brings it to the edges. One message is under way at a time, and the changes of
 // that time share the next, so that clients cannot overload the hub.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { ChangedRequest, ChangedResponse } from "../../control-plane/purge/wire.ts";
 import type { EdgesBefore, ShardChange } from "../tier/wire.ts";

@@ -2,8 +2,8 @@
 // then forgets its own copies and its data centre's lease. In the other order, it could copy the old response again in between.
 // A purge that the response announces, or that an edit causes, goes to a hub, and reaches the copies like any other.
 
-import { sitesOfHost } from "../../config/runtime/spelling/host-aliases.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { sitesOfHost } from "../../config/runtime/url/host-aliases.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { announcedPurge } from "../http/announced-purge.ts";

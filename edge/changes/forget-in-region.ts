@@ -4,7 +4,7 @@
 // late to notify all shards that it names, this is a failure, and the change is sent as a purge.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { OwnRing } from "../ring/own-ring.ts";
 import type { EdgesBefore, ShardChange } from "../tier/wire.ts";

@@ -2,10 +2,10 @@
 // the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
 // region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
 
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
-import { groupsIn } from "../../config/runtime/tag-fields.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import { hasReplicas } from "../../config/schema/origin-group.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";

@@ -4,8 +4,8 @@
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
-import type { After } from "../../config/runtime/timers.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { EdgesBefore, ShardChange } from "../tier/wire.ts";

@@ -2,7 +2,7 @@
 // (control-plane/hub/unshielded-urls.ts), and then the shards delete their responses. In the other order, a shard could
 // fetch the old response from a shield in between.
 
-import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import { scopeHash } from "../../control-plane/purge/recent-purges.ts";

@@ -1,6 +1,6 @@
 // A crowd: the requests of one isolate that ask the same question, and what its leaders and followers both use.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { sentBody } from "../copies/copied-body.ts";

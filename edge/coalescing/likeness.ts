@@ -4,8 +4,8 @@
 // response may be shared at all (shard/answer/share-grant.ts). Invariant: a request takes only what the shard would
 // have sent to it.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { type CopyRequest, selectingFields } from "../copies/copy.ts";
 import { COLLAPSED_AT_EDGE } from "../http/cache-status.ts";

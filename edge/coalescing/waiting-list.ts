@@ -5,7 +5,7 @@
 // a follower waits on a promise and a timer of its own, others only resolve that promise with plain data, and a slot
 // lapses unless its leader renews it. Invariant: whichever requests vanish, every other one gets a call.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { Hold } from "../body/flight-memory.ts";

@@ -1,8 +1,8 @@
 // One request's use of copies. It looks into memory, then into the data centre's store, which may also have a lease for
 // the copy. A copy that may not answer by itself is held, so that its shard can confirm it.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Reservation } from "../body/memory-pool.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";

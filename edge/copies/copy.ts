@@ -1,9 +1,9 @@
 // A response that an edge keeps, and the request for which it looks for one.
 
-import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { withTarget } from "../../config/runtime/url/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { scopeHash, scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";

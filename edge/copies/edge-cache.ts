@@ -3,12 +3,12 @@
 // it, and it is fresh. Otherwise its shard is asked to confirm it. The shard decides what may be copied
 // (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy answers a request.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
 import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { bytes, type EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { coversAll } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";

@@ -7,10 +7,10 @@
 // **Decided: the lease of a second is not shared.** The assumed difference of clocks is longer than that lease, and
 // every purge would wait for it.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { COMPILED } from "../../config/runtime/version.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Admitted } from "../request/admit.ts";
 import type { DataCentreStore, StoreRecord } from "../store/data-centre-store.ts";
 import type { LeaseGrant } from "../tier/wire.ts";

@@ -3,8 +3,8 @@
 // Invariant: only a successful unsafe request announces a purge, and only for its own site. A cached response can
 // therefore never cause one, and one site cannot remove another's entries.
 
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { Fields } from "./fields.ts";
 import { isChange } from "./invalidate.ts";
 

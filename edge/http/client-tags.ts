@@ -4,7 +4,7 @@
 // **Decided: a tag that the platform may weaken is marked, but stays strong.** The zone's settings decide what it compresses.
 // A tag that returns strong shows that the client has the origin's bytes, so its download can be resumed.
 
-import { marked, markedStrong, unmarked } from "../../config/runtime/marked-tag.ts";
+import { marked, markedStrong, unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { acceptedForm } from "./accept-encoding.ts";
 import { listsDirective } from "./cache-control.ts";
 import { isCompressible, plainFacts } from "./compression.ts";

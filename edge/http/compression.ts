@@ -4,8 +4,8 @@
 // version of the runtime) with different bytes, so a strong tag would let a client join parts of two versions. For the
 // same reason encoded representations do not support ranges. `no-transform` responses are never encoded (section 7.7).
 
-import { isEventStream } from "../../config/runtime/event-stream.ts";
-import { isFromFileServer } from "../../config/runtime/file-server.ts";
+import { isEventStream } from "../../config/runtime/http/event-stream.ts";
+import { isFromFileServer } from "../../config/runtime/http/file-server.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Encoding } from "./accept-encoding.ts";
 import { listsDirective } from "./cache-control.ts";

@@ -2,7 +2,7 @@
 // Some servers send tags without quotes, and clients send them back: these are compared as plain text. Never throws; an
 // invalid tag equals at most its own spelling.
 
-import { unmarked } from "../../config/runtime/marked-tag.ts";
+import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 
 /** Strong comparison: the same spelling, and neither is weak (RFC 9110 section 8.8.3.2). */
 export const equalsStrongly = (left: string, right: string): boolean =>

@@ -7,7 +7,7 @@
 // **Decided: a stream's playlists and segments get a second in place of the guess** (stream-parts.ts), so a video on
 // demand needs a lifetime from its origin or route. A playlist also gets it in place of a default for other responses.
 
-import { isFromFileServer } from "../../config/runtime/file-server.ts";
+import { isFromFileServer } from "../../config/runtime/http/file-server.ts";
 import {
   between,
   type EpochMillis,

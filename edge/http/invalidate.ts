@@ -2,7 +2,7 @@
 // are safe (RFC 9110 section 9.2). Unknown methods are unsafe. Only URLs and groups of the same origin are invalidated,
 // so that one site cannot remove another's entries.
 
-import { groupsIn } from "../../config/runtime/tag-fields.ts";
+import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
 import type { Fields } from "./fields.ts";
 
 /** Groups that one response may invalidate: each is searched for in every entry. */

@@ -1,7 +1,7 @@
 // The tags by which a stored response can be purged, and the fields that clients do not get. A response with more tags
-// than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/tag-fields.ts reads the fields.
+// than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/http/tag-fields.ts reads the fields.
 
-import { tagsIn } from "../../config/runtime/tag-fields.ts";
+import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
 import type { Fields } from "./fields.ts";
 import { OWN_TARGETED_FIELD } from "./targeted.ts";
 

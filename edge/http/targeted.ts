@@ -4,7 +4,7 @@
 // and `Expires` counts only together with `Cache-Control`. A targeted field that does not parse is ignored; a lifetime
 // in it that is not an integer is zero (section 2.1).
 
-import { dictionaryOf } from "../../config/runtime/structured.ts";
+import { dictionaryOf } from "../../config/runtime/http/structured.ts";
 import { type Seconds, seconds } from "../../config/runtime/units.ts";
 import {
   type Directives,

@@ -3,7 +3,7 @@
 // 13.2.2). Invariant: a 304 never changes the fields that describe the stored bytes, and a 304 for another version
 // changes nothing.
 
-import { unmarked } from "../../config/runtime/marked-tag.ts";
+import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { parseCacheControl, UNLIMITED_WINDOW } from "./cache-control.ts";
 import { originTag, plainFacts } from "./compression.ts";
 import { equalsStrongly, equalsWeakly, tagsIn } from "./entity-tag.ts";

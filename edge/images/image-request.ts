@@ -3,7 +3,7 @@
 // the origin. If it brings no rendition, the visitor's whole request for the original follows
 // (scout.ts, stand-in.ts).
 
-import type { ImageReason } from "../../config/runtime/image-reasons.ts";
+import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import { hasOwnCredential } from "../http/credentials.ts";
 import { membersOf } from "../http/list.ts";
 import { ownNames } from "../http/vary.ts";

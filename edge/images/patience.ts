@@ -2,7 +2,7 @@
 // So the request stays in its flight, and the late result is stored under the usual checks of purges.
 // The time counts from a key's first request: once a rendition is overdue, further visitors get the original at once.
 
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { Cancellation, waitFor } from "../body/in-flight.ts";
 import { discard } from "../body/source.ts";

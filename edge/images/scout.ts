@@ -7,7 +7,7 @@
 //
 // **Decided: the body is not held.** Unread, it would keep the connection and the origin's slot that the fill needs.
 
-import type { ImageReason } from "../../config/runtime/image-reasons.ts";
+import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import { discard } from "../body/source.ts";
 import { policyOf } from "../http/terms.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";

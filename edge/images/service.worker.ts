@@ -3,8 +3,8 @@
 // A missing binding counts as a refusal, so visitors get originals.
 
 import { boundAs, type Environment } from "../../config/rpc/environment.worker.ts";
-import { IMAGES_BINDING } from "../../config/runtime/images-binding.ts";
 import { log } from "../../config/runtime/log.worker.ts";
+import { IMAGES_BINDING } from "../../config/runtime/platform/images-binding.ts";
 import type { ImageService } from "./transformer.ts";
 
 /** The service behind an environment's binding. */

@@ -2,7 +2,7 @@
 // says that it is a rendition. So notes, errors, and the answers of shards without `images` all lead to the visitor's
 // whole request, under the ordinary rules of sharing.
 
-import { IMAGE_REASONS, type ImageReason } from "../../config/runtime/image-reasons.ts";
+import { IMAGE_REASONS, type ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import { discard } from "../body/source.ts";
 import { parseCacheControl } from "../http/cache-control.ts";
 import type { Fields } from "../http/fields.ts";

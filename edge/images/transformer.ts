@@ -3,8 +3,8 @@
 // original, waits, and requests it again. All shards of an isolate check the same count, so their number does not matter.
 
 import { shortHash } from "../../config/runtime/hash.ts";
-import { IMAGES_BINDING } from "../../config/runtime/images-binding.ts";
-import type { After } from "../../config/runtime/timers.ts";
+import { IMAGES_BINDING } from "../../config/runtime/platform/images-binding.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, KiB, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Connections } from "../../origin/admission/connections.ts";
 import { lengthOf } from "../body/body-parts.ts";

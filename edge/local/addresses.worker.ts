@@ -3,7 +3,7 @@
 
 import { CLIENT_FIELD, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { openDatabase } from "../route/geo/database.worker.ts";
 import type { Database } from "../route/geo/locate.ts";
 

@@ -10,7 +10,7 @@ import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf, ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { Nonces, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
-import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/test-run.ts";
+import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/testing/test-run.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import { cookieSetBy } from "../request/cookies.ts";

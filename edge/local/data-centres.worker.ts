@@ -6,8 +6,8 @@
 import { DATA_CENTRE_FIELD, type Destinations } from "../../config/rpc/emulated-edges.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
-import { type DataCentre, dataCentre } from "../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { type DataCentre, dataCentre } from "../../config/runtime/geo/data-centres.ts";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { edgeOf } from "../serve/isolate.worker.ts";
 import { distant, type Wait } from "./distant.worker.ts";
 import { RunningEdges } from "./running-edges.ts";

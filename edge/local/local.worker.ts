@@ -6,7 +6,7 @@ import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf, ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
-import { WAITS_PATH } from "../../config/runtime/waits.ts";
+import { WAITS_PATH } from "../../config/runtime/time/waits.ts";
 import { controlFetch } from "../../control-plane/worker.ts";
 import { ownHandlers } from "../../origin/own-code.worker.ts";
 import { explain } from "../serve/explain/explain.worker.ts";

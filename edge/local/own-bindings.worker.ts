@@ -4,8 +4,8 @@
 
 import { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { BINDING_SERVER_FIELD, type Chain } from "../../config/runtime/test-run.ts";
-import { outcomeOf, pack, resultOf, unpack } from "../../config/runtime/test-values.web.ts";
+import { BINDING_SERVER_FIELD, type Chain } from "../../config/runtime/testing/test-run.ts";
+import { outcomeOf, pack, resultOf, unpack } from "../../config/runtime/testing/test-values.web.ts";
 
 interface Address {
   readonly className: string;

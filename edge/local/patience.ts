@@ -1,8 +1,8 @@
-// The limits that a local run lifts while it waits endlessly (config/runtime/waits.ts): every wait of one node for another,
+// The limits that a local run lifts while it waits endlessly (config/runtime/time/waits.ts): every wait of one node for another,
 // and everything that takes a late answer for a sign of failure. Waits for origins and clients are not among them.
 
 import { LIMITS } from "../../config/limits.ts";
-import { ENDLESS_MILLIS, type Waits } from "../../config/runtime/waits.ts";
+import { ENDLESS_MILLIS, type Waits } from "../../config/runtime/time/waits.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";

@@ -2,7 +2,7 @@
 // way. Some run in the background, so no response shows when they have ended. Its clock can be advanced
 // (advanced-clock.worker.ts). Deployed code carries nothing for either.
 
-import { ADVANCE_PATH, FILLS_PATH } from "../../config/runtime/test-run.ts";
+import { ADVANCE_PATH, FILLS_PATH } from "../../config/runtime/testing/test-run.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { WorkerPorts } from "../serve/ports.worker.ts";
 import { Flights } from "../shard/fetch/flights.ts";

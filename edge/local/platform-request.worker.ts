@@ -4,10 +4,10 @@
 import { DATA_CENTRE_FIELD } from "../../config/rpc/emulated-edges.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { ownRegion } from "../../config/rpc/nodes.worker.ts";
+import { dataCentre, nearestDataCentre } from "../../config/runtime/geo/data-centres.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { CF_FIELD } from "../../config/runtime/test-run.ts";
-import { now } from "../../config/runtime/timers.worker.ts";
-import { dataCentre, nearestDataCentre } from "../../config/runtime/world/data-centres.ts";
+import { CF_FIELD } from "../../config/runtime/testing/test-run.ts";
+import { now } from "../../config/runtime/time/timers.worker.ts";
 import { localAddress } from "../request/client.ts";
 import { locate } from "../route/geo/locate.ts";
 import { vouchedFacts } from "../serve/serve.worker.ts";

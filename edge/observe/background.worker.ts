@@ -1,8 +1,8 @@
 // Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { sleep } from "../../config/runtime/timers.worker.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { sleep } from "../../config/runtime/time/timers.worker.ts";
 
 /** How late a timer may be that several requests share, before another request starts a new one. */
 export const TIMER_LATE_MILLIS = 1_000;

@@ -1,6 +1,6 @@
 // Names in one word why a request was not a cache hit in its region, so that misses can be counted by cause, as in
 // `meridian top`. The word is derived from the response's `Cache-Status` header, in which each cache on the way has one
-// member. If a response could not be stored, the word is that member's `detail`. config/runtime/causes.ts has the
+// member. If a response could not be stored, the word is that member's `detail`. config/runtime/explain/causes.ts has the
 // explanation and the advice that the control API gives users for each word.
 
 import { HIT_OUTCOMES } from "../../config/runtime/metrics/metric-catalogue.ts";

@@ -1,9 +1,9 @@
 // One line of the request log (config/schema/telemetry-schema.ts). It describes the response's header: `took` is the
 // time until then, and `bytes` the announced length. Counting the bytes would pass every body through the script.
 
-import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { withoutSignature } from "../../config/runtime/url/signed-url.ts";
 import type { LogField, RequestLogSettings } from "../../config/schema/telemetry-schema.ts";
 import type { RequestRecord } from "./record.ts";
 

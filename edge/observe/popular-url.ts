@@ -11,7 +11,7 @@ import {
 } from "../../config/runtime/metrics/popular-urls.ts";
 import type { TopCounts } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
-import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
+import { pathStart } from "../../config/runtime/url/normal-url.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { isStaticFile, mayBeLink } from "../http/freshness.ts";

@@ -4,10 +4,10 @@
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/rpc/nodes.worker.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { addTop } from "../../config/runtime/metrics/tops.ts";
-import { after, now } from "../../config/runtime/timers.worker.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import { isImmutable } from "../http/immutable.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { cacheKey, canonicalUrls } from "../request/cache-key.ts";

@@ -5,17 +5,17 @@
 // signatures, and the configuration decides how much of an address is shown.
 
 import { LIMITS } from "../../config/limits.ts";
-import { MEASURED } from "../../config/runtime/causes.ts";
+import { MEASURED } from "../../config/runtime/explain/causes.ts";
+import { networkOf } from "../../config/runtime/geo/ip-network.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
+import type { TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
-import { isColdKey } from "../../config/runtime/spelling/cold-path.ts";
-import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
-import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
-import type { TracedResponse } from "../../config/runtime/traced-response.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import { networkOf } from "../../config/runtime/world/ip-network.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { isColdKey } from "../../config/runtime/url/cold-path.ts";
+import { pathStart } from "../../config/runtime/url/normal-url.ts";
+import { withoutSignature } from "../../config/runtime/url/signed-url.ts";
 import { isCollapsedAtEdge, VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
 import { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";

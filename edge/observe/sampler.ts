@@ -3,7 +3,7 @@
 // of the requests that Meridian itself chose to trace, the log has every one, unless its percentage is the smaller.
 
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { drawOf, type TraceContext, traceOf } from "../request/trace.ts";
 import type { RequestRecord } from "./record.ts";

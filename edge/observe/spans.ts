@@ -2,8 +2,8 @@
 // integers as strings, enums as numbers. Attributes follow the semantic conventions for HTTP; those without a
 // convention begin with `meridian.`.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { attributesOf, inNanoseconds } from "../../config/runtime/telemetry/otlp.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Admitted } from "../request/admit.ts";
 import { originPath } from "../request/rewrite.ts";
 import { type SpanName, spanId, type TraceContext } from "../request/trace.ts";

@@ -11,12 +11,12 @@ import { collectMillis, quietMillis } from "../../config/rpc/count-pace.worker.t
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { pushTally } from "../../config/rpc/meter-push.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
-import { sleep } from "../../config/runtime/timers.worker.ts";
+import { sleep } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";
 import { addComparison, type CookieComparison } from "./comparison.ts";

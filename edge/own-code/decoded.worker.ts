@@ -3,8 +3,8 @@
 // **Decided: the plain response has no Content-Encoding**, although one from `fetch` keeps it. So code that decodes
 // according to that header finds nothing to do, and the runtime never compresses a body twice.
 
-import { marked } from "../../config/runtime/marked-tag.ts";
-import type { After } from "../../config/runtime/timers.ts";
+import { marked } from "../../config/runtime/http/marked-tag.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { bytes } from "../../config/runtime/units.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import type { ByteSource } from "../body/source.ts";

@@ -6,7 +6,7 @@ import { types } from "node:util";
 import { CLIENT_FIELD } from "../../config/rpc/client-assertion.ts";
 import { DATA_CENTRE_FIELD } from "../../config/rpc/emulated-edges.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { after } from "../../config/runtime/timers.worker.ts";
+import { after } from "../../config/runtime/time/timers.worker.ts";
 import { decoded, type View, withUrl } from "./decoded.worker.ts";
 import { encoded, rewritePlainly } from "./encoded.worker.ts";
 import { withOwnSite } from "./plain-fetch.worker.ts";

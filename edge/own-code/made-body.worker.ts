@@ -1,7 +1,7 @@
 // Makes the headers of a hook's result true for a body that is not the origin's. `new Response(text, response)` copies
 // the origin's length and ETag. With those, the cache would cut the new body short, or join it with a range of the old.
 
-import { marked } from "../../config/runtime/marked-tag.ts";
+import { marked } from "../../config/runtime/http/marked-tag.ts";
 import { failureOfStatus } from "../../origin/failure.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { watched } from "../body/source.ts";

@@ -2,8 +2,8 @@
 // wait before the edge asks the origin. So once all are lost, a request probes them together. It does not skip them: one
 // failed probe would then send a living shard's crowd to the origin.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { RegionHealth } from "../route/region-health.ts";
 

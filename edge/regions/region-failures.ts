@@ -1,6 +1,6 @@
 // The errors that a client gets when no region answers a request.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type RefusedRequest, refused } from "../request/admit.ts";
 import type { InOrder } from "../route/ask-in-order.ts";
 import type { Content, Referral } from "../tier/reply.ts";

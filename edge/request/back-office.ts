@@ -2,8 +2,8 @@
 // pages send their saves. So a write from a page of the back office counts on other routes too, and so does a link that
 // acts and then redirects, such as WordPress's Trash. A forged `Referer` can only cause a purge, as a forged cookie can.
 
-import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import { normalizeUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { withoutAlias } from "../../config/runtime/url/host-aliases.ts";
+import { normalizeUrl, partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { comparable, compiled, hostOf } from "../route/match-route.ts";
 import type { Admitted } from "./admit.ts";

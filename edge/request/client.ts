@@ -3,7 +3,7 @@
 // could have sent are never trusted: locally the runtime invents `cf` and forwards `CF-Connecting-IP`, and in
 // production `Meridian-From` has no meaning. Untrusted facts do not leave this file.
 
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import type { CfPlace } from "../route/geo/locate.ts";
 
 /** The platform's facts about a connection. */

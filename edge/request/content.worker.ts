@@ -4,7 +4,7 @@
 // read whole.
 
 import { LIMITS } from "../../config/limits.ts";
-import { after } from "../../config/runtime/timers.worker.ts";
+import { after } from "../../config/runtime/time/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { readUploadAhead } from "../../origin/upload.worker.ts";
 

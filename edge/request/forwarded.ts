@@ -9,7 +9,7 @@
 // In both, the client's identity comes from trusted facts (client.ts), never from its own X-Forwarded-For or similar
 // fields. RFC 9110 section 7.6 (forwarding), RFC 7239 (Forwarded), RFC 8586 (CDN-Loop).
 
-import { DEVICE_AGENTS, FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import { DEVICE_AGENTS, FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
 import { isClaim } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";

@@ -5,11 +5,11 @@
 // and accept only some handshakes, so no client gets all the attempts. Every attempt expires: the platform may end a
 // request before it reports its result.
 
+import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 

@@ -2,7 +2,7 @@
 // Invariant: it is stored under its original's URL, with a key of its own. So every purge of the original matches it.
 // Only the path's ending decides, so pages on the same route keep their `w` and `q`.
 
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";

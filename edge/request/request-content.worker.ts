@@ -5,7 +5,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { hex } from "../../config/runtime/digest.worker.ts";
-import { now } from "../../config/runtime/timers.worker.ts";
+import { now } from "../../config/runtime/time/timers.worker.ts";
 import { KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { type FixedReservation, MemoryPool } from "../body/memory-pool.ts";

@@ -6,7 +6,7 @@
 // page, without that route's protection. Such a path is not rewritten.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { normalizePart } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isBelow } from "../route/folded-path.ts";
 import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";

@@ -6,7 +6,7 @@
 // The origins' names are the `url` and `host` of each server of the route, unless a route's `match.hosts` has them.
 // A redirect to HTTPS stays one, and one that would point to itself is not changed.
 
-import { withoutAlias, withoutPort } from "../../config/runtime/spelling/host-aliases.ts";
+import { withoutAlias, withoutPort } from "../../config/runtime/url/host-aliases.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import { hostSeenBy, presentedName, THIS_MACHINE } from "../../config/schema/presented-name.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";

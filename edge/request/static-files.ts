@@ -1,7 +1,7 @@
 // Tells static files from pages and API responses. The URL's extension is only a guess (`/users/vue.js` may be a page),
 // which the response's type has to confirm.
 
-import { isEventStream } from "../../config/runtime/event-stream.ts";
+import { isEventStream } from "../../config/runtime/http/event-stream.ts";
 import type { Fields } from "../http/fields.ts";
 
 const setOf = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.flatMap((line) => line.split(" ")));

@@ -5,7 +5,7 @@
 // unknown query is no form.** Pages send beacons on every view, and shops post to `/?wc-ajax=...`. That would keep the
 // pages out of the cache, and each such request would wait for the edges. URLs here are in the purge spelling.
 
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Fields } from "../http/fields.ts";
 
 /** The end of a data URL's path. */

@@ -2,7 +2,7 @@
 // shard adds its ring to its answer if the request names another version. So edges learn of a change without a message
 // of its own. Until then, the shard that they ask forwards the request to the owner.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { type Ring, ringOf, ringWith } from "./ring.ts";
 

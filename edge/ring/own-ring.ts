@@ -1,7 +1,7 @@
 // The ring of a shard's own region, as the region's hub last described it (control-plane/hub/region-ring.ts). The
 // description comes with each lease, so a shard with a lease is at most one step of a change behind any other.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { RegionRing } from "../../control-plane/purge/wire.ts";
 import type { CancelSignal } from "../../origin/ports.ts";

@@ -2,10 +2,10 @@
 // so in its answers (shard/request/hot-keys.ts). The others are those that would own the key next, so all isolates
 // choose the same ones.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Ring } from "./ring.ts";
 
 /** How long a hot key is spread over several shards after its owner asked for that, and for how many keys. */

@@ -11,8 +11,8 @@
 //    all. Handing over only a few requests is no better: the platform refuses requests before a Durable Object sees
 //    them, so the next region can neither report its load nor prefer its own clients.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isIdempotent } from "../http/invalidate.ts";
 import type { CallResult } from "../tier/tier.ts";
 import type { RegionHealth } from "./region-health.ts";

@@ -6,10 +6,10 @@
 // Almost equal trips are ordered by the way to the shield (towards-shield.ts). The same input gives the same list,
 // without duplicates.
 
-import { preferenceOf } from "../../config/runtime/world/continents.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import type { Trip } from "../../config/runtime/world/expected-trip.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { preferenceOf } from "../../config/runtime/geo/continents.ts";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import type { Trip } from "../../config/runtime/geo/expected-trip.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { regionPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { Place } from "./geo/place.ts";

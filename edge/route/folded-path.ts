@@ -4,8 +4,8 @@
 // this returns every reading of the known kinds, for rules that must hold for all of them (protected-route.ts,
 // signatures for a folder). It never changes the spelling of a URL, key or request.
 
-import { withoutDotSegments } from "../../config/runtime/spelling/purge-spelling.ts";
-import { UNESCAPE_ROUNDS, unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
+import { withoutDotSegments } from "../../config/runtime/url/purge-spelling.ts";
+import { UNESCAPE_ROUNDS, unescapedOnce } from "../../config/runtime/url/unescaping.ts";
 
 /** Whether every origin reads this path in the same way, apart from case. */
 export const isPlain = (path: string): boolean => !/[%;\\]|\/\/|[. ](?:\/|$)/.test(path);

@@ -5,7 +5,7 @@
 // path are handled by protected-route.ts.
 
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
-import { normalizePart } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../config/runtime/url/normal-url.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 

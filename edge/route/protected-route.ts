@@ -9,7 +9,7 @@
 // `/products` may need another key and TTL than `/products/*`. The request must pass the guards of both routes instead.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
+import { unescapedOnce } from "../../config/runtime/url/unescaping.ts";
 import { GUARDING, hasOwnGuard, hasSiteGuardsOf, isProtected } from "../../config/schema/protection.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isPlain, readingsOf } from "./folded-path.ts";

@@ -5,8 +5,8 @@
 // Only requests start probes, so an idle isolate sends nothing and has no timer.
 // A mistake costs distance, never a response: an avoided region is still at the end of the list (choose-region.ts).
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** How long a region's responses must remain very slow until it is left: longer than shedding needs. */

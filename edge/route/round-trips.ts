@@ -1,4 +1,4 @@
-// Ranks the regions by their round trips from a data centre: the expected ones (config/runtime/world/expected-trip.ts),
+// Ranks the regions by their round trips from a data centre: the expected ones (config/runtime/geo/expected-trip.ts),
 // refined by the responses that this isolate receives. The ranking has hysteresis: a region overtakes another only if
 // it is clearly faster. Each region has its own cache, so a client that changed regions after every slow response would
 // miss each time. **Decided: what counts is the fastest response of a minute, not the average.** A queue before a busy
@@ -6,10 +6,10 @@
 // would send them far away for half an hour. TCP BBR measures paths alike. Distance would rank worse: the nearest
 // region on the map may be farther by cable, and objects do not always run where their hint says.
 
+import type { DataCentre } from "../../config/runtime/geo/data-centres.ts";
+import { expectedTrip, type Trip } from "../../config/runtime/geo/expected-trip.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import type { DataCentre } from "../../config/runtime/world/data-centres.ts";
-import { expectedTrip, type Trip } from "../../config/runtime/world/expected-trip.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import { towardsShield } from "./towards-shield.ts";
 
 /** The least time over which a region's round trip is measured: an overload has ended by then. */

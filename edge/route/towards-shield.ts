@@ -3,9 +3,9 @@
 // is a detour. No region precedes one that is more than `ALMOST_AS_NEAR_MILLIS` nearer, so that bound also holds for
 // what residency, drains and failures leave of the list. Only estimates count, so all isolates agree on the order.
 
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import type { Trip } from "../../config/runtime/world/expected-trip.ts";
-import type { Coordinates, RegionId } from "../../config/runtime/world/regions.ts";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import type { Trip } from "../../config/runtime/geo/expected-trip.ts";
+import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts";
 
 /** How much slower a hit may become for the sake of misses. */
 export const ALMOST_AS_NEAR_MILLIS = 10;

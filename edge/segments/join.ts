@@ -1,8 +1,8 @@
 // Turns a reply that is the manifest of a large object into the object (large-response.ts). The manifest may turn out to be of no
 // use: the object was replaced, or the manifest is a copy whose bytes the data centre lacks.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { contextOf } from "../request/context.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";

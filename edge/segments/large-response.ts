@@ -5,7 +5,7 @@
 // store has all bytes of the response, so that `meridian-edge;hit` is true.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { between, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";

@@ -1,11 +1,11 @@
 // Probes an object's clock for `meridian doctor`. Meridian relies on two things when a timer is late: the event after
 // the timer's callback has the true time, and so has a reading after an overdue timer was cleared
-// (config/runtime/timers.ts, config/runtime/request-clock.ts). A computation makes two timers late, and calls to another
+// (config/runtime/time/timers.ts, config/runtime/time/request-clock.ts). A computation makes two timers late, and calls to another
 // object then show how much time has really passed. It observes, and judges nothing.
 
 import { keepBusy } from "../../config/rpc/node-facts.worker.ts";
 import type { ProbedClock } from "../../config/rpc/probe-facts.ts";
-import { NATIVE_TIMERS } from "../../config/runtime/timers.worker.ts";
+import { NATIVE_TIMERS } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 
 /** One slow call must not decide the result. */

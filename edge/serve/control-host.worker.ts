@@ -2,7 +2,7 @@
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf } from "../../config/rpc/nodes.worker.ts";
-import { hostNameOf } from "../../config/runtime/spelling/normal-host.ts";
+import { hostNameOf } from "../../config/runtime/url/normal-host.ts";
 
 /**
  * The control API's additional host in `wrangler dev`. A deployment never receives requests for it, because the

@@ -1,7 +1,7 @@
 // Which rules make a URL's response depend on the visitor's country. The requests of `explain` and `prefetch` have no
 // country unless one is given, while nearly every real visitor has one, so these tools must name the difference.
 
-import type { CountryRule } from "../../config/runtime/explanation.ts";
+import type { CountryRule } from "../../config/runtime/explain/explanation.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { actionsOf } from "../action/route-actions.ts";
 import type { Admitted } from "../request/admit.ts";

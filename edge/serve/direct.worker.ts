@@ -4,7 +4,7 @@
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import { after, bodyTimers, now } from "../../config/runtime/timers.worker.ts";
+import { after, bodyTimers, now } from "../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import { originSender, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
@@ -53,7 +53,7 @@ export function clientFor(
     // Without a queue, an upload may begin at once: no other request waits for its client.
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
     count: (metric) => noteTransition(tally, name, metric),
-    // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/timers.ts).
+    // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/time/timers.ts).
     send: (request) => originSender(env, name, origin, bodyTimers(millis(DIRECT_TICK_MILLIS)))(request),
   });
   clients.set(name, { origin, client, madeAt: now() });

@@ -1,9 +1,9 @@
 // All that an edge remembers between requests. Each request gets it from its caller, so a test or the simulator can have
 // any number of edges.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { VersionId } from "../../config/runtime/version.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";

@@ -1,8 +1,8 @@
 // What goes into a request's state machine (edge-request.ts): the request as it arrived, and everything that has an
 // effect. ports.worker.ts implements that for workerd, and the simulator for its own network.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { SlotReport } from "../../origin/admission/lent-slots.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { BeforePorts } from "../action/before.ts";

@@ -5,7 +5,7 @@
 // visitor has passed the zone's rules, but a Durable Object may be a stranger to them.
 // docs/reference/origins.md lists the requests that are refused.
 
-import type { FallbackCause } from "../../config/runtime/causes.ts";
+import type { FallbackCause } from "../../config/runtime/explain/causes.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { onlyIfCached } from "../http/reuse.ts";
 import { policyOf } from "../http/terms.ts";

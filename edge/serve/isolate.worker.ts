@@ -2,9 +2,9 @@
 // data centre (local/data-centres.worker.ts), and they have all in common except copies, crowds and clients of origins.
 
 import { perEdge } from "../../config/rpc/per-edge.worker.ts";
-import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
-import { now } from "../../config/runtime/timers.worker.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { TokenChecker } from "../../config/runtime/http/json-web-token.worker.ts";
+import { now } from "../../config/runtime/time/timers.worker.ts";
 import { RateTable } from "../action/rate-limit.ts";
 import { edgeTally } from "../observe/tally.worker.ts";
 import { Handshakes } from "../request/handshakes.ts";

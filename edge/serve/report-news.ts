@@ -2,8 +2,8 @@
 // The edge sends these reports because a shard needs its few connections for visitors. A lost one is not repeated.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { shieldOf } from "../regions/known-regions.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { contextOf } from "../request/context.ts";

@@ -6,7 +6,7 @@ import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/rpc
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { now, withRequestClock } from "../../config/runtime/timers.worker.ts";
+import { now, withRequestClock } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { ownHandlers } from "../../origin/own-code.worker.ts";
 import { clientAcceptEncoding } from "../http/accept-encoding.ts";

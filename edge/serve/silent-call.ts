@@ -2,7 +2,7 @@
 // the request (upstream/only-once.ts). Only a response that is the client's own is taken from it. A shared one has
 // outlived its lease by then. Invariant: the body of a late answer is either taken or cancelled.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { discard } from "../body/source.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import { type Content, type Referral, replyOf } from "../tier/reply.ts";

@@ -2,7 +2,7 @@
 // type and `Vary`, and the route's key, show whether browsers would get other variants. Values of Accept and classes of
 // devices are few, so those of common browsers are all requested. Languages are many: one is requested, and reported.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/http/browser-fields.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";

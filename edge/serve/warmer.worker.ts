@@ -4,7 +4,7 @@
 // wrangler.toml. Invariant: it works on one order at a time, so simultaneous refills do not add up at the origin.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { after, now } from "../../config/runtime/timers.worker.ts";
+import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import { isWorthRepeating, type Warmed, type WarmOrder, type WarmQuery } from "../../config/runtime/warming.ts";
 import { WorkerPorts } from "./ports.worker.ts";
 import { warm } from "./warm.worker.ts";

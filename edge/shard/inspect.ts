@@ -1,10 +1,10 @@
 // A shard's part of `meridian explain`: what is stored for a request, and how it would be answered. It fetches nothing,
 // returns no bodies, and affects neither eviction nor what is written to disk.
 
-import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanation.ts";
-import type { ImageReason } from "../../config/runtime/image-reasons.ts";
+import type { LearnedTraits, StoredVariant } from "../../config/runtime/explain/explanation.ts";
+import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { regionPlace } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";

@@ -2,8 +2,8 @@
 // region's shards in this isolate. It keeps no bodies, and nothing about clients.
 
 import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
+import { RecentResponses, type TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
-import { RecentResponses, type TracedResponse } from "../../config/runtime/traced-response.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/runtime/units.ts";
 import { ageAt } from "../http/terms.ts";
 import { causeOf } from "../observe/cause.ts";

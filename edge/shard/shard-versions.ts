@@ -8,6 +8,7 @@
 //   to /news, and a page stored under version 2 would stay old. A replaced version counts until no edge can have it.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis, KiB } from "../../config/runtime/units.ts";
 import {
@@ -17,7 +18,6 @@ import {
   type VersionId,
   versionIn,
 } from "../../config/runtime/version.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -4,8 +4,8 @@
 
 import { createHash, type Hash, hash } from "node:crypto";
 import { brotliDecompressSync, unzipSync, zstdDecompressSync } from "node:zlib";
+import { ZstdFrames } from "../../config/runtime/http/zstd-frames.ts";
 import { MiB } from "../../config/runtime/units.ts";
-import { ZstdFrames } from "../../config/runtime/zstd-frames.ts";
 import { concat } from "../body/body-parts.ts";
 import { flightMemory, type Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -1,5 +1,5 @@
 // Why a visitor gets a response of their own. These words appear in `Cache-Status` details, and
-// config/runtime/causes.ts explains each.
+// config/runtime/explain/causes.ts explains each.
 
 import type { StoreRefusal } from "../http/store.ts";
 

@@ -4,8 +4,8 @@
 // the region gets that response too (shard/fetch/handover.ts).
 
 import { LIMITS } from "../../config/limits.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";

@@ -6,8 +6,8 @@
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
-import type { After } from "../../config/runtime/timers.ts";
-import { after, now } from "../../config/runtime/timers.worker.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
+import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";

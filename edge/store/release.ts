@@ -2,8 +2,8 @@
 // 13 and 14), HEAD gets no body, and every response carries its facts. It decides nothing about freshness or purges:
 // the caller has just checked both.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { canReadInOrder, lengthOf, partOf, partsOf } from "../body/body-parts.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";

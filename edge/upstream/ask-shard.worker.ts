@@ -5,9 +5,9 @@
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
-import type { After } from "../../config/runtime/timers.ts";
-import { now } from "../../config/runtime/timers.worker.ts";
+import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/platform/storage-fault.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
+import { now } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { sendAlong } from "../observe/tally.worker.ts";

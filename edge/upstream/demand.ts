@@ -3,7 +3,7 @@
 // used the stored response that is being replaced. A background refresh, for which no client waits, comes after every
 // fetch for which one does.
 
-import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
+import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import type { OriginRequest } from "../../origin/ports.ts";
 import { deviceOf } from "../request/device.ts";
 import { purposeOf } from "../request/static-files.ts";

@@ -5,8 +5,8 @@ import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { NODE_FIELD, nodesOf, ownRegion, warmerOf } from "../../config/rpc/nodes.worker.ts";
 import { verifyPeer } from "../../config/rpc/peer-signature.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
-import { STORAGE_FAILED_STATUS, storageFault, storageRefusal } from "../../config/runtime/storage-fault.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { STORAGE_FAILED_STATUS, storageFault, storageRefusal } from "../../config/runtime/platform/storage-fault.ts";
 
 /**
  * Answers a peer, or refuses: 401 without a valid signature, 404 without such a node, 507 if the node's storage is

@@ -4,8 +4,8 @@
 // shared fill goes by its cache key.** Revalidations and segments then reach the origin that sent the entity tag,
 // although mirrors of a site often differ in their tags. The cache key itself does not depend on the origin.
 
+import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
-import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 import { cookieValue } from "../request/keyed-fields.ts";
 import type { UpstreamRequest } from "../tier/tier.ts";

@@ -9,9 +9,9 @@
 import { LIMITS } from "../../config/limits.ts";
 import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
-import { isOverloaded, sendAgain } from "../../config/runtime/object-fault.ts";
-import type { After } from "../../config/runtime/timers.ts";
-import { within } from "../../config/runtime/timers.worker.ts";
+import { isOverloaded, sendAgain } from "../../config/runtime/platform/object-fault.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
+import { within } from "../../config/runtime/time/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -11,11 +11,11 @@
 // would be down for a whole outage. Nor would it protect anything: a request with a made-up login passes no shard anyway.
 
 import { LIMITS } from "../../config/limits.ts";
+import { dataCentre } from "../../config/runtime/geo/data-centres.ts";
+import { nearestRegion } from "../../config/runtime/geo/expected-trip.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { COMPILED, type HandledUnder, type VersionContent, type VersionId } from "../../config/runtime/version.ts";
-import { dataCentre } from "../../config/runtime/world/data-centres.ts";
-import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -4,10 +4,10 @@
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/rpc/nodes.worker.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import type { After } from "../../config/runtime/timers.ts";
+import type { After } from "../../config/runtime/time/timers.ts";
 import { type VersionContent, type VersionId, versionContent } from "../../config/runtime/version.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { WholeVersion } from "./known-versions.ts";

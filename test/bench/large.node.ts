@@ -5,9 +5,9 @@
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { Agent, request } from "undici";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { millis } from "../../config/runtime/units.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import { Link } from "../../control-plane/local/link/link.node.ts";
 import { fetchFields } from "../fixtures/browser-fields.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";

@@ -2,8 +2,8 @@
 // stays billed for it.
 
 import { beforeAll, expect, test } from "vitest";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
 import { Run } from "./run.node.ts";
 

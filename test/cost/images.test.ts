@@ -1,7 +1,7 @@
 // Images in the deployed script, on virtual time. Visitors are in Amsterdam, and the shield is in Virginia.
 
 import { beforeAll, describe, expect, test } from "vitest";
-import { BROWSER_ACCEPT } from "../../config/runtime/browser-fields.ts";
+import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-fields.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { ImageSite } from "./image-site.node.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";

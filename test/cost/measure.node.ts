@@ -1,7 +1,7 @@
 // Measures what client requests cause, at several loads, and writes the table from which `npx meridian cost` predicts a
 // bill. `npm run cost` can take an hour. With `-- --lease 60`, it only prints two bills for that `edgeLeaseSeconds`.
 // Assumed: an event takes 1 ms, a durable write 10, an origin 80 and a response to a client 18. Messages travel as
-// config/runtime/world/distance.ts says. Requests come in visits, and a hit is in its data centre as often as an object
+// config/runtime/geo/distance.ts says. Requests come in visits, and a hit is in its data centre as often as an object
 // of that model at the same rate (visits.ts). The other hits are, as far as there are such, for objects that were first
 // requested a moment before. Such a request is usually the fill, and writes a row, so it costs more than a real hit. Half
 // of the misses are for new pages, and the others for new static files. Disks are full, so each written row also deletes
@@ -11,7 +11,7 @@ import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { EDGE_QUIET_MILLIS } from "../../config/rpc/count-pace.worker.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { billOf } from "../../control-plane/cost/bill.ts";
 import type { Load, Measured, Ratios } from "../../control-plane/cost/ratios.ts";
 import { Chance } from "../sim/chance.ts";

@@ -4,9 +4,9 @@
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
-import { dataCentre } from "../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { dataCentre } from "../../config/runtime/geo/data-centres.ts";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";

@@ -2,9 +2,9 @@
 // time. The client is in Amsterdam, and the shield in Virginia. And what a new page's many files cost a client in Sydney.
 
 import { beforeAll, expect, test } from "vitest";
+import { roundTrip } from "../../config/runtime/geo/distance.ts";
+import { REGIONS } from "../../config/runtime/geo/regions.ts";
 import { MiB } from "../../config/runtime/units.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { REGIONS } from "../../config/runtime/world/regions.ts";
 import { SEGMENTS_AHEAD } from "../../edge/segments/assemble.ts";
 import { navigationFields } from "../fixtures/browser-fields.ts";
 import { Chances } from "../sim/chance.ts";

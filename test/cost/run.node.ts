@@ -2,7 +2,7 @@
 // counted. A run is too short to fill caches as hours would. So it is told where the objects of its requests are stored,
 // and requests objects that it has put there.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type BrowserFields, navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";

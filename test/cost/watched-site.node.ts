@@ -3,7 +3,7 @@
 // control-plane/dashboard/app.browser.ts at the page's own pace. test/scenario/dashboard.test.ts checks the real page.
 
 import { hash } from "node:crypto";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
 import { type Pace, refreshPause } from "../../control-plane/dashboard/pace.ts";
 import { VIEWS, type ViewName } from "../../control-plane/dashboard/views.ts";

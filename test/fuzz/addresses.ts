@@ -2,16 +2,16 @@
 
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
-import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import { hostNameOf, normalHost } from "../../config/runtime/spelling/normal-host.ts";
-import { normalizeUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
-import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
-import { UNESCAPE_ROUNDS } from "../../config/runtime/spelling/unescaping.ts";
+import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
+import { clientNetwork, parseIpNetwork } from "../../config/runtime/geo/ip-network.ts";
+import { parseMeridianFrom } from "../../config/runtime/geo/meridian-from.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
-import { clientNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
-import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
+import { withoutAlias } from "../../config/runtime/url/host-aliases.ts";
+import { hostNameOf, normalHost } from "../../config/runtime/url/normal-host.ts";
+import { normalizeUrl, targetOfUrl, writtenTarget } from "../../config/runtime/url/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
+import { SIGNATURE_PARAMETERS } from "../../config/runtime/url/signed-url.ts";
+import { UNESCAPE_ROUNDS } from "../../config/runtime/url/unescaping.ts";
 import { isProtected } from "../../config/schema/protection.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { parsePlaces } from "../../control-plane/latency/places.ts";

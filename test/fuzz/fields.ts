@@ -3,8 +3,8 @@
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { formatClientAssertion, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
-import { dictionaryOf, listOf } from "../../config/runtime/structured.ts";
-import { groupsIn } from "../../config/runtime/tag-fields.ts";
+import { dictionaryOf, listOf } from "../../config/runtime/http/structured.ts";
+import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { ACCEPTED_FORMS, acceptedForm } from "../../edge/http/accept-encoding.ts";
 import { deltaSeconds, MAX_DELTA_SECONDS, parseCacheControl } from "../../edge/http/cache-control.ts";

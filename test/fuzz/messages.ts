@@ -3,10 +3,10 @@
 import fc from "fast-check";
 import bundled from "../../config/example.config.ts";
 import { LIMITS } from "../../config/limits.ts";
+import { readAddressRecord } from "../../config/runtime/geo/address-record.ts";
 import { parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
-import { readShape } from "../../config/runtime/read-shape.ts";
-import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
-import { readAddressRecord } from "../../config/runtime/world/address-record.ts";
+import { readShape } from "../../config/runtime/text/read-shape.ts";
+import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { bearerToken, parseTokens } from "../../control-plane/access/access.ts";
 import { mayPurge } from "../../control-plane/access/token-limits.ts";

@@ -1,6 +1,6 @@
 // Finds the errors that the source can send to a visitor, as `STATUS code`, by the forms in which they are written.
 
-import { PURGE_NOT_HERE } from "../../config/runtime/purge-methods.ts";
+import { PURGE_NOT_HERE } from "../../config/runtime/http/purge-methods.ts";
 import { originFailed } from "../../edge/tier/failures.ts";
 import { FAILURES, type OriginError, originFailure } from "../../origin/failure.ts";
 import { type SourceFile, withoutComments } from "../tidy/source-tree.ts";

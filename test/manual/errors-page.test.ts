@@ -15,7 +15,7 @@ describe("the page of errors", () => {
     expect(errorsPage()).not.toContain("docs/");
   });
 
-  test("has each code and status of the source once, and no other (add it to config/runtime/errors.ts)", () => {
+  test("has each code and status of the source once, and no other (add it to config/runtime/explain/errors.ts)", () => {
     const sent = new Set([...errorsIn(readTree(".ts")), ...originErrors()]);
     const listed = Object.values(ERROR_SECTIONS).flatMap((texts) =>
       Object.entries(texts).map(([code, [status]]) => `${status} ${code}`),

@@ -8,7 +8,7 @@ import {
   OUTDATED_CAUSES,
   UNCACHED_CAUSES,
   UNUSABLE_CAUSES,
-} from "../../config/runtime/causes.ts";
+} from "../../config/runtime/explain/causes.ts";
 import {
   ACTION_ERRORS,
   type ErrorTexts,
@@ -17,8 +17,8 @@ import {
   REGION_ERRORS,
   REQUEST_ERRORS,
   SEGMENT_ERRORS,
-} from "../../config/runtime/errors.ts";
-import { IMAGE_REASONS } from "../../config/runtime/image-reasons.ts";
+} from "../../config/runtime/explain/errors.ts";
+import { IMAGE_REASONS } from "../../config/runtime/explain/image-reasons.ts";
 import { STALE_AFTER_MILLIS } from "../../edge/shard/cached-request.ts";
 import { code, linked, sentence, table } from "./markdown.ts";
 
@@ -134,7 +134,7 @@ export function errorsPage(): string {
     ),
   ];
   const note =
-    "<!-- `npm run pages` generates this page from config/runtime/errors.ts, causes.ts and image-reasons.ts. -->";
+    "<!-- `npm run pages` generates this page from config/runtime/explain/errors.ts, causes.ts and image-reasons.ts. -->";
   const parts = ["# Errors and misses", note, INTRODUCTION, "## Errors", ERRORS, ...errors];
   return `${[...parts, "## Causes of misses", CAUSES, ...causes, "## Expired responses", STALE, ...images].join("\n\n")}\n`;
 }

@@ -3,7 +3,7 @@
 // comment or none: then the object is one setting, whose comment describes it as a whole. Each table follows an example.
 
 import type { z } from "zod";
-import { REGION_IDS } from "../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../config/runtime/geo/regions.ts";
 import { actionsSchema, ownActionsSchema } from "../../config/schema/action-schema.ts";
 import { imagesSchema } from "../../config/schema/image-schema.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";

@@ -1,7 +1,7 @@
 // Supervision of an origin's body while it is read: which side pauses, for how long, and the consequence.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { after } from "../../config/runtime/timers.worker.ts";
+import { after } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { ORIGIN_READER_GONE_MILLIS, ORIGIN_READER_REST_MILLIS, watchBody } from "../../origin/body.worker.ts";
 

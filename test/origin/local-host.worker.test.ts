@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { after } from "../../config/runtime/timers.worker.ts";
+import { after } from "../../config/runtime/time/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { asReached, originSender } from "../../origin/fetch.worker.ts";
 

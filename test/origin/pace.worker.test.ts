@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
-import { after } from "../../config/runtime/timers.worker.ts";
+import { after } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { watchBody } from "../../origin/body.worker.ts";
 import { Pace } from "../../origin/pace.ts";

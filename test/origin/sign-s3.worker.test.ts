@@ -3,8 +3,8 @@
 
 import { expect, test } from "vitest";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { after } from "../../config/runtime/timers.worker.ts";
-import { USER_AGENT } from "../../config/runtime/user-agent.ts";
+import { USER_AGENT } from "../../config/runtime/http/user-agent.ts";
+import { after } from "../../config/runtime/time/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import { sentSecrets } from "../../config/schema/secrets.ts";

@@ -5,7 +5,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { NodeObject } from "../../config/rpc/node-object.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
-import { after, now } from "../../config/runtime/timers.worker.ts";
+import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { serve } from "../../edge/serve/serve.worker.ts";
 import script from "./fixture/patient.worker.ts";

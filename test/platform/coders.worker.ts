@@ -2,7 +2,7 @@
 // is `/ACTION/ENCODING`.
 
 import { createHash } from "node:crypto";
-import { after, sleep } from "../../config/runtime/timers.worker.ts";
+import { after, sleep } from "../../config/runtime/time/timers.worker.ts";
 import { bytes, MiB } from "../../config/runtime/units.ts";
 import { once, sourceOf } from "../../edge/body/body-parts.ts";
 import { type Body, type ByteSource, unsized } from "../../edge/body/source.ts";

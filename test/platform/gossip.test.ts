@@ -4,7 +4,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { depthOf } from "../../config/rpc/call-depth.ts";
-import { REGION_IDS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { REGION_IDS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { type Changes, type Platform, SITE, startPlatform } from "./fixture/platform.node.ts";
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { type Grant, signatureParameters, signedUrlText } from "../../config/runtime/spelling/signed-url.ts";
+import { type Grant, signatureParameters, signedUrlText } from "../../config/runtime/url/signed-url.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
 import { type Listener, listen } from "./fixture/relay.node.ts";

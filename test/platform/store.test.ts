@@ -3,8 +3,8 @@
 
 import type { ServerResponse } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { fillBytes } from "../../origin/example/large-file.ts";
 import type { Received } from "./fixture/client.node.ts";
 import { CACHEABLE, type Site, useSite } from "./fixture/site.node.ts";

@@ -2,8 +2,8 @@
 // or changed in the type is an error in formats.ts until the format says the same. Durations and instants have formats
 // of their own, so a change of unit is one, too.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Bytes, EpochMillis, Millis, Seconds } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ControlEvent, MembershipEvent, MinVersion, Scope } from "../../control-plane/purge/event.ts";
 import type { Settles } from "../../control-plane/purge/settle.ts";
 import type { Dot } from "../../control-plane/purge/vector.ts";

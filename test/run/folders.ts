@@ -23,7 +23,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "config/runtime/metrics/": scenarios("alerts traces"),
   "config/runtime/stored/": scenarios("migrations upgrade restart"),
   "config/runtime/telemetry/": scenarios("traces"),
-  "config/runtime/world/": scenarios("places local/data-centres"),
+  "config/runtime/geo/": scenarios("places local/data-centres"),
 
   "control-plane/": [...scenarios("control-plane"), "platform/scenarios"],
   "control-plane/api/": scenarios("control-plane one-cdn drain local/tokens"),

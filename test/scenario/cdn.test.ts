@@ -2,9 +2,9 @@
 // test depends on time.
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
-import type { LiveRegion } from "../../config/runtime/explanation.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { NAVIGATION_LINES } from "../../config/runtime/http/browser-fields.ts";
 import type { TailEvent } from "../../control-plane/api/observe/tail.ts";
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";

@@ -4,7 +4,7 @@
 // returns as a new incarnation.
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { Chances } from "../sim/chance.ts";
 import { Book } from "./soak/book.ts";

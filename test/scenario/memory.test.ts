@@ -3,7 +3,7 @@
 
 import { afterEach, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
-import { sharesOf } from "../../config/runtime/memory-budget.ts";
+import { sharesOf } from "../../config/runtime/platform/memory-budget.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { BODY_MEMORY_BYTES } from "../../edge/body/memory-pool.ts";
 import { REQUEST_BYTES } from "../../edge/shard/shard.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { storageFault } from "../../config/runtime/storage-fault.ts";
+import { storageFault } from "../../config/runtime/platform/storage-fault.ts";
 import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 
 const SECOND = { version: 2, notes: 1000, first: 1, migrations: 1 };

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
 import { type Answer, cacheStatusOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 

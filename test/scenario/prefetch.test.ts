@@ -5,7 +5,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
 import { type PrefetchLine, type PrefetchResult, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
 import { PREFETCH_CONCURRENCY } from "../../control-plane/api/prefetch.worker.ts";
 import { navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";

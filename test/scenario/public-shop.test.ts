@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare, type RequestInit, Response } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import example from "../../config/example.config.ts";
-import { limitOfResponse } from "../../config/runtime/plan-limits.ts";
+import { limitOfResponse } from "../../config/runtime/platform/plan-limits.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { makeToken } from "../../control-plane/deploy/secrets/new-token.node.ts";
 import { COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";

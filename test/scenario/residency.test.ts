@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type Asking, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 import { filesWith, LinkRecorder, memoriesWith } from "./residency/search.node.ts";
 

@@ -4,7 +4,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { ConfigState } from "../../control-plane/api/rollout/schemas.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 

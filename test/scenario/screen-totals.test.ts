@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
-import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
+import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import type { StatsAnswer } from "../../control-plane/api/observe/stats.ts";
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";

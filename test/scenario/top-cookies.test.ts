@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { adviceLines } from "../../config/runtime/advice.ts";
+import { adviceLines } from "../../config/runtime/explain/advice.ts";
 import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/costly-cookies.ts";
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";

@@ -1,9 +1,9 @@
 // The data centre of a region's clients in the simulation: isolates that come and go, and their store. Each request runs
 // the production state machine (edge/serve/edge-request.ts). This file has its ports and its client, who may disconnect.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
 import { addMillis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import { hasReplicas } from "../../config/schema/origin-group.ts";
 import type { Config, Origin as OriginConfig } from "../../config/schema/schema.ts";

@@ -3,8 +3,8 @@
 // which `hub/peers/peers.ts` has in production, are simplified here, since a thousand whole hubs do not fit into one
 // process. Time is counted in rounds of one message each. All randomness comes from the seed.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { lacking, sortEvents, withEvents } from "../../control-plane/hub/gossip/exchange.ts";
 import { areFew, chooseTargets, sample } from "../../control-plane/hub/gossip/fan-out.ts";
 import { PeerVectors, reportedVectors } from "../../control-plane/hub/gossip/peer-vectors.ts";

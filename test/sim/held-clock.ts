@@ -3,7 +3,7 @@
 // one counts from the reading. Timers fire in order, one in each turn. On a busy machine they are late, while messages
 // still arrive. The production code's `Timers` and `RequestClock` run on top of this.
 
-import type { RequestClockPorts } from "../../config/runtime/request-clock.ts";
+import type { RequestClockPorts } from "../../config/runtime/time/request-clock.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Life } from "./links.ts";
 import type { Scheduler } from "./scheduler.ts";

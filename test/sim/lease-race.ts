@@ -4,8 +4,8 @@
 // shard and its lease, the edge. The link from the hub to its shard only carries answers, since there would be no race
 // otherwise.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { bytes, epochMillis, MiB, type Millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { HubCore } from "../../control-plane/hub/hub.ts";
 import type { HubPorts, Timer } from "../../control-plane/hub/ports.ts";

@@ -4,7 +4,7 @@
 // A request for a page may take minutes, so its caller cannot tell a lost message from a slow origin. As in TCP, its
 // connection is reset some seconds after the loss.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Body, ByteSource } from "../../edge/body/source.ts";
 import type { Chances } from "./chance.ts";
 import type { Plan } from "./plan.ts";

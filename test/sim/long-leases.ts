@@ -3,7 +3,7 @@
 // another configuration. No route serves while cut off, so hubs wait no longer than they must.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Chance } from "./chance.ts";
 import { MAX_DRIFT, type Plan, type Step } from "./plan.ts";
 import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";

@@ -1,7 +1,7 @@
 // Families with several regions that do not reach each other, in groups that change. Meanwhile hubs lose their logs, or
 // a deploy adds or removes regions (families.ts).
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { majorityOf } from "../../control-plane/membership/majority.ts";
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";

@@ -3,7 +3,7 @@
 // something is published and purged while requests for it are in flight and a link or a node fails. A plan is data, so
 // a failing one can be shortened.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";

@@ -3,8 +3,8 @@
 // are reduced to the purges that have reached each region. Events: a request arrives, a message is delivered, a body
 // ends, a purge is issued, a region gets it. Everything in between is production code.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { bytes, epochMillis, MiB, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { validate } from "../../config/schema/validate.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";

@@ -1,7 +1,7 @@
 // An origin with two replicas that lag, and the families that use it (families.ts). The production code chooses the
 // servers (edge/upstream/replicas.ts). Trying them in turn is imitated.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type { Chance } from "./chance.ts";
 import { PRIMARY } from "./origin.ts";

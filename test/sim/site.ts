@@ -3,10 +3,10 @@
 // timeouts of its fetches in production.
 
 import { LIMITS } from "../../config/limits.ts";
-import { RequestClock } from "../../config/runtime/request-clock.ts";
-import { type After, Timers } from "../../config/runtime/timers.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { RequestClock } from "../../config/runtime/time/request-clock.ts";
+import { type After, Timers } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../../edge/limits.ts";
 import type { Patience } from "../../edge/upstream/only-once.ts";
 import type { Chances } from "./chance.ts";

@@ -1,6 +1,6 @@
 // The parts from which families make their runs: two regions, clocks as far apart as allowed, and steps at given times.
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { Chance } from "./chance.ts";
 import { type Clock, MAX_DRIFT, type RegionPlan, type Step } from "./plan.ts";

@@ -1,6 +1,6 @@
 // Families in which a client must read its own write, although a node is away or has been replaced (families.ts).
 
-import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Chance } from "./chance.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
 import { BEGINS, FAR, inOrder, NEAR, regionOf, several } from "./steps.ts";

@@ -174,7 +174,8 @@ describe("fetches of external addresses", () => {
 
   test("bypass that cache also if they are for keys or facts", () => {
     expect(cachedFetches(tree)).toEqual([]);
-    const keys = (init: string) => file("config/runtime/json-web-token.worker.ts", `await fetch(url, { ${init} });`);
+    const keys = (init: string) =>
+      file("config/runtime/http/json-web-token.worker.ts", `await fetch(url, { ${init} });`);
     expect(cachedFetches(keys("cf: { cacheTtl: -1 }"))).toHaveLength(1);
     expect(cachedFetches(keys('cache: "no-store"'))).toEqual([]);
   });

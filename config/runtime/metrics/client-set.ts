@@ -2,8 +2,8 @@
 // sets one of 16 bits for its address, and one of 14 for its User-Agent. That is far too coarse to identify anybody.
 // Sets are joined with `|`. Two addresses may look like one, but one never looks like two.
 
+import { clientNetwork } from "../geo/ip-network.ts";
 import { hash32 } from "../hash.ts";
-import { clientNetwork } from "../world/ip-network.ts";
 
 const ADDRESS_BITS = 16;
 const AGENT_BITS = 14;

@@ -2,7 +2,7 @@
 // a meter's history. They are no metric, because a label would multiply the series.
 // Invariant: the keys are the countries of the world and XX, so a table has about 250 entries at most.
 
-import { countryPlace } from "../world/country-places.ts";
+import { countryPlace } from "../geo/country-places.ts";
 import { excludedMember } from "./hit-ratio.ts";
 
 export interface CountryCounts {

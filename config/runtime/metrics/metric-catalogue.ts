@@ -54,7 +54,7 @@ export const LABEL_VALUES = {
   result: ["found", "absent", "written", "skipped", "late", "invalid", "failed"],
   /** Why an edge has asked the origin in place of a shard. */
   reason: ["shards-unavailable", "shard-overloaded", "no-free-connection", "shard-challenged"],
-  /** An image was `made`, its original was `unchanged`, or why there is no result (../image-reasons.ts). */
+  /** An image was `made`, its original was `unchanged`, or why there is no result (../explain/image-reasons.ts). */
   image: [
     "made",
     "unchanged",

@@ -12,7 +12,7 @@ export interface Miss {
   /** With the query parameters in the cache key. A long value is replaced by its hash. */
   readonly url: string;
   readonly route: string;
-  /** As in config/runtime/causes.ts. */
+  /** As in config/runtime/explain/causes.ts. */
   readonly cause: string;
   /** What the request asked for. */
   readonly wants: "asset" | "download" | "embedded" | "events" | "page";

@@ -6,7 +6,7 @@
 // with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
 
 import { memoizedFor } from "../../runtime/memoized.ts";
-import { normalizePart } from "../../runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../runtime/url/normal-url.ts";
 import type { Actions } from "../action-schema.ts";
 import { allCovered, methodsCovered, patternCovers } from "../covering.ts";
 import { GUARDING } from "../protection.ts";

@@ -2,7 +2,7 @@
 // headers, cookies and query parameters, and the values that Meridian compares or sends. HTTP allows a header named
 // `x-amz-*`, so the schema does too, but no origin sends one.
 
-import { isSlip } from "../../runtime/slip.ts";
+import { isSlip } from "../../runtime/text/slip.ts";
 import type { Actions } from "../action-schema.ts";
 import { below, placesOf, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";

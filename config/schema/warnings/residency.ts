@@ -1,8 +1,8 @@
 // Finds servers that take a route's requests out of its `residency`, which restricts only the caches. A backup is easily
 // overlooked until an outage. If the origin itself is outside, requests are meant to leave. A server needs a `place` to be judged.
 
-import { roundTrip } from "../../runtime/world/distance.ts";
-import { type Coordinates, REGION_IDS, type RegionId } from "../../runtime/world/regions.ts";
+import { roundTrip } from "../../runtime/geo/distance.ts";
+import { type Coordinates, REGION_IDS, type RegionId } from "../../runtime/geo/regions.ts";
 import { originGroup } from "../origin-group.ts";
 import { regionPlace } from "../places.ts";
 import type { Report } from "../rules.ts";

@@ -2,8 +2,8 @@
 // It reports only certain cases. Several routes often share one `actions` object, so a redirect or a rewrite gets a
 // warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
-import { normalizePart } from "../../runtime/spelling/normal-url.ts";
-import { isSpared, sparedBy } from "../../runtime/spelling/spared-paths.ts";
+import { normalizePart } from "../../runtime/url/normal-url.ts";
+import { isSpared, sparedBy } from "../../runtime/url/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
 import { allCovered, methodsCovered, PatternIndex, patternCovers } from "../covering.ts";
 import { below, type Report } from "../rules.ts";

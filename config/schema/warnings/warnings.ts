@@ -2,7 +2,7 @@
 // accepted them, and a path such as `/users/:id` can be meant literally. Each warning says what to write instead. Only
 // commands run these checks, so the Worker carries none of them.
 
-import { printable } from "../../runtime/printable.ts";
+import { printable } from "../../runtime/text/printable.ts";
 import type { Report } from "../rules.ts";
 import type { Config } from "../schema.ts";
 import { formatPath } from "../schema-errors.ts";

@@ -6,7 +6,7 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import { type Bucket, secondsUntil, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import { type Bucket, secondsUntil, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import type { AppliedLimit } from "./rate-limit-fields.ts";

@@ -3,7 +3,7 @@
 // spreads its quota over the window is never refused. The draft's version of March 2025 or later has these two fields,
 // in this form.
 
-import type { Bucket, Rate } from "../../../config/runtime/token-bucket.ts";
+import type { Bucket, Rate } from "../../../config/runtime/time/token-bucket.ts";
 
 /** A limit that applied to a request, and its bucket afterwards. */
 export interface AppliedLimit {

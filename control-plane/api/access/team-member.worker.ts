@@ -3,8 +3,8 @@
 // name can, so that nobody can pose as a person.
 
 import type { Context } from "hono";
-import type { CheckedToken, TokenIssuer } from "../../../config/runtime/json-web-token.worker.ts";
-import { isPlain } from "../../../config/runtime/printable.ts";
+import type { CheckedToken, TokenIssuer } from "../../../config/runtime/http/json-web-token.worker.ts";
+import { isPlain } from "../../../config/runtime/text/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { type ApiProblem, problem } from "../problems.ts";

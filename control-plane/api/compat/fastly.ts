@@ -2,7 +2,7 @@
 // schemes, since Fastly's own cache key has none. It decides nothing about tokens.
 
 import * as z from "zod";
-import { readShape } from "../../../config/runtime/read-shape.ts";
+import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { readJson } from "../json-body.ts";
 import { type ApiProblem, type ProblemCode, problem, type Result, refusedFor } from "../problems.ts";

@@ -1,4 +1,4 @@
-// Advice for more hits in the control API's answers. config/runtime/advice.ts has the same as a type, and as text.
+// Advice for more hits in the control API's answers. config/runtime/explain/advice.ts has the same as a type, and as text.
 
 import * as z from "zod";
 

@@ -1,7 +1,7 @@
 // What `status` and the dashboard say of the bytes that Meridian and the origin have sent. Bodies are counted by their
 // announced length. A sum that leaves some out is never shown as exact, because it would overstate what the cache saves.
 
-import { formatPlural } from "../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../config/runtime/text/wording.ts";
 
 /** Releases up to 0.20.0 do not say how many responses their sums leave out. */
 type ByteCounts = {

@@ -1,8 +1,13 @@
 // The answer of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
 
 import * as z from "zod";
-import { COUNTRY_RULES, MEMORY_ONLY, NOT_COPIED_BECAUSE, NOT_WARMED } from "../../../config/runtime/explanation.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import {
+  COUNTRY_RULES,
+  MEMORY_ONLY,
+  NOT_COPIED_BECAUSE,
+  NOT_WARMED,
+} from "../../../config/runtime/explain/explanation.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
 import { explainedShardSchema } from "./ring-schemas.ts";

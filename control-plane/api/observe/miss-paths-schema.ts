@@ -1,7 +1,7 @@
 // The part of `GET /v1/config` from which the dashboard's map draws the path of a miss.
 
 import * as z from "zod";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 
 const region = z.enum(REGION_IDS);
 

@@ -1,7 +1,7 @@
 // Where a configuration sends misses, by the rules that shards follow (config/schema/shields.ts). It lists each region's
 // shields in order, and leaves it to the reader to skip those that are lost. Routes that never cache have no misses.
 
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { nearestFirst } from "../../../config/schema/origin-group.ts";
 import { originPlace, regionPlace, regionsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";

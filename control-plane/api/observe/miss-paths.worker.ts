@@ -1,8 +1,8 @@
 // The paths of misses under a version of the configuration. A version never changes, so an isolate reads an applied one
 // from a hub once, and the deployed one not at all.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { configOfVersion } from "../../../config/version/settings.ts";
 import type { KnownVersion } from "../../hub/rollout/messages.ts";

@@ -3,11 +3,11 @@
 
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { maskedUrl } from "../../../config/runtime/metrics/masked-url.ts";
 import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { limitsOf, mayExplain } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";

@@ -2,8 +2,8 @@
 // whose hub is silent is unreachable, regardless of what other hubs heard last.
 
 import type { z } from "zod";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { instant } from "../../../config/runtime/units.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { HubState } from "../../hub/commands.ts";

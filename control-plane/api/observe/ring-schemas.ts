@@ -1,7 +1,7 @@
 // Schemas of a region's shards: as a client requests them, and as the API shows them.
 
 import * as z from "zod";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { shardsSchema } from "../../../config/schema/shard-weights.ts";
 
 const weights = z.array(z.number());

@@ -3,12 +3,12 @@
 // side. So a good morning hides no fault, and a repair ends one with the next visits. A scanner's 404s alone are no
 // fault, however many they are, and neither are one client's refusals.
 
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { addressesIn, type ClientSet, hasOneAddress } from "../../../config/runtime/metrics/client-set.ts";
 import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
 import { isRefusal, mainCauseOf, recentRequestsOf, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
-import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { pathStart } from "../../../config/runtime/url/normal-url.ts";
 
 /** Errors in a row after which a URL is broken. Visitors return to a URL, and a scanner tries each once or twice. */
 const REPEATED = 3;

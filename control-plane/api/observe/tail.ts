@@ -4,14 +4,14 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { HIT_SOURCES } from "../../../config/runtime/metrics/hit-source.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/runtime/metrics/tail.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
-import { readShape } from "../../../config/runtime/read-shape.ts";
+import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import { type EpochMillis, instant, type Millis, millis } from "../../../config/runtime/units.ts";
-import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { hostAllowed, isLimited } from "../../access/token-limits.ts";
 

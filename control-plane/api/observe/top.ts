@@ -3,13 +3,13 @@
 // estimates: of a sample under load, and halved every ten minutes.
 
 import * as z from "zod";
-import type { Advice, WithheldAdvice } from "../../../config/runtime/advice.ts";
-import { explainCause, MEASURED } from "../../../config/runtime/causes.ts";
-import { errorText } from "../../../config/runtime/errors.ts";
+import type { Advice, WithheldAdvice } from "../../../config/runtime/explain/advice.ts";
+import { explainCause, MEASURED } from "../../../config/runtime/explain/causes.ts";
+import { errorText } from "../../../config/runtime/explain/errors.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { HAZARD_KINDS } from "../../../config/runtime/metrics/hazard.ts";
 import { excludedMember, hitRatioOf, listedRatioOf } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/runtime/metrics/tops.ts";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited, mayRead } from "../../access/token-limits.ts";

@@ -1,10 +1,10 @@
 // The answer of `GET /v1/requests/{id}`: how each tier that took part answered a recent request, and why.
 
 import * as z from "zod";
-import { explainCause } from "../../../config/runtime/causes.ts";
-import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { instant } from "../../../config/runtime/units.ts";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
 

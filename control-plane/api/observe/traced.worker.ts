@@ -1,7 +1,7 @@
 // GET /v1/requests/{id}: asks every shard and meter for a recent response. They remember the last ones only, in memory.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { mayRead } from "../../access/token-limits.ts";

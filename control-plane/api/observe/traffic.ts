@@ -4,15 +4,15 @@
 // limited token gets only its URLs and their sums.
 
 import * as z from "zod";
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
 import { excludedIn, excludedMember, type HitCounts } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
 import { hitsOf, mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
-import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import { type EpochMillis, epochMillis, instant } from "../../../config/runtime/units.ts";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { pathStart } from "../../../config/runtime/url/normal-url.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited, mayRead } from "../../access/token-limits.ts";
 import type { ActivationSummary } from "../../hub/rollout/messages.ts";

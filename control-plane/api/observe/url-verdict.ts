@@ -1,8 +1,8 @@
 // Answers "is this URL cached, and if not, why?" in a sentence, from its explanation. `meridian explain` and the
 // dashboard both begin with it. Only types are imported from the schemas, so the dashboard contains no schema library.
 
-import { explainCause, generalRemedyOf } from "../../../config/runtime/causes.ts";
-import { errorText } from "../../../config/runtime/errors.ts";
+import { explainCause, generalRemedyOf } from "../../../config/runtime/explain/causes.ts";
+import { errorText } from "../../../config/runtime/explain/errors.ts";
 import type { ApiExplanation } from "./explanation.ts";
 import { failuresOf } from "./site-fault.ts";
 import type { TrafficAnswer } from "./traffic.ts";

@@ -3,9 +3,9 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import { withoutAlias } from "../../../config/runtime/spelling/host-aliases.ts";
-import { normalizeUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
+import { withoutAlias } from "../../../config/runtime/url/host-aliases.ts";
+import { normalizeUrl, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { parseDot } from "../../purge/vector.ts";

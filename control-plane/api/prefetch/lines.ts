@@ -2,7 +2,7 @@
 // remaining URLs. Nothing else of a prefetch is stored.
 
 import * as z from "zod";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 
 const region = z.enum(REGION_IDS);
 const count = z.int().min(0);

@@ -1,9 +1,9 @@
 // What a prefetch is asked to do, and what it needs from its surroundings. The control API provides the ports
 // (../prefetch.worker.ts), and tests provide fakes.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Chunks, Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PrefetchLine } from "./lines.ts";
 
 /** A validated request, with normalized URLs. */

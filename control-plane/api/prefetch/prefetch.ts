@@ -4,9 +4,9 @@
 // returned.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Warmed } from "../../../config/runtime/warming.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PrefetchLine } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";
 import { warmFollowing } from "./site-urls.ts";

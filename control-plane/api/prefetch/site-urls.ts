@@ -2,7 +2,7 @@
 // the site by its own host, or by a public one that this deployment does not serve, as in a local run. Every result has
 // the host that the caller asked for, so nothing that an origin writes can direct a prefetch to another site.
 
-import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchPorts } from "./ports.ts";
 

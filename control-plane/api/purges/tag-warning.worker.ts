@@ -2,8 +2,8 @@
 // purge is complete, and removes nothing. The warning needs proof: every region's meter must answer that it knows of
 // none (control-plane/meter/ledger.ts). A meter that is silent, late or unsure prevents the warning, never the purge.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { TagsAnswer } from "../../meter/ledger.ts";
 import type { Scope } from "../../purge/event.ts";

@@ -1,9 +1,9 @@
 // Chooses what a refill fetches: the most requested URLs that its purges match, each in the regions that had requests for
 // it. URLs are matched by the same keys as stored responses, and by the tags of their latest response.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type PopularUrl, tagCode, tagCodesOf } from "../../../config/runtime/metrics/popular-urls.ts";
 import type { WarmQuery } from "../../../config/runtime/warming.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Receipt } from "../../hub/commands.ts";
 import { probesOf, purgeTarget } from "../../purge/purge-target.ts";
 

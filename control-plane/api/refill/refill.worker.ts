@@ -5,10 +5,10 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import { COUNTS_DEPLOYED_MILLIS } from "../../../config/rpc/count-pace.worker.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { gone, type PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Warmed, WarmOrder, WarmQuery } from "../../../config/runtime/warming.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { authorize, type TokenRecord } from "../../access/access.ts";
 import { isLimited, mayRead } from "../../access/token-limits.ts";
 import type { Receipt } from "../../hub/commands.ts";

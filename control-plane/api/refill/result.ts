@@ -2,9 +2,9 @@
 // nothing to warm, as a deployment may intend. It is a failure if the origin or Meridian could not do its part.
 // Invariant: a visit is warm only if every variant that its visitors used is stored.
 
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Warmed } from "../../../config/runtime/warming.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PrefetchLine, PrefetchResult } from "../prefetch/lines.ts";
 import { countIn, lineOf } from "../prefetch/prefetch.ts";
 import { PrefetchRun } from "../prefetch/prefetch-run.ts";
@@ -22,7 +22,7 @@ export type RefillLine =
 /** Statuses below 500 by which an origin asks for another attempt. They say nothing about the page. */
 const TRY_LATER: ReadonlySet<number> = new Set([408, 425, 429]);
 const FORBIDDEN: ReadonlySet<number> = new Set([401, 402, 403, 407, 451]);
-/** Causes by which a response itself rules out sharing (config/runtime/causes.ts). Others pass, such as `settling`. */
+/** Causes by which a response itself rules out sharing (config/runtime/explain/causes.ts). Others pass, such as `settling`. */
 const NOT_SHARED: ReadonlySet<string> = new Set([
   ...["private", "no-store", "no-freshness", "never-usable", "personal", "cookie", "set-cookie", "authorization"],
   ...["vary", "vary-withheld", "must-understand", "status", "event-stream", "too-large", "too-many-tags"],

@@ -1,9 +1,9 @@
 // The answer of `GET /v1/config`, put together from the hubs' answers. The hub of the region that tries a version knows
 // the trial's counts; everything else is the same at all of them.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import { type VersionId, versionIn } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import type { RequestCounts } from "../../hub/rollout/trial.ts";
 import type { ConfigState } from "./schemas.ts";

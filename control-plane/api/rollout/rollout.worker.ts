@@ -2,11 +2,11 @@
 // selects the region that tries it first. The hubs do the rest, so a client may disconnect.
 
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
 import { instant, KiB, MiB, seconds } from "../../../config/runtime/units.ts";
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";

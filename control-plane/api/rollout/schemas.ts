@@ -2,8 +2,8 @@
 // by the configuration's own schema (docs/reference/settings.md), and checked by it.
 
 import * as z from "zod";
-import { isPlain } from "../../../config/runtime/printable.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
+import { isPlain } from "../../../config/runtime/text/printable.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 import { missPathsSchema } from "../observe/miss-paths-schema.ts";

@@ -1,8 +1,8 @@
 // `meridian audit`: who did what through the control API, when, from where, and with which outcome.
 
 import type { Command } from "commander";
-import { someOf } from "../../../config/runtime/wording.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
+import { someOf } from "../../../config/runtime/text/wording.ts";
 import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";

@@ -4,7 +4,7 @@
 // words or files, after a dash options, else commands or arguments.
 
 import { Argument, type Command, type Option } from "commander";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { quoted, shellWord } from "../../input/shell-word.ts";
 import { installedFile } from "../../package/locations.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";

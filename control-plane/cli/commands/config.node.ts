@@ -2,7 +2,7 @@
 // carry a change out, so it continues if this command ends early; `config history` then shows how it went.
 
 import type { Command } from "commander";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import type { FixedSettings } from "../../../config/version/fixed-settings.ts";
 import { whyTooLarge } from "../../../config/version/size.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";

@@ -1,4 +1,4 @@
-// `meridian distances`: the table of emulated round-trip times between regions, from config/runtime/world/distance.ts.
+// `meridian distances`: the table of emulated round-trip times between regions, from config/runtime/geo/distance.ts.
 // Prints only; it needs no running deployment.
 
 import type { Command } from "commander";
@@ -7,8 +7,8 @@ import {
   FIBRE_KILOMETRES_PER_MILLI,
   PATH_FACTOR,
   roundTrip,
-} from "../../../config/runtime/world/distance.ts";
-import { REGION_IDS, REGIONS } from "../../../config/runtime/world/regions.ts";
+} from "../../../config/runtime/geo/distance.ts";
+import { REGION_IDS, REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { columnsOf, wrap } from "../text/wrap.node.ts";
 
 /** Adds `distances` to the program. */

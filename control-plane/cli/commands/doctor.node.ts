@@ -4,7 +4,7 @@
 
 import type { Command } from "commander";
 import { allRoutes, openOrigins } from "../../../config/deployment/platform-settings.ts";
-import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";

@@ -3,8 +3,8 @@
 // how that was answered. It calls the API, which asks no origin and stores nothing for it.
 
 import type { Command } from "commander";
-import { NAVIGATION_LINES } from "../../../config/runtime/browser-fields.ts";
-import { ASK_THE_ADVISOR } from "../../../config/runtime/causes.ts";
+import { ASK_THE_ADVISOR } from "../../../config/runtime/explain/causes.ts";
+import { NAVIGATION_LINES } from "../../../config/runtime/http/browser-fields.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { TracedRequest } from "../../api/observe/traced.ts";
 import { ROUTES } from "../../api/routes.ts";

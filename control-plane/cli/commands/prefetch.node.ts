@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { listedUrls, type PrefetchPart, partsOf } from "../../api/prefetch/prefetch-run.ts";
 import { shellWord } from "../../input/shell-word.ts";
 import { clientPlace, whyNoPlace } from "../../latency/places.ts";

@@ -3,8 +3,8 @@
 
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import { shardsSchema } from "../../../config/schema/shard-weights.ts";
 import { ROUTES } from "../../api/routes.ts";

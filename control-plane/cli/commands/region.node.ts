@@ -6,7 +6,7 @@
 
 import type { Command } from "commander";
 import type { z } from "zod";
-import { isRegionId, REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { isRegionId, REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { regionSchema } from "../../api/schemas.ts";

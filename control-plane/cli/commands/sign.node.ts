@@ -1,11 +1,13 @@
 // `meridian sign URL`: signs a URL, or a whole folder, for a route with `signed` (format:
-// config/runtime/spelling/signed-url.ts). It asks no server and reads no configuration: the secret comes from the environment,
+// config/runtime/url/signed-url.ts). It asks no server and reads no configuration: the secret comes from the environment,
 // under the name that the configuration uses, so that it does not appear in the shell's history. It prints the URL, or
 // with --cookie the cookie's value.
 
 import { createHmac } from "node:crypto";
 import { type Command, InvalidArgumentError } from "commander";
-import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { parseIpAddress } from "../../../config/runtime/geo/ip-address.ts";
+import { clientNetwork } from "../../../config/runtime/geo/ip-network.ts";
+import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import {
   type Grant,
   KEY_ID,
@@ -15,9 +17,7 @@ import {
   signatureParameters,
   signedTarget,
   signedUrlText,
-} from "../../../config/runtime/spelling/signed-url.ts";
-import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
-import { clientNetwork } from "../../../config/runtime/world/ip-network.ts";
+} from "../../../config/runtime/url/signed-url.ts";
 import { bareValue } from "../../input/bare-value.ts";
 import { EXIT } from "../exit-codes.ts";
 import { instantIn } from "../option-values.node.ts";

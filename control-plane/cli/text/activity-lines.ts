@@ -1,8 +1,8 @@
 // The lines that `meridian up` prints in a terminal while it runs: one for each request, and own code's `console.log`.
 // Beyond what a person can read, a second's further lines are summed up in one.
 
-import { withoutSignature } from "../../../config/runtime/spelling/signed-url.ts";
-import { formatPlural } from "../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../config/runtime/text/wording.ts";
+import { withoutSignature } from "../../../config/runtime/url/signed-url.ts";
 import type { Activity } from "../../local/events.ts";
 import { formatDuration } from "./measures.ts";
 

@@ -4,7 +4,7 @@
 
 import { randomInt } from "node:crypto";
 import pc from "picocolors";
-import { printable } from "../../../config/runtime/printable.ts";
+import { printable } from "../../../config/runtime/text/printable.ts";
 
 export type Colours = ReturnType<typeof pc.createColors>;
 

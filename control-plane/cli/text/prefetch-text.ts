@@ -1,8 +1,8 @@
 // The result of a prefetch or a refill for people: how much is warm, and how much is not. The commands add the reason
 // for each URL.
 
+import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { bytes } from "../../../config/runtime/units.ts";
-import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { PrefetchResult } from "../../api/prefetch/lines.ts";
 import { LIST_LIMITS } from "../../lists/limits.ts";
 import { formatBytes } from "./measures.ts";

@@ -1,7 +1,7 @@
 // A region's shards in words, and a change under way.
 
 import type { z } from "zod";
-import { formatPlural } from "../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import type { regionSchema } from "../../api/schemas.ts";
 

@@ -1,8 +1,8 @@
 // The shares of a region's keys, as `region shards` prints them. They follow from the weights alone, so the command
 // line counts them itself, also for a CDN of an earlier release.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { keyShares, movedShare } from "../../../config/runtime/ring-shares.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatShare } from "./measures.ts";
 import { drawTable, right } from "./table.node.ts";

@@ -1,8 +1,8 @@
 // Says why an address cannot be measured, and what to do: each kind of reason has its own code for `--json` and its own
 // exit code, so that a script can distinguish an expired certificate from a site that is down.
 
-import { explainLimit } from "../../../config/runtime/plan-limits.ts";
-import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { explainLimit } from "../../../config/runtime/platform/plan-limits.ts";
+import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { challengeAdvice } from "../../client/cloudflare-challenge.ts";
 import { shellWord } from "../../input/shell-word.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";

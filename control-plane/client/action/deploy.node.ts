@@ -4,7 +4,7 @@
 
 import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
-import { printable } from "../../../config/runtime/printable.ts";
+import { printable } from "../../../config/runtime/text/printable.ts";
 import { decodeText } from "../../input/decode-text.web.ts";
 import { batchesOf, fieldsOf, withoutForeignHosts } from "../../lists/batches.ts";
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";

@@ -1,7 +1,7 @@
 // Who did what, and which tokens exist. Both are only read here: `meridian token` creates and revokes tokens.
 
 import type { JSX } from "preact";
-import { someOf } from "../../../config/runtime/wording.ts";
+import { someOf } from "../../../config/runtime/text/wording.ts";
 import type { Answers } from "../answers.ts";
 import { formatAgo, formatDate } from "../format.ts";
 import { instantOf } from "../model.ts";

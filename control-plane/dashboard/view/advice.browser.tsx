@@ -8,7 +8,7 @@ import {
   adviceTerms,
   type WithheldAdvice,
   withheldLine,
-} from "../../../config/runtime/advice.ts";
+} from "../../../config/runtime/explain/advice.ts";
 import { prose } from "./prose.browser.tsx";
 
 /** A list with an item for each piece of advice. */

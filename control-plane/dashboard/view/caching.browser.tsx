@@ -2,7 +2,7 @@
 // come from clients and origins: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
-import { isAdvised, MEASURED } from "../../../config/runtime/causes.ts";
+import { isAdvised, MEASURED } from "../../../config/runtime/explain/causes.ts";
 import { listedCauseOf, listedRatioOf } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";

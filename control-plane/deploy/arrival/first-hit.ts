@@ -1,9 +1,9 @@
 // Shows that a new deployment caches: requests a site's first page as a guest until it is a hit, and else one of the
 // page's files. Pure. It reports only what `Cache-Status` said, and a miss never fails the deployment.
 
-import { BROWSER_ACCEPT, type Destination } from "../../../config/runtime/browser-fields.ts";
-import { explainCause } from "../../../config/runtime/causes.ts";
-import { explainLimit, hintsWithoutHits, limitOfResponse } from "../../../config/runtime/plan-limits.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import { BROWSER_ACCEPT, type Destination } from "../../../config/runtime/http/browser-fields.ts";
+import { explainLimit, hintsWithoutHits, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { cacheStatusOf, missCauseOf } from "../../doctor/site/misses.ts";
 import { linksOfPage } from "../../site/page-links.ts";

@@ -2,7 +2,7 @@
 // to have become worse fails.** Any other error is a doubt, which `deploy` reports: an access rule or a team's own code
 // may refuse on purpose, and an API may have no first page.
 
-import { explainLimit, limitOfResponse } from "../../../config/runtime/plan-limits.ts";
+import { explainLimit, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { resolved } from "../../site/response.ts";

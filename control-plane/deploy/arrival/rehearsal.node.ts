@@ -4,7 +4,7 @@
 
 import { RUN_TOKEN_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { bareValue } from "../../input/bare-value.ts";
 import { ACCESS_VARIABLES, ApiClient } from "../../operations/client.node.ts";

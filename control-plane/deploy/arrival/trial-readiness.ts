@@ -4,7 +4,7 @@
 // A trial has no visitors who would wait, and no zone whose settings could help. arrival.ts checks production.
 
 import { DEPLOYMENT_FIELD, type DeploymentMatch } from "../../../config/deployment/deployment-check.ts";
-import { explainLimit, isDaily, limitOfResponse } from "../../../config/runtime/plan-limits.ts";
+import { explainLimit, isDaily, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { isChallenge, WORKERS_DEV_CHALLENGE_ADVICE } from "../../client/cloudflare-challenge.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";

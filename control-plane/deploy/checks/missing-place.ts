@@ -2,7 +2,7 @@
 // order fetches for all others. `deploy`, `doctor` and `latency` report that in the same words, and never as an error.
 
 import { originKind, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
-import { REGIONS } from "../../../config/runtime/world/regions.ts";
+import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { shieldedOrigins } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 

@@ -7,7 +7,7 @@ import {
   type PlatformSettings,
   sectionOf,
 } from "../../../config/deployment/platform-settings.ts";
-import { IMAGES_BINDING } from "../../../config/runtime/images-binding.ts";
+import { IMAGES_BINDING } from "../../../config/runtime/platform/images-binding.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";

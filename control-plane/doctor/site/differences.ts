@@ -3,7 +3,7 @@
 // route's actions ask for are no differences. Of status, redirect, type, language and content only the first difference
 // is reported, because the later ones follow from it.
 
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { isImage } from "../../../edge/request/image-url.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
 import { languageOf } from "../../site/page-facts.ts";

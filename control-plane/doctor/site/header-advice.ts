@@ -1,7 +1,7 @@
 // Names the request header by which an origin chooses its response. The evidence is the origin's own answers to
 // requests that differ in one header. A header that the origin or the route already declares is never blamed.
 
-import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { targetsOf } from "../../../edge/http/terms.ts";
 import { fieldsOf, variesBy } from "../../site/response.ts";

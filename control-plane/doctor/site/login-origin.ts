@@ -2,7 +2,7 @@
 // may replace the public name with the origin's own, which is wrong for an origin that is configured with the public
 // one. Invariant: the setting alone is never a finding, because it is right for an origin that knows no other name.
 
-import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { presentedName } from "../../../config/schema/presented-name.ts";
 import { type AskServer, loginHostOf, refusesLoginsFrom } from "../../site/login-library.ts";
 import { generatorOf, hasLogin, postTargetsIn } from "../../site/page-facts.ts";

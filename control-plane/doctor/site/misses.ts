@@ -1,9 +1,9 @@
 // Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The remedies are the advisor's
-// (hit-advice.ts), or else those that every site has (config/runtime/causes.ts). A miss without a remedy is intended.
+// (hit-advice.ts), or else those that every site has (config/runtime/explain/causes.ts). A miss without a remedy is intended.
 // Meridian cannot tell why two bodies differ, and names what the visitor sent. Equal requests to the origin can.
 
-import { type Advice, adviceBody, adviceHeading } from "../../../config/runtime/advice.ts";
-import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/causes.ts";
+import { type Advice, adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
+import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/explain/causes.ts";
 import { mediaTypeOf, type SeenResponse, variesBy } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./observation.ts";

@@ -1,7 +1,7 @@
 // Reports images that `doctor` has got as originals on a route with `images`, by the reason in `Cache-Status`.
 // It needs no earlier traffic, and also sees the reasons that only an edge knows. Harmless reasons are not reported.
 
-import { IMAGE_REASONS, isImageFault } from "../../../config/runtime/image-reasons.ts";
+import { IMAGE_REASONS, isImageFault } from "../../../config/runtime/explain/image-reasons.ts";
 import { originalsAdvice } from "../../api/observe/findings.ts";
 import { type CheckResult, warning } from "../check-result.ts";
 import type { ObservedUrl } from "./observation.ts";

@@ -7,8 +7,8 @@
 import * as z from "zod";
 import { originKind } from "../../../config/deployment/platform-settings.ts";
 import { PROBE_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
-import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";

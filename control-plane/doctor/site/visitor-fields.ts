@@ -1,7 +1,7 @@
 // The headers that a URL's visitors send and its refused fills lack, for the doctor's own requests. The CDN keeps only
 // their names, so the values are guesses. That finds a header whose presence the origin requires, as against forgery.
 
-import type { Advice } from "../../../config/runtime/advice.ts";
+import type { Advice } from "../../../config/runtime/explain/advice.ts";
 
 /** Each costs the origin one more request. */
 const MAX_FIELDS = 7;

@@ -1,7 +1,7 @@
 // Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
 // the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../../site/agents.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";

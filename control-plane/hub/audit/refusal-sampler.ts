@@ -4,7 +4,7 @@
 // tries.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import { type Bucket, type Rate, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import { type Bucket, type Rate, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 
 /** Names whose refusals are counted apart. Only valid tokens have names. */

@@ -2,8 +2,8 @@
 // determine which hubs lack events, and so whether work is pending; a hub that lacks nothing is never called. A
 // region's new incarnation starts from its own report, since its predecessor's log is gone.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { covers, coversAll, type Dot, type HubId, join, type Vector } from "../../purge/vector.ts";
 import type { ExchangeRequest, HeldVectors, Holders, RegionSet } from "../../purge/wire.ts";
 import { sample } from "./fan-out.ts";

@@ -1,8 +1,8 @@
 // Tells the operator and their authors which purges made the purge set widen older ones, because its hashes overflowed.
 // Shards widen the same ones.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ControlEvent, PurgeEvent, Scope } from "../../purge/event.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";

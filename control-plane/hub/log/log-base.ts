@@ -1,8 +1,8 @@
 // The base of a hub's log, which replaces dropped events: the parts needed in memory, and its replacement by a later
 // one. compaction.ts decides when and how much is dropped.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type MembershipState, NO_MEMBERSHIP_STATE } from "../../membership/membership-state.ts";
 import { joinSettles, type Settles } from "../../purge/settle.ts";
 import { covers, EMPTY_VECTOR, type Vector } from "../../purge/vector.ts";

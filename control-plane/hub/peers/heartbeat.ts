@@ -7,9 +7,9 @@
 // while cut off.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { quorumOf } from "../../membership/majority.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";

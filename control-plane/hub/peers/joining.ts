@@ -11,8 +11,8 @@
 //    complete. If most of the earlier regions or their logs are gone, the hub waits for all that are left, and purges
 //    everything.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { majorityOf, quorumOf, regionSet, regionsIn } from "../../membership/majority.ts";
 import { covers } from "../../purge/vector.ts";
 import type { ExchangeResponse, JoiningWith, RegionSet } from "../../purge/wire.ts";

@@ -7,8 +7,8 @@
 // A hub that finds an open claim of an earlier log of its region assumes a permit of a minute that lacks every purge. In case
 // no claim is left, a new log also assumes one of the deployed length.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSet } from "../../membership/majority.ts";
 import { covers, coversAll, type HubId, join, regionOf, type Vector } from "../../purge/vector.ts";
 import type { ExchangeResponse } from "../../purge/wire.ts";

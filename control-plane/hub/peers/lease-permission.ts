@@ -17,8 +17,8 @@
 // the log, because an idle isolate may be dropped, and its memory outlives writes that never became durable.
 
 import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { majorityOf, quorumOf, regionSet } from "../../membership/majority.ts";
 import type { ExchangeResponse, RegionSet } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";

@@ -2,8 +2,8 @@
 // dropped events. It also notices by a message that this hub's log is an old copy, which may lack complete purges, and
 // whose next dots may be in use. It only reads the log and derived state.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "../../purge/vector.ts";
 import type { Base, ExchangeRequest, RegionSet } from "../../purge/wire.ts";
 import { type Batch, lacking } from "../gossip/exchange.ts";

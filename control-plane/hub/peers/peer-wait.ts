@@ -1,10 +1,10 @@
 // Waits for something that only other hubs can bring about, such as a second copy of a purge. In a deployment, a timeout
-// ends the wait. A local run lifts its timeouts (config/runtime/waits.ts), and would wait ten minutes for a hub whose
+// ends the wait. A local run lifts its timeouts (config/runtime/time/waits.ts), and would wait ten minutes for a hub whose
 // process is gone. So there the wait ends once each other hub has answered or refused one more exchange. A hub that is
 // merely slow is still waited for.
 
+import { ENDLESS_MILLIS } from "../../../config/runtime/time/waits.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { ENDLESS_MILLIS } from "../../../config/runtime/waits.ts";
 import type { Condition } from "../wait-until.ts";
 import type { Peers } from "./peers.ts";
 

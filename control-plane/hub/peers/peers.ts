@@ -2,9 +2,9 @@
 // comparing vectors. Work is pending while a hub may lack events of this one; then an alarm is set, with growing
 // pauses. An idle hub sends only its heartbeat. The ledger stores events; `gossip/` chooses targets and content.
 
+import { isRegionId, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { remembered } from "../../../config/runtime/memoized.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
 import {

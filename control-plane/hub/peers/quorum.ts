@@ -4,9 +4,9 @@
 // another hub stored the purge after it had met the new log, its report names that log, and the report of the earlier
 // one does not count.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { majorityOf, regionSet } from "../../membership/majority.ts";
 import { covers, type Dot, formatDot, type HubId, regionOf } from "../../purge/vector.ts";
 import type { RegionSet } from "../../purge/wire.ts";

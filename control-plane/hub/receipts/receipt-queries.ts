@@ -2,9 +2,9 @@
 // into the next one, so that hundreds of waiting clients cost a few messages. The region may hold a query open until
 // its purges are applied; the number of open queries and of purges in each is bounded.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { remembered } from "../../../config/runtime/memoized.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
 import type { AwaitResponse } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";

@@ -6,9 +6,9 @@
 //   POST /versions        VersionCommand   -> RolloutState with the new version, or RolloutRefusal
 //   POST /rollout/end     EndTrialCommand  -> RolloutState
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import type { ActiveVersions, VersionContent, VersionId } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Message } from "../messages.ts";
 import type { RequestCounts } from "./trial.ts";
 

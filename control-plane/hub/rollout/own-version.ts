@@ -4,9 +4,9 @@
 // after a shard confirmed it, except for hits under a long lease. When both are over, the version is in force.
 
 import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { type ActiveVersions, COMPILED, type VersionId, versionIn } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import {
   activationForAll,
   activationsOf,

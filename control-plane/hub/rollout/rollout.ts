@@ -3,7 +3,8 @@
 // ask it for something, so an idle hub does nothing: without requests there is nothing to judge.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { storageFault } from "../../../config/runtime/storage-fault.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import { storageFault } from "../../../config/runtime/platform/storage-fault.ts";
 import {
   between,
   type EpochMillis,
@@ -20,7 +21,6 @@ import {
   versionContent,
   versionIn,
 } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { permittedLeaseOf } from "../../../config/schema/edge-lease.ts";
 import type { Settings } from "../../../config/version/settings.ts";
 import { activationsOf, type MembershipState, versionsOf } from "../../membership/membership-state.ts";

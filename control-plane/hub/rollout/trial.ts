@@ -2,10 +2,10 @@
 // clients with a status of 400 or more: a wrong route often answers 404. Errors of origins are counted in all regions,
 // because the region that tries the version reaches most origins through a shield elsewhere.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { parseSeriesKey } from "../../../config/runtime/metrics/tally.ts";
 import { type EpochMillis, type Millis, type Seconds, toMillis } from "../../../config/runtime/units.ts";
 import type { VersionId } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Dot } from "../../purge/vector.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 

@@ -5,7 +5,7 @@ import { stat } from "node:fs/promises";
 import * as z from "zod";
 import { upgradeLatencyReport } from "../../../config/legacy/outputs.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
-import { readShape } from "../../../config/runtime/read-shape.ts";
+import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import { readText } from "../../input/read-text.node.ts";
 import { LATENCY_LIMITS } from "../limits.ts";

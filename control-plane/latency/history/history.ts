@@ -4,7 +4,7 @@
 
 import * as z from "zod";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
-import { readShape } from "../../../config/runtime/read-shape.ts";
+import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { quantile } from "../compare/quantiles.ts";
 import { PROBE_KINDS, type ProbeKind } from "../plan.ts";

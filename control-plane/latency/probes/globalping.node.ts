@@ -5,7 +5,7 @@
 
 import { Agent, request } from "undici";
 import * as z from "zod";
-import { readShape } from "../../../config/runtime/read-shape.ts";
+import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import type { LoadClock } from "../load.ts";
 import { notesOn } from "../notes.ts";

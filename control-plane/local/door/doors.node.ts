@@ -13,11 +13,11 @@ import {
   signedText,
 } from "../../../config/rpc/client-assertion.ts";
 import { DATA_CENTRE_FIELD } from "../../../config/rpc/emulated-edges.ts";
+import { nearestDataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import type { Coordinates, RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { Waits } from "../../../config/runtime/time/waits.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { Waits } from "../../../config/runtime/waits.ts";
-import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import type { Barrier } from "./barrier.node.ts";
 import { createDoor, type DoorOptions } from "./door.node.ts";

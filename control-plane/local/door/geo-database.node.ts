@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { Reader, type Response } from "maxmind";
-import { type AddressRecord, readAddressRecord } from "../../../config/runtime/world/address-record.ts";
+import { type AddressRecord, readAddressRecord } from "../../../config/runtime/geo/address-record.ts";
 
 /** The address database that comes with the dependencies: countries only, under a free licence. */
 export const GEO_DATABASE = fileURLToPath(

@@ -2,10 +2,10 @@
 // at the least emulated distance first, then the others. Residency and preferences are the edge's decision: like the
 // network that it emulates, the front door has no routes.
 
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
-import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
-import { type Coordinates, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { parseIpAddress } from "../../../config/runtime/geo/ip-address.ts";
+import { parseMeridianFrom } from "../../../config/runtime/geo/meridian-from.ts";
+import { type Coordinates, REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 
 /** A region's state for the front door. */
 export interface Door {

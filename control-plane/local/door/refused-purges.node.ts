@@ -8,7 +8,7 @@ import {
   RELAY_ADVICE,
   reportedMethod,
   SENT_METHOD_FIELD,
-} from "../../../config/runtime/purge-methods.ts";
+} from "../../../config/runtime/http/purge-methods.ts";
 
 /** Methods that one run reports on the screen, each once. Real senders use two or three. */
 const NOTICED_METHODS = 8;

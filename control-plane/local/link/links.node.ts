@@ -3,9 +3,9 @@
 // (link.node.ts), and can be cut. An origin on another machine adds its real distance.
 
 import type { Destinations } from "../../../config/rpc/emulated-edges.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { type Coordinates, isRegionId, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { type Coordinates, isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionPlace } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { type Cut, type Impairment, Link, type LinkOptions } from "./link.node.ts";

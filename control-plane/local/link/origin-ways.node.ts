@@ -3,7 +3,7 @@
 // leads elsewhere, because the runtime keeps its connections.
 
 import { isDeepStrictEqual } from "node:util";
-import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Coordinates, RegionId } from "../../../config/runtime/geo/regions.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config } from "../../../config/schema/schema.ts";

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getWorkerRegistry, resolveDevRegistryPath } from "miniflare";
-import { BINDING_SERVER_FIELD, type Chain, type Outcome } from "../../../config/runtime/test-run.ts";
+import { BINDING_SERVER_FIELD, type Chain, type Outcome } from "../../../config/runtime/testing/test-run.ts";
 import { HOST, leadingTo, Runtime, type RuntimeOptions, type RuntimeWorker, type Wiring } from "../runtime.node.ts";
 import { Repetition, type RuntimeLine, screenText } from "../supervision/runtime-lines.ts";
 

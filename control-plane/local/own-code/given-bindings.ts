@@ -3,7 +3,7 @@
 // Invariants: none replaces a binding of the local run itself, and no notice contains a value.
 
 import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
-import { IMAGES_BINDING } from "../../../config/runtime/images-binding.ts";
+import { IMAGES_BINDING } from "../../../config/runtime/platform/images-binding.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";

@@ -4,7 +4,7 @@
 
 import { join } from "node:path";
 import { kCurrentWorker, type Request, Response, type V4WorkerOptions } from "miniflare";
-import type { Chain, Outcome } from "../../../config/runtime/test-run.ts";
+import type { Chain, Outcome } from "../../../config/runtime/testing/test-run.ts";
 import { leadingTo, type Wiring } from "../runtime.node.ts";
 import type { GivenBindings, StubMethods } from "./given-bindings.ts";
 

@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { printable } from "../../../config/runtime/printable.ts";
+import { printable } from "../../../config/runtime/text/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { moduleFile, shown } from "../../package/locations.node.ts";

@@ -3,8 +3,8 @@
 // allows. A route restricted to regions that do not participate could not be served, so such a run is refused before it
 // starts.
 
-import { joinAliases } from "../../../config/runtime/spelling/host-aliases.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import { joinAliases } from "../../../config/runtime/url/host-aliases.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, regionSchema } from "../../../config/schema/schema.ts";
 import type { RunSettings, StartedFrom } from "../state/state-files.ts";

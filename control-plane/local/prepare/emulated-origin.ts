@@ -2,7 +2,7 @@
 // without the CDN and the note of `meridian latency` all follow this. An origin without any place would be next door to
 // every visitor, and no CDN could be faster than that.
 
-import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Coordinates, RegionId } from "../../../config/runtime/geo/regions.ts";
 import { configuredShields, regionPlace, regionsOf } from "../../../config/schema/places.ts";
 import type { Config, Origin } from "../../../config/schema/schema.ts";
 

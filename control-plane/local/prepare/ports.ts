@@ -1,7 +1,7 @@
 // The ports of a local run. All are at fixed offsets from the front door's, so that several runs can coexist and a
 // region keeps its port when others are left out.
 
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 
 /** The default port of the front door. */
 export const DEFAULT_FRONT_DOOR = 8787;

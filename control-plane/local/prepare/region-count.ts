@@ -2,8 +2,8 @@
 // the most of the world. Regions named by the user are never reduced. Pure: memory is an argument.
 
 import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type Bytes, MiB } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 
 /**
  * A region's process once its cache is full, with the default `memoryMiB`. The rest is the runtime's: isolates, SQLite's

@@ -1,7 +1,7 @@
 // Finds a key that one object of a configuration's module has twice. JavaScript keeps the last value without a word, so
 // a pasted `key: { ... }` vanishes if the route has another below it. Only the source shows that. In JSON it is an error.
 
-import { printable } from "../../../config/runtime/printable.ts";
+import { printable } from "../../../config/runtime/text/printable.ts";
 import { sourceOf } from "../../package/import-configuration.node.ts";
 
 /** A line for each repeated key in these files, with both places. Never rejects. */

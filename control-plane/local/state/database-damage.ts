@@ -5,7 +5,7 @@
 // only log, or two of them, may be all that is left of a receipt: then the start is refused, and the user decides.
 // Nothing stale would be served either way, since every cache starts empty.
 
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 
 /** An unusable database file, or a file in place of a folder of databases. */
 export interface DamagedDatabase {

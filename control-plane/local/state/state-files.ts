@@ -1,9 +1,9 @@
 // Validates the small files of the state folder: secrets and the record of a run. Files are truncated by full disks and
 // power failures, and edited by hand. Pure: state-folder.node.ts reads them and moves them aside.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { planMigration, type StoredFormat } from "../../../config/runtime/stored/format.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 
 /** How this run differs from the configuration file. */
 export interface RunSettings {

@@ -5,7 +5,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { constants, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT } from "../../package/locations.node.ts";

@@ -1,9 +1,9 @@
-// Tells the user that an origin relies on a field which a deployment may not get (config/runtime/lost-fields.ts). Every
+// Tells the user that an origin relies on a field which a deployment may not get (config/runtime/http/lost-fields.ts). Every
 // region reports that, and again after each restart; the user reads it once for each origin and field.
 
 import { existsSync } from "node:fs";
+import { type FieldLoss, lossText } from "../../../config/runtime/http/lost-fields.ts";
 import { readLogLine } from "../../../config/runtime/log-line.ts";
-import { type FieldLoss, lossText } from "../../../config/runtime/lost-fields.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";

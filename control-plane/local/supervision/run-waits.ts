@@ -1,8 +1,8 @@
-// Decides how the processes of a run wait for each other (config/runtime/waits.ts), and keeps its regions informed.
+// Decides how the processes of a run wait for each other (config/runtime/time/waits.ts), and keeps its regions informed.
 // Invariant: the last message that a region gets has the latest decision.
 
-import type { Waits } from "../../../config/runtime/waits.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { Waits } from "../../../config/runtime/time/waits.ts";
 
 export interface WaitsPorts {
   /** Set if the regions' script has these waits for good, as in tests. The regions then get no messages. */

@@ -1,8 +1,8 @@
 // Brings a local run's routes and origins in line with its file, unless an applied version is newer (newer-word.ts).
 // It calls a region's own control port, because the doors are closed during a start and a restart.
 
+import { ENDLESS_MILLIS } from "../../../config/runtime/time/waits.ts";
 import { SAVED_COMMENT } from "../../../config/runtime/version.ts";
-import { ENDLESS_MILLIS } from "../../../config/runtime/waits.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { type ApiAnswer, ApiClient } from "../../operations/client.node.ts";

@@ -3,8 +3,8 @@
 // and a pair of routes looks only at the rules that remain.
 
 import { memoizedFor } from "../../../config/runtime/memoized.ts";
-import { normalizePart } from "../../../config/runtime/spelling/normal-url.ts";
-import { sparedBy } from "../../../config/runtime/spelling/spared-paths.ts";
+import { normalizePart } from "../../../config/runtime/url/normal-url.ts";
+import { sparedBy } from "../../../config/runtime/url/spared-paths.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { type RedirectList, redirectListsOf } from "../../../config/schema/site-actions.ts";
 import { patternsFor } from "./route-pairs.ts";

@@ -3,8 +3,8 @@
 // Invariant: no pair that a request can have is left out. A pair that none can have may be included, if only the
 // meaning of two different conditions rules it out.
 
-import { normalizePart } from "../../../config/runtime/spelling/normal-url.ts";
-import { unescapedOnce } from "../../../config/runtime/spelling/unescaping.ts";
+import { normalizePart } from "../../../config/runtime/url/normal-url.ts";
+import { unescapedOnce } from "../../../config/runtime/url/unescaping.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 

@@ -2,7 +2,7 @@
 // A data centre that reaches no region may know only the deployed one (docs/reference/operating.md). **Decided: in doubt, a change
 // is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
 
-import { networkSet } from "../../../config/runtime/world/ip-network.ts";
+import { networkSet } from "../../../config/runtime/geo/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";

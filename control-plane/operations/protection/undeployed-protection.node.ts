@@ -2,8 +2,8 @@
 // both from the control API, because the file on this machine may be neither. A deployment of other routes ends the
 // version, and so the notice. The notice never changes an exit code.
 
+import { someOf } from "../../../config/runtime/text/wording.ts";
 import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/runtime/version.ts";
-import { someOf } from "../../../config/runtime/wording.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
 import { checkSettings } from "../written-settings.ts";

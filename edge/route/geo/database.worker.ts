@@ -4,8 +4,8 @@
 // wrong results without an error.
 
 import { Reader, type Response } from "maxmind";
-import { type AddressRecord, readAddressRecord } from "../../../config/runtime/world/address-record.ts";
-import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
+import { type AddressRecord, readAddressRecord } from "../../../config/runtime/geo/address-record.ts";
+import { parseIpAddress } from "../../../config/runtime/geo/ip-address.ts";
 import type { Database } from "./locate.ts";
 
 /** The global that `nodejs_compat` provides, which the platform's types omit. */

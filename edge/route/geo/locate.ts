@@ -2,12 +2,12 @@
 // address in the MaxMind database, or else the place of the region that it reached. The result always names its source.
 // Which facts are trusted has been decided before (request/client.ts).
 
-import type { AddressRecord } from "../../../config/runtime/world/address-record.ts";
-import { isContinent } from "../../../config/runtime/world/continents.ts";
-import { countryPlace } from "../../../config/runtime/world/country-places.ts";
-import { dataCentre, nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import type { AddressRecord } from "../../../config/runtime/geo/address-record.ts";
+import { isContinent } from "../../../config/runtime/geo/continents.ts";
+import { countryPlace } from "../../../config/runtime/geo/country-places.ts";
+import { dataCentre, nearestDataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { parseMeridianFrom } from "../../../config/runtime/geo/meridian-from.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Place } from "./place.ts";
 
 /** The client's place in `request.cf`, as text. Country T1 is Tor, XX is unknown. */

@@ -1,9 +1,9 @@
 // Where a client is: a point, and the source of that information. locate.ts creates places, choose-region.ts uses them,
 // and `explain` shows the source, so that a guess is not mistaken for a fact.
 
-import type { Continent } from "../../../config/runtime/world/continents.ts";
-import type { DataCentre } from "../../../config/runtime/world/data-centres.ts";
-import type { Coordinates } from "../../../config/runtime/world/regions.ts";
+import type { Continent } from "../../../config/runtime/geo/continents.ts";
+import type { DataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import type { Coordinates } from "../../../config/runtime/geo/regions.ts";
 
 /** A client's place. Country and continent are absent if only a point is known. */
 export interface Place {

@@ -2,7 +2,7 @@
 // explanation runs the same code as a request, but counts for no client. So rate limits and waiting rooms, which depend
 // on earlier requests, let it pass.
 
-import type { Explanation } from "../../../config/runtime/explanation.ts";
+import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Before, BeforePorts } from "../../action/before.ts";
 import { RateTable } from "../../action/rate-limit.ts";

@@ -1,7 +1,7 @@
 // Says whether edges may keep a copy of a response, and what the next request in the client's data centre would get.
 // An edge has no address, so none is asked: this follows from the route, and from what the region's shard has stored.
 
-import type { EdgeTier, NotCopied } from "../../../config/runtime/explanation.ts";
+import type { EdgeTier, NotCopied } from "../../../config/runtime/explain/explanation.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import type { Admitted } from "../../request/admit.ts";

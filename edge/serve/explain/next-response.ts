@@ -1,8 +1,8 @@
 // Says in one sentence what the next request to a region would get, from what its shard and the shield have stored.
 
-import { explainCause } from "../../../config/runtime/causes.ts";
-import type { Explanation, LiveRegion, StoredVariant } from "../../../config/runtime/explanation.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import type { Explanation, LiveRegion, StoredVariant } from "../../../config/runtime/explain/explanation.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Inspection } from "../../shard/inspect.ts";
 
 /**

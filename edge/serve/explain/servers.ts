@@ -1,9 +1,9 @@
 // Which server of an origin with `replicas` would get a request, and why. The request passes the real rules
 // (upstream/replicas.ts), and is not sent. Rules that need the replica's answer can only be named.
 
-import type { ReplicaChoice } from "../../../config/runtime/explanation.ts";
+import type { ReplicaChoice } from "../../../config/runtime/explain/explanation.ts";
+import type { Coordinates } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import type { Coordinates } from "../../../config/runtime/world/regions.ts";
 import type { PrimaryReason } from "../../http/cache-status.ts";
 import { Fields } from "../../http/fields.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";

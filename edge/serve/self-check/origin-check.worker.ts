@@ -1,9 +1,9 @@
 // Requests a response again that a store has just answered, and counts whether the origin now sends another version
 // (origin-check.ts). The client does not wait for that. The region then stores the present version.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addTop } from "../../../config/runtime/metrics/tops.ts";
-import { now } from "../../../config/runtime/timers.worker.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { now } from "../../../config/runtime/time/timers.worker.ts";
 import { discard } from "../../body/source.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { keyedUrl } from "../../observe/record.ts";

@@ -6,7 +6,7 @@
 
 import { log } from "../../../config/runtime/log.worker.ts";
 import type { Tally } from "../../../config/runtime/metrics/tally.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { type EvictionCounts, noEvictions } from "../../store/eviction-counts.ts";
 import type { DiskUsage } from "../cache-usage.ts";

@@ -4,7 +4,7 @@
 // Notes are rows with negative ids, which lookups and eviction skip. They have a fixed number of slots, chosen by hash.
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
-import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import { type Bucket, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import { type Bytes, type EpochMillis, KiB } from "../../../config/runtime/units.ts";
 import type { ScoutNote } from "../../sharing/predictor.ts";
 import type { DiskCacheRow, DiskCacheRows } from "./row.ts";

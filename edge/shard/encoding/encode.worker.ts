@@ -17,9 +17,9 @@ import {
   gzipSync,
   zstdCompressSync,
 } from "node:zlib";
-import type { After } from "../../../config/runtime/timers.ts";
+import { cutAfterFrames, endOfFrame } from "../../../config/runtime/http/zstd-frames.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { type Bytes, KiB, MiB, millis } from "../../../config/runtime/units.ts";
-import { cutAfterFrames, endOfFrame } from "../../../config/runtime/zstd-frames.ts";
 import { concat, lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { waitFor } from "../../body/in-flight.ts";

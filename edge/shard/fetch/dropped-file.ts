@@ -5,8 +5,8 @@
 // Under `pageSeconds` this cache itself serves pages that name the old files. So there any script or style sheet stays
 // for as long as such a page can. That counts from the first 404, because a page may be much newer than its stored files.
 
-import { partsOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { type EpochMillis, type Millis, seconds, toMillis } from "../../../config/runtime/units.ts";
+import { partsOfUrl } from "../../../config/runtime/url/normal-url.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { once } from "../../body/body-parts.ts";
 import { discard, NO_BODY } from "../../body/source.ts";

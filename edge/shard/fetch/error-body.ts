@@ -1,7 +1,7 @@
 // Reads the body of an origin's error, so that every request that waited for the fill can send it. The length need not
 // be announced. A body that is too large or too slow stays a stream with all its bytes, which only one request can read.
 
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { KiB, MiB, millis } from "../../../config/runtime/units.ts";
 import { readAhead } from "../../../origin/read-ahead.ts";
 import { flightMemory, type Hold } from "../../body/flight-memory.ts";

@@ -17,12 +17,12 @@
 //
 // A fetch that no edge can take over, as on a route with `residency`, waits for as long as its request lasts.
 
+import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { LentSlot, Urgency } from "../../../origin/ports.ts";
 import { NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";

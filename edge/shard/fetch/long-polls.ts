@@ -2,7 +2,7 @@
 // owners, and each would otherwise send a scout of its own, which doubles a round's wait (sharing/paths.ts).
 // It is repeated in every round, because an idle shard forgets. A lost message costs one scout.
 
-import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import { type Bucket, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { withoutContent } from "../../sharing/outline.ts";

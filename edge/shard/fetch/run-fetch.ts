@@ -2,7 +2,7 @@
 // never revives a body that was purged in the meantime. If the response varies by a header that the fill omitted, the
 // fetch is repeated with it. A response that differs from what visitors got is not shared (sharing/agreement.ts).
 
-import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { targetOfUrl } from "../../../config/runtime/url/normal-url.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { discard } from "../../body/source.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";

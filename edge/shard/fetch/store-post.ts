@@ -3,7 +3,7 @@
 // anything its one sender put in, and only the origin vouches that it is for everyone. The POST itself is always
 // forwarded.
 
-import { normalizeUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { hasExplicitLifetime, hasPageLifetime } from "../../http/freshness.ts";

@@ -6,10 +6,10 @@ import { askNode } from "../../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { isolateName } from "../../../config/rpc/node-facts.worker.ts";
 import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
-import { isOverloaded } from "../../../config/runtime/object-fault.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import { isOverloaded } from "../../../config/runtime/platform/object-fault.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type {
   ChangedRequest,

@@ -3,10 +3,10 @@
 // evicted, the others would wait for ever.
 
 import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { ActiveVersions } from "../../../config/runtime/version.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";

@@ -3,7 +3,7 @@
 // the reloads of a key go in *rounds*. Ann's starts one. Bob and Eve arrive during it, so they wait and share the next.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { waitFor } from "../../body/in-flight.ts";

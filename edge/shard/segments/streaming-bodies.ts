@@ -6,7 +6,7 @@
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { BodyBuffer } from "../../body/body-buffer.ts";
 import type { Hold } from "../../body/flight-memory.ts";

@@ -1,7 +1,7 @@
 // A request for a segment with everything derived from it, and what a shard needs to answer one. All clients share a
 // segment, so the request keeps the fields that select the representation and drops those that belong to one client.
 
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";

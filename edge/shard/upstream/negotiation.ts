@@ -6,7 +6,7 @@
 // fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every encoding.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";

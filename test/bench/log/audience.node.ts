@@ -2,10 +2,10 @@
 // looked up in the installed list of countries, and never leave the process.
 
 import { fileURLToPath } from "node:url";
-import { countryPlace } from "../../../config/runtime/world/country-places.ts";
-import { dataCentres, nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { greatCircle } from "../../../config/runtime/world/distance.ts";
-import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
+import { countryPlace } from "../../../config/runtime/geo/country-places.ts";
+import { dataCentres, nearestDataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { greatCircle } from "../../../config/runtime/geo/distance.ts";
+import { parseIpAddress } from "../../../config/runtime/geo/ip-address.ts";
 import { openGeoDatabase } from "../../../control-plane/local/door/geo-database.node.ts";
 import type { Chance } from "../../sim/chance.ts";
 import { coordinatesOf } from "./places.ts";

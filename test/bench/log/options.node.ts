@@ -2,8 +2,8 @@
 // names the option and what it takes. Nothing here reads the log.
 
 import { parseArgs } from "node:util";
-import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import {
   type Audience,
   byAddresses,

@@ -1,15 +1,15 @@
 // The places of a replay, by the names of data centres (FRA) and regions (weur), and the round trips between them.
 // The distances are those of the emulated platform, so that Meridian and the models it is compared with have the same.
 
-import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
+import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
 import {
   type Coordinates,
   isRegionId,
   REGION_IDS,
   REGIONS,
   type RegionId,
-} from "../../../config/runtime/world/regions.ts";
+} from "../../../config/runtime/geo/regions.ts";
 
 /** A data centre's or a region's name in its usual case; undefined if there is no such place. */
 export function placeNamed(text: string): string | undefined {

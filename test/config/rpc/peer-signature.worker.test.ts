@@ -11,7 +11,7 @@ import {
   signPeer,
   verifyPeer,
 } from "../../../config/rpc/peer-signature.worker.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 
 const KEY = "k".repeat(43);
 const NOW = 1_780_000_000_000;

@@ -4,7 +4,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { type Delivery, post } from "../../../config/rpc/telemetry-post.worker.ts";
 import { OTLP } from "../../../config/runtime/telemetry/otlp.ts";
-import { after } from "../../../config/runtime/timers.worker.ts";
+import { after } from "../../../config/runtime/time/timers.worker.ts";
 
 afterEach(() => {
   vi.unstubAllGlobals();

@@ -1,7 +1,7 @@
 // The numbers of regions that cause a warning: those where the remaining regions are no majority after a loss.
 
 import { expect, test } from "vitest";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { noMajorityWarning } from "../../../config/schema/majority.ts";
 import { majorityOf } from "../../../control-plane/membership/majority.ts";
 

@@ -2,7 +2,7 @@
 // cases. The most important rule: no value from one client reaches the origin if other clients share the response.
 
 import { describe, expect, test } from "vitest";
-import { countryCodes } from "../../../config/runtime/world/country-places.ts";
+import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
 import { ERROR_PAGE_CHARACTERS } from "../../../config/schema/action-schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../../config/schema/validate-actions.ts";

@@ -1,7 +1,7 @@
 // The hubs' part in versions of the configuration: the real core, over one log that all of them share.
 
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";
 import { Rollout } from "../../../control-plane/hub/rollout/rollout.ts";

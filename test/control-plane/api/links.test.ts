@@ -1,7 +1,7 @@
 // Lost regions and cut links, inferred from the hubs' reports about each other.
 
 import { describe, expect, it } from "vitest";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { linksOf } from "../../../control-plane/api/links.ts";
 import type { RegionView } from "../../../control-plane/api/observe/region-view.ts";
 

@@ -4,7 +4,7 @@
 
 import { beforeAll, describe, expect, test } from "vitest";
 import * as z from "zod";
-import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { CODES } from "../../../control-plane/api/problems.ts";
 import { Deployment, TOKENS } from "./deployment.ts";

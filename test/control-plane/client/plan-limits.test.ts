@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { limitOfError, limitOfResponse } from "../../../config/runtime/plan-limits.ts";
+import { limitOfError, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import { describeTargetFault } from "../../../control-plane/cli/text/target-fault.node.ts";
 import { MeridianClient } from "../../../control-plane/client/client.web.ts";
 import { CLIENT_LIMITS } from "../../../control-plane/client/limits.ts";

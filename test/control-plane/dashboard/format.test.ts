@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { formatPlural } from "../../../config/runtime/wording.ts";
 import {
   formatAgo,
   formatBytes,

@@ -1,8 +1,8 @@
 // Names beside dots on the map: below, unless neighbours would collide.
 
 import { describe, expect, it } from "vitest";
-import { REGION_IDS, REGIONS } from "../../../config/runtime/world/regions.ts";
-import { worldOutline } from "../../../config/runtime/world/world-outline.node.ts";
+import { REGION_IDS, REGIONS } from "../../../config/runtime/geo/regions.ts";
+import { worldOutline } from "../../../config/runtime/geo/world-outline.node.ts";
 import { labelSides } from "../../../control-plane/dashboard/map-layout.ts";
 
 describe("label sides", () => {

@@ -1,7 +1,7 @@
 // The path of a miss, from a configuration to the words and markers of the map.
 
 import { describe, expect, it } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type ConfigInput, configSchema } from "../../../config/schema/schema.ts";
 import { MAX_MISS_PATHS, missPathsOf } from "../../../control-plane/api/observe/miss-paths.ts";
 import { originMarkers } from "../../../control-plane/dashboard/map-origins.ts";

@@ -1,6 +1,6 @@
 // Answers of `GET /v1/stats` for tests of what the page derives from them: a few counters of a few regions, and spans.
 
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { RegionReport, Sample, Span } from "../../../control-plane/dashboard/model.ts";
 import type { RateTotals } from "../../../control-plane/dashboard/rates.ts";
 

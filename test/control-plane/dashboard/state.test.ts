@@ -1,8 +1,8 @@
 // The page's state: each test is a sequence of actions and the expected view.
 
 import { describe, expect, it } from "vitest";
+import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { REGIONS } from "../../../config/runtime/world/regions.ts";
 import type { DryRun, PageProblem, Purge, Region, RegionList, Sample } from "../../../control-plane/dashboard/model.ts";
 import { type Action, alertsIn, type PageState, reduce, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
 import { countersOf, sampleOf } from "./samples.ts";

@@ -1,8 +1,8 @@
 // The first sentence of the dashboard: whether all is well, and what is wrong if not.
 
 import { expect, it } from "vitest";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Region } from "../../../control-plane/dashboard/model.ts";
 import { type PageState, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
 import { verdictOf } from "../../../control-plane/dashboard/verdict.ts";

@@ -1,8 +1,8 @@
 // Every check of `meridian doctor` passes without its fault, and fails with advice if the fault is present.
 
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { bytes, MiB, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { checkConfiguration } from "../../../control-plane/deploy/checks/configuration-checks.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { RegionTimes } from "../../../config/rpc/probe-facts.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { problem } from "../../../control-plane/api/problems.ts";

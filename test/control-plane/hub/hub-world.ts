@@ -1,7 +1,7 @@
 // Shared by tests of hubs: three or nine hubs that have joined, and a purge's receipt, refusal, dot and holders.
 
 import { expect } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Receipt, Refusal } from "../../../control-plane/hub/commands.ts";
 import type { PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";

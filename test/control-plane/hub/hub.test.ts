@@ -3,8 +3,8 @@
 // the message.
 
 import { describe, expect, test } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { GOSSIP_REPAIR_FIRST_MILLIS, GOSSIP_REPAIR_MAX_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
 import type { PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";

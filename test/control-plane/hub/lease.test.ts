@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { dotOf, met, NINE, receiptOf, refusalOf, THREE } from "./hub-world.ts";
 import { type Network, SETTLING } from "./network.ts";
 

@@ -1,7 +1,7 @@
 // Hubs with a new log: they may lack purges that are complete, so they take part only once others have told them.
 
 import { describe, expect, test } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { dotOf, met, receiptOf, refusalOf, THREE } from "./hub-world.ts";

@@ -1,7 +1,7 @@
 // Lost regions and restarted hubs: a state that a receipt has reported stays true, and none is reported too early.
 
 import { expect, test } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { heldExpireAfter, unreachedExpireAfter } from "../../../control-plane/hub/leases/lease-times.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { Dot } from "../../../control-plane/purge/vector.ts";

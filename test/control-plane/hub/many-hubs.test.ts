@@ -2,7 +2,7 @@
 // there are fewer regions than that; test/sim simulates a thousand hubs.
 
 import { expect, test } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { GOSSIP_DIRECT } from "../../../control-plane/hub/gossip/fan-out.ts";
 import { regionSet } from "../../../control-plane/membership/majority.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";

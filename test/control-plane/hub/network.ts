@@ -3,8 +3,8 @@
 // lets all its effects settle, and continues. Messages pass through the hubs' schemas, as between processes.
 
 import { createHash } from "node:crypto";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { bytes, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PurgeCommand } from "../../../control-plane/hub/commands.ts";
 import { GOSSIP_REPAIR_MAX_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
 import { HubCore, type PurgeOutcome } from "../../../control-plane/hub/hub.ts";

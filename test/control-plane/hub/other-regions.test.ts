@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { unreachedExpireAfter } from "../../../control-plane/hub/leases/lease-times.ts";
 import { dotOf, met, receiptOf, refusalOf, THREE } from "./hub-world.ts";
 import { Network, SETTLING } from "./network.ts";

@@ -2,7 +2,7 @@
 // empties the healthy regions.
 
 import { expect, test } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { PACED_HOSTS, REPEATED_WEBHOOKS } from "../../../control-plane/hub/follow-ups.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { AWAY_PROBE_MILLIS, OWED_BURST, OWED_PURGE_BYTES } from "../../../control-plane/hub/owed-changes.ts";

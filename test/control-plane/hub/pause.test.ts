@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { met, NINE, THREE } from "./hub-world.ts";
 import { type Network, SETTLING } from "./network.ts";

@@ -2,8 +2,8 @@
 // earlier leases are over.
 
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/leases/lease-times.ts";
 import {
   aimOf,

@@ -4,8 +4,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Receipt } from "../../../control-plane/hub/commands.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { GOSSIP_PAUSE_MILLIS } from "../../../control-plane/hub/peers/peer-link.ts";

@@ -3,8 +3,8 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenChange, TokenCommand, TokenList } from "../../../control-plane/hub/commands.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { TOKEN_CREATORS } from "../../../control-plane/hub/token-registry.ts";

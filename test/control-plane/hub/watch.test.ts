@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { WATCH_MILLIS } from "../../../control-plane/hub/hub.ts";
 import { met, THREE } from "./hub-world.ts";
 import type { Network } from "./network.ts";

@@ -1,10 +1,10 @@
 // Lists of places as users type them, and that each default place is a client of the region it stands for.
 
 import { describe, expect, it } from "vitest";
-import { countryCodes } from "../../../config/runtime/world/country-places.ts";
-import { greatCircle } from "../../../config/runtime/world/distance.ts";
-import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
-import { REGION_IDS, REGIONS } from "../../../config/runtime/world/regions.ts";
+import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
+import { greatCircle } from "../../../config/runtime/geo/distance.ts";
+import { parseMeridianFrom } from "../../../config/runtime/geo/meridian-from.ts";
+import { REGION_IDS, REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { LATENCY_LIMITS } from "../../../control-plane/latency/limits.ts";
 import { clientPlace, PLACE_OF_REGION, parsePlaces } from "../../../control-plane/latency/places.ts";
 

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { purgeSpelling } from "../../../config/runtime/spelling/purge-spelling.ts";
+import { purgeSpelling } from "../../../config/runtime/url/purge-spelling.ts";
 import { decodeText } from "../../../control-plane/input/decode-text.web.ts";
 import { LIST_LIMITS } from "../../../control-plane/lists/limits.ts";
 import { type ListOptions, type ReadList, readList, readUrls } from "../../../control-plane/lists/read-list.ts";

@@ -2,7 +2,7 @@
 // does.
 
 import { expect, test } from "vitest";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { majorityOf, quorumOf } from "../../../control-plane/membership/majority.ts";
 
 test("a quorum is the fewest hubs that share one with every majority", () => {

@@ -3,8 +3,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, seconds } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { SETTINGS_BYTES } from "../../../config/version/size.ts";
 import { EARLIER_VERSION_CHARACTERS } from "../../../control-plane/api/rollout/rollout.worker.ts";
 import { decidedVersions } from "../../../control-plane/hub/rollout/own-version.ts";

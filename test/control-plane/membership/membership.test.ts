@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { members, unreplaced } from "../../../control-plane/membership/membership.ts";
 import type { JoinEvent } from "../../../control-plane/purge/event.ts";
 

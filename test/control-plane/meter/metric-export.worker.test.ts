@@ -3,7 +3,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { Backoff } from "../../../config/runtime/telemetry/backoff.ts";
-import { after } from "../../../config/runtime/timers.worker.ts";
+import { after } from "../../../config/runtime/time/timers.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { MetricExport } from "../../../control-plane/meter/metric-export.worker.ts";

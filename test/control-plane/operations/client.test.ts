@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import * as z from "zod";
-import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { type ApiRoute, json } from "../../../control-plane/api/route.ts";
 import { ROUTES } from "../../../control-plane/api/routes.ts";
 import { connect } from "../../../control-plane/cli/common-options.node.ts";

@@ -1,7 +1,7 @@
 // A site with `pageSeconds` on virtual time, and the steps of which stories are made.
 // It records what each visitor got, so that `leaks` can compare that with whom the origin made it for.
 
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { withSiteActions } from "../../../config/schema/site-actions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { keptRoutes, neverCachedRoutes, settingsText, withSettings } from "../../../config/version/settings.ts";

@@ -1,7 +1,7 @@
 // What the checks know about a visit without asking a cache: its right response, the response to an anonymous request,
 // and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every cache.
 
-import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
 import type { Request, Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
 import type { Exchange } from "../play.ts";

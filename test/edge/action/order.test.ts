@@ -3,9 +3,9 @@
 import { createHmac } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normalizeUrl, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
-import { signatureParameters, signedUrlText } from "../../../config/runtime/spelling/signed-url.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { normalizeUrl, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
+import { signatureParameters, signedUrlText } from "../../../config/runtime/url/signed-url.ts";
 import { configSchema, type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { actAfterwards } from "../../../edge/action/afterwards.ts";
 import { actBefore } from "../../../edge/action/before.ts";

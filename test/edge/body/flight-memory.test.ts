@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { sharesOf } from "../../../config/runtime/memory-budget.ts";
+import { sharesOf } from "../../../config/runtime/platform/memory-budget.ts";
 import { bytes, KiB, MiB } from "../../../config/runtime/units.ts";
 import { BodyBuffer } from "../../../edge/body/body-buffer.ts";
 import { FlightMemory, flightMemory, MIN_READ_BYTES, ObjectMemory } from "../../../edge/body/flight-memory.ts";

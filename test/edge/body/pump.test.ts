@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { BodyBuffer } from "../../../edge/body/body-buffer.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { pump } from "../../../edge/body/pump.ts";

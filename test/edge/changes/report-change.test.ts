@@ -1,8 +1,8 @@
 // Which regions an edge notifies of a change, in which order, and what happens if one is avoided or does not answer.
 
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type ConfigInput, configSchema } from "../../../config/schema/schema.ts";
 import { NO_BODY } from "../../../edge/body/source.ts";
 import { invalidate, type ReportPorts } from "../../../edge/changes/edge-change.ts";

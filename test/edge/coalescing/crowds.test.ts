@@ -2,7 +2,7 @@
 
 import { afterEach, describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { Cancellation } from "../../../edge/body/in-flight.ts";

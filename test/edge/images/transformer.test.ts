@@ -2,7 +2,7 @@
 
 import { hash } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { sharesOf } from "../../../config/runtime/memory-budget.ts";
+import { sharesOf } from "../../../config/runtime/platform/memory-budget.ts";
 import { epochMillis, MiB } from "../../../config/runtime/units.ts";
 import { FlightMemory } from "../../../edge/body/flight-memory.ts";
 import type { Body } from "../../../edge/body/source.ts";

@@ -1,10 +1,10 @@
 // What an edge counts for the table of URLs, which meters keep for a day.
 
 import { expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";
 import { PATH_LISTS } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { contentOf } from "../../../edge/observe/content.ts";
 import { countTop, RequestSums } from "../../../edge/observe/count.ts";
 import type { RequestRecord } from "../../../edge/observe/record.ts";

@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type MeterPush, TALLIED_RESPONSES, Tally } from "../../../config/runtime/metrics/tally.ts";
-import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { VERSION_CHANGED_AT_EDGE } from "../../../edge/http/cache-status.ts";
 import { REPORTED_URL_CHARACTERS, type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";

@@ -2,8 +2,8 @@
 // but they never fail for that reason.
 
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";

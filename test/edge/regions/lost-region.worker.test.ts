@@ -2,9 +2,9 @@
 // long.
 
 import { expect, test } from "vitest";
-import type { After } from "../../../config/runtime/timers.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { After } from "../../../config/runtime/time/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";

@@ -3,8 +3,8 @@
 // this test first.
 
 import { expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";

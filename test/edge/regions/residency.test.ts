@@ -4,10 +4,10 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { CONTINENTS } from "../../../config/runtime/geo/continents.ts";
+import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { CONTINENTS } from "../../../config/runtime/world/continents.ts";
-import { countryCodes } from "../../../config/runtime/world/country-places.ts";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { probesOf, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { parsePrefixScope } from "../../../control-plane/purge/scope.ts";

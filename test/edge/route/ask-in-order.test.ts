@@ -1,8 +1,8 @@
 // One request and several regions, some of which fail: the regions that get the request, how often, and the response.
 
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { askInOrder, mustArriveOnce } from "../../../edge/route/ask-in-order.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
 import type { CallResult } from "../../../edge/tier/tier.ts";

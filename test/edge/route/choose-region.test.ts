@@ -3,11 +3,11 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { CONTINENTS } from "../../../config/runtime/geo/continents.ts";
+import { countryCodes, countryPlace } from "../../../config/runtime/geo/country-places.ts";
+import type { Trip } from "../../../config/runtime/geo/expected-trip.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { CONTINENTS } from "../../../config/runtime/world/continents.ts";
-import { countryCodes, countryPlace } from "../../../config/runtime/world/country-places.ts";
-import type { Trip } from "../../../config/runtime/world/expected-trip.ts";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
 import { type ChoiceInput, chooseRegion } from "../../../edge/route/choose-region.ts";
 import type { Place } from "../../../edge/route/geo/place.ts";

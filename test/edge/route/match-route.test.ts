@@ -1,7 +1,7 @@
 // The route of a request: the first match, with exact patterns that no other spelling can bypass.
 
 import { describe, expect, test } from "vitest";
-import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 

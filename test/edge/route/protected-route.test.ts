@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { readingsOf } from "../../../edge/route/folded-path.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";

@@ -2,10 +2,10 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import type { Trip } from "../../../config/runtime/geo/expected-trip.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
-import type { Trip } from "../../../config/runtime/world/expected-trip.ts";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { inOrder, RoundTrips, TRIP_KEPT_MILLIS, TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 
 const LONDON = dataCentre("LHR") ?? expect.unreachable();

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
 import { shieldRegions, shieldsBefore, shieldsByHealth, shieldsToTry } from "../../../config/schema/shields.ts";

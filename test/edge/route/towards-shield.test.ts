@@ -2,10 +2,10 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
+import { roundTrip } from "../../../config/runtime/geo/distance.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { type Config, configSchema } from "../../../config/schema/schema.ts";
 import { KnownRegions } from "../../../edge/regions/known-regions.ts";
 import { RoundTrips } from "../../../edge/route/round-trips.ts";

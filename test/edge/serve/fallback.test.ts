@@ -1,7 +1,7 @@
 // Which failures let an edge ask the origin, and for which requests. test/cost/fallback.test.ts runs the whole way.
 
 import { expect, test } from "vitest";
-import { ORIGIN_ERRORS } from "../../../config/runtime/errors.ts";
+import { ORIGIN_ERRORS } from "../../../config/runtime/explain/errors.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { fallbackOf, troubleOf } from "../../../edge/serve/fallback.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";

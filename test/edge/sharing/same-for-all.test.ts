@@ -1,7 +1,7 @@
 // A route with `sameForAll`: the first request is the fill, and a wrong word gives nobody a member's response.
 
 import { describe, expect, test } from "vitest";
-import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
 import { checkRoutes } from "../../../config/schema/validate-routes.ts";
 import { Fields } from "../../../edge/http/fields.ts";

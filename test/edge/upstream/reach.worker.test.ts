@@ -2,7 +2,7 @@
 // sign of life.
 
 import { describe, expect, test } from "vitest";
-import { after } from "../../../config/runtime/timers.worker.ts";
+import { after } from "../../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";

@@ -4,7 +4,7 @@
 import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { REGIONS } from "../../../config/runtime/world/regions.ts";
+import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { closeDoor, openOn } from "../../../control-plane/local/door/door.node.ts";
 import { createFrontDoor } from "../../../control-plane/local/door/doors.node.ts";
 import { REGION_REQUESTS } from "../../../control-plane/local/door/region-queue.ts";

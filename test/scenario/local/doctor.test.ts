@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import type { Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { register } from "../../../control-plane/cli/commands/doctor.node.ts";

@@ -3,7 +3,7 @@
 
 import { createServer } from "node:http";
 import { describe, expect, test } from "vitest";
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { explanationSchema } from "../../../control-plane/api/observe/explanation.ts";
 import { register } from "../../../control-plane/cli/commands/explain.node.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";

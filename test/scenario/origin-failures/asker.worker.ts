@@ -4,7 +4,7 @@
 
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
-import { timersOfObject } from "../../../config/runtime/timers.worker.ts";
+import { timersOfObject } from "../../../config/runtime/time/timers.worker.ts";
 import { streamOf } from "../../../edge/tier/message.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 

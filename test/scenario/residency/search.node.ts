@@ -6,7 +6,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Cluster } from "../../../control-plane/local/cluster.node.ts";
 
 /** Where a text was found. A link is directed: `weur>enam` carries requests of weur, and enam's responses. */

@@ -3,7 +3,7 @@
 // Meridian-Min-Purge.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Running } from "../../fixtures/cluster.node.ts";
 import type { Chance } from "../../sim/chance.ts";
 import type { Book, Purge } from "./book.ts";

@@ -2,7 +2,7 @@
 // it is complete. At the end, every hub must have every accepted purge and list it, and each must be complete.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { covers, type Dot, parseDot, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { Running } from "../../fixtures/cluster.node.ts";
 import type { Chance } from "../../sim/chance.ts";

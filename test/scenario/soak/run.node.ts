@@ -5,7 +5,7 @@
 // `--mutant complete-at-once` shows that the run can fail.
 
 import { parseArgs } from "node:util";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { MUTANTS } from "../../sim/mutants.ts";
 import { breachText, soakTable } from "./report.node.ts";
 import { soak } from "./soak.node.ts";

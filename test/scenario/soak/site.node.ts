@@ -4,7 +4,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { rudeFields } from "../../fixtures/rude-errors.ts";
 import type { Chance } from "../../sim/chance.ts";

@@ -3,7 +3,7 @@
 // every page must be available. The soak stops at the first response that breaks a promise.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 import { type Chance, Chances } from "../../sim/chance.ts";
 import { MUTANTS } from "../../sim/mutants.ts";

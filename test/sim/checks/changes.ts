@@ -7,7 +7,7 @@
 // - a delayed change holds in every region when the faults have ended and the hubs are idle.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Findings } from "../findings.ts";
 import { type Origin, pathOf } from "../origin.ts";
 import { MAX_DRIFT } from "../plan.ts";

@@ -3,7 +3,7 @@
 // purge is lost, no log has an event that was never issued, and each shard's purge set, like that of a hub started on
 // each disk, invalidates everything that any of those purges does.
 
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import type { ControlEvent } from "../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";

@@ -3,7 +3,7 @@
 // under test. Checks: no dot identifies two events; an accepted purge is stored by two hubs at that moment, and most
 // hubs know the accepting one.
 
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Receipt } from "../../../control-plane/hub/commands.ts";
 import type { ControlEvent, PurgeEvent, Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";

@@ -5,8 +5,8 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatPlural } from "../../../../config/runtime/wording.ts";
-import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
+import type { Coordinates } from "../../../../config/runtime/geo/regions.ts";
+import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import { formatRate } from "../../format.ts";
 import { arrowLine, equalEarth, labelSides, type MapPoint } from "../../map-layout.ts";
 import { type CutLink, HEALTHS, healthOf, type PageHealth } from "../../model.ts";

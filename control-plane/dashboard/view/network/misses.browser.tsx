@@ -2,8 +2,8 @@
 // lines of many origins would cover each other, so the reader then chooses one.
 
 import type { JSX } from "preact";
-import { formatPlural } from "../../../../config/runtime/wording.ts";
-import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
+import type { Coordinates } from "../../../../config/runtime/geo/regions.ts";
+import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import type { MissPaths } from "../../../api/observe/miss-paths-schema.ts";
 import { arrowLine, type MapPoint } from "../../map-layout.ts";
 import { originMarkers } from "../../map-origins.ts";

@@ -4,7 +4,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { keyShares } from "../../../../config/runtime/ring-shares.ts";
-import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import { fillOf } from "../../../api/observe/cache-sizes.ts";
 import type { RegionCaches, ShardCache } from "../../../api/observe/caches-schema.ts";
 import { formatCount, formatRatio, UNKNOWN } from "../../format.ts";

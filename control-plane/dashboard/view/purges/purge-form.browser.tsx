@@ -3,7 +3,7 @@
 // scopes; the result stays until the next edit, and changes are announced to screen readers.
 
 import type { JSX } from "preact";
-import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatBytes } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";

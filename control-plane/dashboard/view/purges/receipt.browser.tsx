@@ -3,7 +3,7 @@
 // it comes from the same API as the receipt. It shows the command that does.
 
 import type { JSX } from "preact";
-import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatClock, formatDate, formatMillis } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";

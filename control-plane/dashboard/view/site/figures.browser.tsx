@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { hitRatioOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
-import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import { formatCount, formatMillis, formatRatio } from "../../format.ts";
 import type { SiteTraffic } from "../../model.ts";
 import { Chart, type ChartLine } from "./chart.browser.tsx";

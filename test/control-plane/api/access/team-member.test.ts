@@ -3,7 +3,7 @@
 
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from "jose";
 import { beforeAll, expect, test } from "vitest";
-import { TokenChecker } from "../../../../config/runtime/json-web-token.worker.ts";
+import { TokenChecker } from "../../../../config/runtime/http/json-web-token.worker.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 

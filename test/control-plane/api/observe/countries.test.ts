@@ -1,10 +1,10 @@
 // Requests by country, from an edge's records through a shard and a meter to GET /v1/traffic.
 
 import { expect, test } from "vitest";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { addCountry } from "../../../../config/runtime/metrics/country-counts.ts";
 import { type MeterPush, Tally } from "../../../../config/runtime/metrics/tally.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { servedBy } from "../../../../control-plane/api/observe/country-text.ts";
 import type { TrafficAnswer } from "../../../../control-plane/api/observe/traffic.ts";
 import { type Quarter, sumTraffic } from "../../../../control-plane/meter/history.ts";

@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import type { TailLine } from "../../../../config/runtime/metrics/tail.ts";
 import { millis } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { tailLineSchema } from "../../../../control-plane/api/observe/tail.ts";
 import { jsonLines } from "../../../fixtures/json-lines.ts";
 import { Deployment, REGIONS_OF_TEST, TOKENS } from "../deployment.ts";

@@ -1,8 +1,8 @@
 // GET /v1/top: the lists of all regions together, in order, with causes in words.
 
 import { expect, test } from "vitest";
-import { explainCause } from "../../../../config/runtime/causes.ts";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
+import { explainCause } from "../../../../config/runtime/explain/causes.ts";
 import type { TopCounts } from "../../../../config/runtime/metrics/tops.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { TopsAnswer } from "../../../../control-plane/api/observe/top.ts";

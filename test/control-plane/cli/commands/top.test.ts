@@ -1,7 +1,7 @@
 // `meridian top` against a fake API: its tables, and the advice for the causes that they show.
 
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { explainCause } from "../../../../config/runtime/causes.ts";
+import { explainCause } from "../../../../config/runtime/explain/causes.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { Top, TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
 import { register } from "../../../../control-plane/cli/commands/top.node.ts";

@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { GOSSIP_REPAIR_MAX_MILLIS } from "../../../../control-plane/hub/gossip/fan-out.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/leases/lease-times.ts";
 import { dropUpTo, type LogLimits } from "../../../../control-plane/hub/log/compaction.ts";

@@ -2,7 +2,7 @@
 
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { ENDLESS_MILLIS } from "../../../../config/runtime/waits.ts";
+import { ENDLESS_MILLIS } from "../../../../config/runtime/time/waits.ts";
 import { awaitPeers } from "../../../../control-plane/hub/peers/peer-wait.ts";
 import { Condition } from "../../../../control-plane/hub/wait-until.ts";
 

@@ -2,8 +2,8 @@
 // happens on failures.
 
 import { describe, expect, test } from "vitest";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { Ledger } from "../../../../control-plane/hub/log/ledger.ts";
 import { Peers } from "../../../../control-plane/hub/peers/peers.ts";
 import type { HubPorts } from "../../../../control-plane/hub/ports.ts";

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { millis, seconds } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import {
   ALL_EXPIRE_AFTER,
   heldExpireAfter,

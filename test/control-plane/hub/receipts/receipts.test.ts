@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { Receipt } from "../../../../control-plane/hub/commands.ts";
 import { LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "../../../../control-plane/hub/leases/lease-times.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";

@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { epochMillis, seconds } from "../../../../config/runtime/units.ts";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/leases/lease-times.ts";
 import type { VersionCommand } from "../../../../control-plane/hub/rollout/messages.ts";
 import { decidedVersions } from "../../../../control-plane/hub/rollout/own-version.ts";

@@ -1,8 +1,8 @@
 // The front door's decisions: a client's place, and its region.
 
 import { describe, expect, it } from "vitest";
-import { countryPlace } from "../../../../config/runtime/world/country-places.ts";
-import { REGION_IDS, REGIONS, type RegionId } from "../../../../config/runtime/world/regions.ts";
+import { countryPlace } from "../../../../config/runtime/geo/country-places.ts";
+import { REGION_IDS, REGIONS, type RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "../../../../control-plane/local/door/nearest.ts";
 
 const atlas: Atlas = {

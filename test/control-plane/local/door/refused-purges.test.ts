@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { REGIONS } from "../../../../config/runtime/world/regions.ts";
+import { REGIONS } from "../../../../config/runtime/geo/regions.ts";
 import { closeDoor, openOn } from "../../../../control-plane/local/door/door.node.ts";
 import { createFrontDoor } from "../../../../control-plane/local/door/doors.node.ts";
 import { purgeNotices } from "../../../../control-plane/local/door/refused-purges.node.ts";

@@ -1,7 +1,7 @@
 // Which links a local run has.
 
 import { expect, test } from "vitest";
-import { REGIONS } from "../../../../config/runtime/world/regions.ts";
+import { REGIONS } from "../../../../config/runtime/geo/regions.ts";
 import { shieldRegions } from "../../../../config/schema/shields.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { layLinks } from "../../../../control-plane/local/link/links.node.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { RegionId } from "../../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import type { LaunchEvent } from "../../../../control-plane/local/events.ts";
 import {
   type DamagedDatabase,

@@ -1,7 +1,7 @@
 // When a local run has the timeouts of a deployment, and what its regions hear of that.
 
 import { expect, test } from "vitest";
-import type { Waits } from "../../../../config/runtime/waits.ts";
+import type { Waits } from "../../../../config/runtime/time/waits.ts";
 import { RunWaits } from "../../../../control-plane/local/supervision/run-waits.ts";
 
 /** A run of one region, which takes a message once `isTaking` has resolved. */

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { REGION_IDS, REGIONS } from "../../../../config/runtime/world/regions.ts";
+import { REGION_IDS, REGIONS } from "../../../../config/runtime/geo/regions.ts";
 import { type LocateInput, locate } from "../../../../edge/route/geo/locate.ts";
 
 const database: Record<string, string> = { "203.0.113.7": "JP", "2001:db8::1": "BR", "198.51.100.1": "DE" };

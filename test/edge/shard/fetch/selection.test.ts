@@ -4,7 +4,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FILL_AGENT } from "../../../../config/runtime/browser-fields.ts";
+import { FILL_AGENT } from "../../../../config/runtime/http/browser-fields.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import { type Said, type Seen, TwoTiers } from "../../../fixtures/two-tiers.ts";
 

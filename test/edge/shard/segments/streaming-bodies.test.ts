@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
+import { sharesOf } from "../../../../config/runtime/platform/memory-budget.ts";
 import { KiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { StreamingBody } from "../../../../edge/shard/segments/streaming-bodies.ts";

@@ -1,0 +1,242 @@
+// Why requests miss the cache, in words, and what to do about it. The names are those that edges count
+// (edge/observe/cause.ts): reasons for not storing a response, as `Cache-Status` has them, and reasons for a lookup without
+// a result. Settings are those of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the dashboard
+// use these tables, and docs/reference/errors.md is generated from them. errors.ts has the causes that are errors.
+
+import type { LABEL_VALUES } from "../metrics/metric-catalogue.ts";
+import { EXEMPT_FROM_CHALLENGE, errorText } from "./errors.ts";
+
+interface CauseText {
+  readonly text: string;
+  readonly advice?: string;
+}
+
+/** Causes by their names. */
+export type CauseTexts = Readonly<Record<string, CauseText>>;
+
+/** For causes whose remedy depends on the site's headers and settings. The advisor (edge/advice/) finds it by trying. */
+export const ASK_THE_ADVISOR = "npx meridian top says which setting or header would give hits, if any does.";
+
+/** The cause of the misses that a measurement makes. They say nothing about the site, so rankings put them last. */
+export const MEASURED = "measurement";
+
+/** The response may be cached, but the cache has none for this request. */
+export const UNUSABLE_CAUSES: CauseTexts = {
+  new: {
+    text: "a first visit, or the first since a purge or an eviction",
+    advice: "Later visits are hits. npx meridian prefetch loads URLs before their visitors come.",
+  },
+  scout: { text: "a first visit, sent with the visitor's headers to find out whether its response may be shared" },
+  compared: {
+    text: "sent to the origin to find out whether the visitor's cookies or credentials change the response",
+    advice: ASK_THE_ADVISOR,
+  },
+  query: {
+    text: "each query string is cached separately",
+    advice: ASK_THE_ADVISOR,
+  },
+  [MEASURED]: { text: "test requests of meridian latency, doctor or chaos" },
+  "vary-miss": {
+    text: "cached, but for other values of the headers in Vary",
+    advice: "Let the origin vary by fewer headers, or by headers with few values.",
+  },
+  "at-shield": { text: "new in its region, but cached at the shield" },
+  stale: {
+    text: "expired, or sent with max-age=0",
+    advice: ASK_THE_ADVISOR,
+  },
+  request: {
+    text: "the client demanded a new response",
+    advice: 'Set clientCacheControl: "except-reload" to make F5 a hit, or "ignore" if no client should decide that.',
+  },
+  partial: { text: "only a part of the file was cached" },
+  part: { text: "a range of a file that is not cached" },
+};
+
+/** The response is not cached. */
+export const UNCACHED_CAUSES: CauseTexts = {
+  "no-freshness": {
+    text: "the origin gives it no TTL, or sends max-age=0 or no-cache",
+    advice: ASK_THE_ADVISOR,
+  },
+  "never-usable": {
+    text: "the response expires at once and has no ETag or Last-Modified",
+    advice: ASK_THE_ADVISOR,
+  },
+  "no-store": {
+    text: "the origin forbids caching it (no-store)",
+    advice: ASK_THE_ADVISOR,
+  },
+  private: {
+    text: "the origin marks it as private",
+    advice: ASK_THE_ADVISOR,
+  },
+  cookie: {
+    text: 'requests have cookies that are not in the key, and the response varies by them, has differed with them, or the route has unknownCookies: "origin"',
+    advice: ASK_THE_ADVISOR,
+  },
+  authorization: {
+    text: "requests have credentials, and the response is not public or differs for them",
+    advice: ASK_THE_ADVISOR,
+  },
+  "set-cookie": {
+    text: "the response sets a cookie",
+    advice: ASK_THE_ADVISOR,
+  },
+  "form-token": {
+    text: "the page has a form's token, a nonce or no HTML tag, or was too long or too slow to be searched, so pageSeconds leaves it out",
+    advice: "If guests never send that form, give the page a TTL with fetchOrigin (docs/reference/own-code.md).",
+  },
+  "cross-origin": {
+    text: "the origin answers requests from other sites differently, without Vary: Origin",
+    advice: ASK_THE_ADVISOR,
+  },
+  parameters: {
+    text: "the URL redirects to another site, and requests have parameters that are not in the key",
+    advice: "Let the edge answer it with actions.redirect, or add the parameters to key.query.",
+  },
+  "fill-differs": {
+    text: "a request without the visitors' headers and cookies gets another status, type, redirect or content than they do",
+    advice: ASK_THE_ADVISOR,
+  },
+  "fill-fails": {
+    text: "the origin answers visitors, but sends an error to a request without their headers",
+    advice: ASK_THE_ADVISOR,
+  },
+  "fill-limited": {
+    text: "the origin's rate limit counts all of Meridian's fills as one client, and answers them with 429",
+    advice: ASK_THE_ADVISOR,
+  },
+  personal: { text: "the response was made for one client" },
+  "other-cache": {
+    text: "a cache in front of the origin answered, perhaps with content from before a purge",
+    advice: "This ends a minute after the purge. To avoid it, let that cache bypass Meridian's requests.",
+  },
+  vary: {
+    text: "the origin varies by * or by the client",
+    advice: ASK_THE_ADVISOR,
+  },
+  "vary-withheld": {
+    text: "the origin varies by a header that it is not sent",
+    advice: ASK_THE_ADVISOR,
+  },
+  "too-large": {
+    text: "larger than 8 MiB and without a strong ETag or a Content-Length",
+    advice:
+      'Send both, at least for Accept-Encoding: identity. Then the file is cached in segments. For Express, Go and Azure, see "Sending a strong ETag" in docs/reference/caching.md.',
+  },
+  invalidated: { text: "a write such as a POST, or a change of the configuration, overlapped its fetch" },
+  "etag-differs": {
+    text: "the origin's servers send different ETags for one large file, so its ranges cannot be joined",
+    advice: "Let all servers make the ETag from the content, or give their files the same modification time.",
+  },
+  "too-many-tags": { text: "the response has too many tags", advice: "Send at most 1,000 tags." },
+  method: {
+    text: "the request was a HEAD, or had another method whose response is not cached",
+    advice: "curl -I sends HEAD, which may not fill the cache. Check with GET: curl -si URL",
+  },
+  "must-understand": { text: "the origin allows caching only what the cache understands (must-understand)" },
+  status: { text: "responses with this status are not cached" },
+  "origin-error": {
+    text: "the origin answers with an error (5xx)",
+    advice: "npx meridian tail --status 5xx shows these requests. The origin's own log has the reason.",
+  },
+  "shield-error": { text: "the shield got no response from the origin", advice: "The error's code has the reason." },
+  "event-stream": { text: "an event stream" },
+  overtaken: {
+    text: "it was purged again and again while the origin rendered it",
+    advice: "Purge less often than the page takes. npx meridian purge list shows who purges.",
+  },
+  settling: { text: "a purge gives the origin time to settle" },
+  "cut-off": { text: "the region was cut off", advice: "npx meridian status shows the cut links." },
+  "version-changed": { text: "the configuration changed during the request, so the earlier rules decided on caching" },
+};
+
+/** A cached response is outdated. */
+export const OUTDATED_CAUSES: CauseTexts = {
+  "changed-at-origin": {
+    text: "the origin has changed it without a purge",
+    advice: "Purge it when it changes, or send a shorter max-age.",
+  },
+  "purge-ignored": {
+    text: "a complete purge was ignored",
+    advice: "This is a fault of Meridian: purge the URL again, and report the log entry of the request.",
+  },
+  "invalidation-delayed": {
+    text: "a POST, PUT or DELETE could not clear its URL in every cache at once",
+    advice: "A purge follows by itself. The old page may be served until that is complete.",
+  },
+  "invalidation-failed": {
+    text: "a POST, PUT or DELETE could not clear its URL from the cache",
+    advice: "Purge the URL.",
+  },
+};
+
+/** Why an edge has asked the origin in place of a shard (edge/serve/fallback.ts). */
+export type FallbackCause = (typeof LABEL_VALUES.reason)[number];
+
+const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
+  "shards-unavailable": {
+    text: "no shard could answer, so the edge asked the origin",
+    advice: "npx meridian status shows the regions.",
+  },
+  "shard-overloaded": {
+    text: "the shard is overloaded, so the edge sent a private request to the origin",
+    advice: "If it lasts, add shards with npx meridian region shards.",
+  },
+  "no-free-connection": {
+    text: "the shield had no free connection, so the edge asked the origin",
+    advice: "If it is frequent, add shards to the shield with npx meridian region shards.",
+  },
+  "shard-challenged": {
+    text: "Cloudflare challenged the shard's request to the origin, so the edge asked the origin",
+    advice: EXEMPT_FROM_CHALLENGE,
+  },
+};
+
+/** No cache took part. */
+export const BYPASS_CAUSES: CauseTexts = {
+  redirect: { text: "the route redirects it" },
+  preflight: { text: "the route answers preflights" },
+  bypass: { text: "the route or the method bypasses the cache" },
+  "bypass-cookie": {
+    text: "requests have a login or preview cookie, or one of bypassCookies, as logged-in users do",
+    advice: ASK_THE_ADVISOR,
+  },
+  "content-too-large": {
+    text: "the request's body is too large for the cache key",
+    advice: "Send less than 64 KiB, such as the id of a persisted query.",
+  },
+  "content-too-slow": { text: "the request's body took too long to arrive" },
+  "contents-full": { text: "too many requests with a body were arriving at once" },
+  "not-a-query": {
+    text: "a POST that may change something",
+    advice: "Expected for GraphQL mutations. A persisted query needs its document, or has to be a GET.",
+  },
+  "selecting-value-too-long": { text: "a header in the key has a very long value" },
+  "plain-http": {
+    text: "the visitor uses plain HTTP and the origin is https, so the server's port 80 answers",
+    advice: "Let the server redirect to https, or give the route actions.redirect with https: true.",
+  },
+  "resumable-upload": { text: "a client asks where to resume an upload, which only the origin knows" },
+  ...FALLBACK_CAUSES,
+  error: { text: "there was no response", advice: "Search the log for errors of the origin." },
+  other: { text: "several other causes" },
+};
+
+const CAUSES: CauseTexts = { ...UNUSABLE_CAUSES, ...UNCACHED_CAUSES, ...BYPASS_CAUSES, ...OUTDATED_CAUSES };
+
+/** The cause, or an error's code, in words. One without an entry comes from a newer edge. */
+export function explainCause(cause: string): CauseText {
+  const known = Object.hasOwn(CAUSES, cause) ? CAUSES[cause] : undefined;
+  if (known !== undefined) return known;
+  const error = errorText(cause);
+  return error === undefined ? { text: cause.replaceAll("-", " ") } : { text: error[1], advice: error[2] };
+}
+
+/** Whether the remedy for a cause comes from the advisor. */
+export const isAdvised = (cause: string): boolean => CAUSES[cause]?.advice === ASK_THE_ADVISOR;
+
+/** The remedy for a cause that is the same on every site, to show beside the advisor's. */
+export const generalRemedyOf = (cause: string): string | undefined =>
+  isAdvised(cause) ? undefined : explainCause(cause).advice;

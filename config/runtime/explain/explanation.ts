@@ -1,0 +1,252 @@
+// The answer of `GET /v1/explain`: where and how a URL would be served to a client at a given place, and why. The edge
+// computes it with the same functions that serve requests; the control API only forwards it, so the type is here.
+// Nothing is fetched from an origin or stored for an explanation.
+
+import type { TripSource } from "../geo/expected-trip.ts";
+import type { Coordinates, RegionId } from "../geo/regions.ts";
+import type { Kilometres, Millis } from "../units.ts";
+import type { VersionContent, VersionId } from "../version.ts";
+
+export interface ExplainQuery {
+  /** The client's absolute URL. */
+  readonly url: string;
+  /** Where the client is, as in `Meridian-From`: a country, an address or `lat,long`. Absent: an unknown place. */
+  readonly from?: string;
+  readonly method: string;
+  /** The client's request fields, which may select a variant or be a part of the key. */
+  readonly fields?: readonly (readonly [string, string])[];
+  /** The client's content, if its response can be cached by that. */
+  readonly content?: string;
+  /** The version of the configuration to explain; by default the present one. */
+  readonly version?: VersionContent & { readonly id: VersionId };
+  /** Whether to ask every region what it has stored. */
+  readonly live?: boolean;
+}
+
+/** One region in the order in which they are asked, and the reason for its rank. */
+export interface ExplainedRegion {
+  readonly region: RegionId;
+  readonly distanceKm: Kilometres;
+  /**
+   * The round trip by which the region is ranked: from the client's data centre, or in the local run from the client.
+   */
+  readonly rttMillis: Millis;
+  /** The basis of the round trip. */
+  readonly rttSource: TripSource;
+  readonly reason: string;
+  /**
+   * Set if the edge that explains asks this region last: since when (ISO 8601), and whether it did not answer or was
+   * slow.
+   */
+  readonly avoided?: { readonly since: string; readonly because: "lost" | "slow" };
+}
+
+/** A region that gets no requests for a URL, and why. */
+export interface ExcludedRegion {
+  readonly region: RegionId;
+  readonly because: "drained" | "residency";
+}
+
+/** The latest purge of one scope by one hub that matches a response. */
+export interface MatchingPurge {
+  /** The id of its receipt. */
+  readonly id: string;
+  /** `tag product-7`, `everything`. A purge that was folded has the scope that replaced its own. */
+  readonly scope: string;
+  readonly soft: boolean;
+  /** Whether it was known when the response's fetch began, so that it does not affect the response. */
+  readonly known: boolean;
+}
+
+/** Why a response is not written to disk: its size, being a range, its `Cache-Groups`, or its short lifetime. */
+export const MEMORY_ONLY = ["large", "part", "groups", "short-lived"] as const;
+export type MemoryOnly = (typeof MEMORY_ONLY)[number];
+
+/** One stored response for a URL, without its content. */
+export interface StoredVariant {
+  readonly tiers: readonly ("memory" | "disk")[];
+  readonly memoryOnly?: MemoryOnly;
+  readonly notWarmed?: NotWarmed;
+  /** Whether it is the variant for the request's fields. */
+  readonly matches: boolean;
+  /** The request fields that select it, with their normalized values; empty if it answers every request. */
+  readonly selectedBy: Readonly<Record<string, string>>;
+  readonly status: number;
+  /** Of the body; absent if unknown. */
+  readonly bytes?: number;
+  readonly ageSeconds: number;
+  /** The freshness left. Negative: for how long it has been stale. */
+  readonly freshSeconds: number;
+  readonly tags: readonly string[];
+  /** Purges that match it, the latest first. Only those that are not `known` affect it. */
+  readonly purges: readonly MatchingPurge[];
+}
+
+/**
+ * What the next request would get. `hit`: a fresh stored response; `stale`: a stale one, while a new one is fetched;
+ * `confirmed`: the stored response, if the next tier confirms it; `fetched`: a response from the next tier; `bypass`:
+ * the origin's own response; `error`: an error of ours; `elsewhere`: this region does not serve it; `edge`: the edge
+ * answers by itself.
+ */
+export type NextOutcome = "hit" | "stale" | "confirmed" | "fetched" | "bypass" | "error" | "elsewhere" | "edge";
+
+/** What one region has stored for a URL now. */
+export interface LiveRegion {
+  readonly region: RegionId;
+  /** `excluded`: the route's residency forbids it to store or serve the URL, so it was not asked. */
+  readonly state: "alive" | "cut-off" | "silent" | "excluded";
+  /** Whether it serves no clients at the moment. */
+  readonly drained: boolean;
+  /** The shard that owns the key. */
+  readonly shard: number;
+  readonly stored: readonly StoredVariant[];
+  /** Absent if no visitor's cookie or credential has been compared. */
+  readonly learned?: LearnedTraits | undefined;
+  readonly next: {
+    readonly outcome: NextOutcome;
+    /** For people. */
+    readonly text: string;
+    /** Why the origin would get the whole request (causes.ts). */
+    readonly cause?: string;
+  };
+}
+
+/** What comparisons with the shared response have shown, as names of cookies (with `=`) and of headers. */
+export interface LearnedTraits {
+  /** Visitors who have them get the shared response. */
+  readonly harmless: readonly string[];
+  /** The origin has given a visitor who had them another response. */
+  readonly suspect: readonly string[];
+  /** Some values have made no difference, and new ones are still compared. */
+  readonly compared: readonly string[];
+}
+
+/** Why edges keep no copy of a response. */
+export const NOT_COPIED_BECAUSE = ["uncached", "route", "residency", "private", "cut-off", "large", "changed"] as const;
+export type NotCopied = (typeof NOT_COPIED_BECAUSE)[number];
+
+/** What the client's data centre does with a response. Without `live`, only the request and its route are judged. */
+export interface EdgeTier {
+  readonly copies: boolean;
+  readonly because?: NotCopied;
+  /** With copies: for how long they answer without a shard, at most. */
+  readonly leaseSeconds?: number;
+  /** For people. */
+  readonly text: string;
+}
+
+/** What a visitor's country can decide. */
+export const COUNTRY_RULES = ["route", "access", "key"] as const;
+export type CountryRule = (typeof COUNTRY_RULES)[number];
+
+/** Why `origin` is that server of an origin with replicas. Only `live` shows recent purges and changes. */
+export interface ReplicaChoice {
+  readonly primary: string;
+  /** As `meridian-primary` in Cache-Status; absent if a replica is asked. */
+  readonly whyPrimary?: string | undefined;
+  /** For people. */
+  readonly text: string;
+}
+
+export interface Explanation {
+  /** The normalized URL. */
+  readonly url: string;
+  readonly method: string;
+  /** Name of the route that matches. */
+  readonly route: string;
+  readonly mode: "cache" | "bypass";
+  /** Why this request bypasses the cache although its route caches (causes.ts). */
+  readonly cause?: string;
+  /** Cache key; absent for responses that are never stored. */
+  readonly key?: string;
+  readonly client: {
+    readonly coordinates: Coordinates;
+    readonly country?: string;
+    /** The source of the place. */
+    readonly source: string;
+    /** The platform's data centre that most likely accepts the client's connection; locally, the emulated one. */
+    readonly dataCentre?: string;
+  };
+  /**
+   * What the edge answers by itself, because of the route's actions: then no region and no origin is asked. `reason`:
+   * the code of a refusal, `redirect` or `preflight`.
+   */
+  readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
+  /** Absent if the edge answers by itself, or if no region may serve the request. */
+  readonly edge?: EdgeTier;
+  /** In the order in which they are tried. Empty if residency and drains leave none: the request would get an error. */
+  readonly regions: readonly ExplainedRegion[];
+  /** All other configured regions; absent if there are none. */
+  readonly excluded?: readonly ExcludedRegion[];
+  /**
+   * The owner of the key in the first region. Absent without a region, and if the request goes from the edge straight
+   * to the origin because no cache can answer it.
+   */
+  readonly shard?: {
+    readonly region: RegionId;
+    readonly index: number;
+    readonly ring: string;
+    /**
+     * After a change of the region's shards: the one that owned the key before, and is asked for what the owner lacks.
+     */
+    readonly earlierIndex?: number;
+  };
+  /**
+   * The only shard that contacts the origin for this key. Absent if the request goes from the edge straight to the
+   * origin.
+   */
+  readonly shield?: { readonly region: RegionId; readonly index: number };
+  /** What the client's country decides for this URL; absent if nothing. */
+  readonly byCountry?: readonly CountryRule[];
+  /** The origin that is asked first. */
+  readonly origin: { readonly name: string; readonly url: string };
+  readonly replicas?: ReplicaChoice;
+  /** Path and query for the origin; absent unless the route rewrites them. */
+  readonly originPath?: string;
+  /** For an image on a route with `images`: its width and format, or the `reason` for the original. */
+  readonly image?: {
+    readonly width?: number;
+    readonly format?: string;
+    readonly reason?: string;
+    readonly text: string;
+  };
+  /** The names of the route's actions by where they are written, and of the site's that it switches off. Absent without any. */
+  readonly actions?: Readonly<Record<"site" | "route" | "off", readonly string[]>>;
+  /** Routes whose guards apply too, because they match the path with or without a final slash. Absent without any. */
+  readonly guardedBy?: readonly string[];
+  /** The handlers of meridian.worker.ts, which an explanation does not run; absent without any. */
+  readonly ownCode?: readonly ("fetch" | "fetchOrigin")[];
+  /** The others of its site, in the order in which they are asked if it fails; absent if there are none. */
+  readonly otherOrigins?: readonly { readonly name: string; readonly url: string }[];
+  /** Request fields in the origin's `Vary` that are not forwarded to it; absent if there are none. */
+  readonly varyWithheld?: readonly string[];
+  /** What each region has stored now, in the order of `REGION_IDS`. Only if that was asked for. */
+  readonly live?: readonly LiveRegion[];
+  /** The rules of the route that apply, as the configuration has them after defaults. */
+  readonly rules: {
+    readonly ttl: Readonly<Record<string, unknown>>;
+    readonly key: Readonly<Record<string, unknown>>;
+    readonly residency?: readonly RegionId[];
+    readonly whenCutOff: "serve" | "revalidate" | "refuse";
+    readonly sameForAll?: boolean | undefined;
+    readonly unknownCookies?: "compare" | "ignore" | "origin" | undefined;
+  };
+}
+
+/** An explanation, or the invalid part of the query and why. */
+export type Explained =
+  | { readonly kind: "explained"; readonly explanation: Explanation }
+  | { readonly kind: "invalid"; readonly parameter: "url" | "from" | "method" | "fields"; readonly detail: string };
+
+/** Why other regions do not fetch a stored response, although its route has `warmRegions` (edge/shard/warming.ts). */
+export const NOT_WARMED = [
+  "replicas",
+  "resized",
+  "status",
+  "no-file",
+  "short-lived",
+  "served-stale",
+  "large",
+  "selected",
+] as const;
+export type NotWarmed = (typeof NOT_WARMED)[number];

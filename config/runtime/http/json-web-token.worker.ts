@@ -1,0 +1,215 @@
+// Checks JSON Web Tokens (RFC 7519) that an identity provider has signed, against the public keys that it publishes
+// (RFC 7517). Only asymmetric algorithms are accepted: with a symmetric one, a published key would be a valid secret.
+// The keys are fetched when a token needs them. If the provider cannot be reached, the known keys remain valid for a
+// day.
+
+import {
+  createLocalJWKSet,
+  errors,
+  type JSONWebKeySet,
+  type JWTPayload,
+  type JWTVerifyOptions,
+  jwtVerify,
+  type LocalJWKSet,
+} from "jose";
+import { log } from "../log.worker.ts";
+import { after, within } from "../time/timers.worker.ts";
+import { type Bucket, takeFrom } from "../time/token-bucket.ts";
+import { epochMillis, millis } from "../units.ts";
+import { USER_AGENT } from "./user-agent.ts";
+
+/** Who signs tokens, and for whom. */
+export interface TokenIssuer {
+  /** The exact `iss` claim. */
+  readonly issuer: string;
+  /** What `aud` must contain. Without it, the caller must find the token's recipient in its claims. */
+  readonly audience?: string | undefined;
+  /** The URL of the issuer's key set. */
+  readonly keys: string;
+}
+
+export type CheckedToken =
+  | { readonly kind: "valid"; readonly claims: JWTPayload }
+  | { readonly kind: "invalid"; readonly detail: string }
+  /** The issuer's keys are unknown and cannot be fetched. */
+  | { readonly kind: "no-keys" };
+
+const ALGORITHMS = [
+  "RS256",
+  "RS384",
+  "RS512",
+  "PS256",
+  "PS384",
+  "PS512",
+  "ES256",
+  "ES384",
+  "ES512",
+  "EdDSA",
+  "Ed25519",
+];
+
+export const TOKEN_LIMITS = {
+  /** A longer token is refused before any cryptography. One that lists 200 groups has about 10,000. */
+  characters: 32_768,
+  /** How much the clocks of issuer and edge may differ. */
+  clockSeconds: 10,
+  /** After this time the keys are fetched again, so that withdrawn ones are not accepted for longer. */
+  keysFreshMillis: 10 * 60_000,
+  /** How long known keys are used if the issuer cannot be reached. */
+  keysUsedMillis: 24 * 3_600_000,
+  /** Between two attempts to refresh known keys. */
+  keysPauseMillis: 30_000,
+  /** Fetches for tokens with an unknown key id, which any client can make up. */
+  unknownKeyFetches: { burst: 3, perSecond: 0.2 },
+  /** How often a request checks whether another one has fetched the keys: they cannot notify each other. */
+  keysPollMillis: 25,
+  keysTimeoutMillis: 5_000,
+  /** A key set has a few keys of about a kilobyte. */
+  keysBytes: 64 * 1024,
+} as const;
+
+interface Known {
+  keys?: { readonly set: LocalJWKSet; readonly fetchedAt: number };
+  triedAt: number;
+  /** The state of the fetch that began at `triedAt`. */
+  fetch?: "pending" | "done" | "failed";
+  unknownKeyFetches?: Bucket;
+}
+
+/** The issuers' keys in an isolate: one entry for each URL, which only the configuration names. */
+export class TokenChecker {
+  readonly #known = new Map<string, Known>();
+
+  readonly #fetchKeys: (url: string) => Promise<JSONWebKeySet>;
+  readonly #now: () => number;
+
+  constructor(fetchKeys: (url: string) => Promise<JSONWebKeySet> = fetchKeySet, now = (): number => Date.now()) {
+    this.#fetchKeys = fetchKeys;
+    this.#now = now;
+  }
+
+  /** Checks signature, issuer, audience and times. */
+  async check(token: string, issuer: TokenIssuer): Promise<CheckedToken> {
+    if (token.length > TOKEN_LIMITS.characters) return { kind: "invalid", detail: "The token is too long." };
+    const known = this.#known.get(issuer.keys) ?? { triedAt: Number.NEGATIVE_INFINITY };
+    this.#known.set(issuer.keys, known);
+    const onArrival = known.keys?.set;
+    const keys = await this.#keysOf(issuer.keys, known);
+    if (keys === undefined) return { kind: "no-keys" };
+    const checked = await this.#verify(token, issuer, keys);
+    if (checked !== "unknown-key") return checked;
+    const renewed = await this.#keysAfter(onArrival, issuer.keys, known);
+    // The token may be valid. Refused with 401, the client would log out.
+    if (renewed === undefined) return { kind: "no-keys" };
+    const again = renewed === keys ? checked : await this.#verify(token, issuer, renewed);
+    return again === "unknown-key" ? { kind: "invalid", detail: "The token's key is none of the issuer's." } : again;
+  }
+
+  async #verify(
+    token: string,
+    { issuer, audience }: TokenIssuer,
+    keys: LocalJWKSet,
+  ): Promise<CheckedToken | "unknown-key"> {
+    const options = {
+      issuer,
+      audience,
+      algorithms: ALGORITHMS,
+      requiredClaims: ["exp"],
+      clockTolerance: TOKEN_LIMITS.clockSeconds,
+      currentDate: new Date(this.#now()),
+    };
+    try {
+      return { kind: "valid", claims: await verifiedClaims(token, keys, options) };
+    } catch (problem) {
+      if (problem instanceof errors.JWKSNoMatchingKey) return "unknown-key";
+      if (problem instanceof errors.JWTExpired) return { kind: "invalid", detail: "The token has expired." };
+      if (problem instanceof errors.JWTClaimValidationFailed)
+        return { kind: "invalid", detail: `The token's claim "${problem.claim}" is not right here.` };
+      // Whatever else a client sends that is no token of this issuer.
+      return { kind: "invalid", detail: "The token is malformed, or its signature is wrong." };
+    }
+  }
+
+  /** Whether another request is fetching the keys. A request whose client has left may never report the end. */
+  #isFetching({ fetch, triedAt }: Known): boolean {
+    return fetch === "pending" && Math.abs(this.#now() - triedAt) < TOKEN_LIMITS.keysTimeoutMillis;
+  }
+
+  /** The keys, fetched again if they are stale. Undefined if there are none. */
+  async #keysOf(url: string, known: Known): Promise<LocalJWKSet | undefined> {
+    const now = this.#now();
+    const age = now - (known.keys?.fetchedAt ?? Number.NEGATIVE_INFINITY);
+    // Without usable keys, each request fetches them.
+    const mayFetch = age >= TOKEN_LIMITS.keysUsedMillis || now - known.triedAt >= TOKEN_LIMITS.keysPauseMillis;
+    if (age >= TOKEN_LIMITS.keysFreshMillis && mayFetch) await this.#fetch(url, known);
+    const { keys } = known;
+    return keys !== undefined && now - keys.fetchedAt < TOKEN_LIMITS.keysUsedMillis ? keys.set : undefined;
+  }
+
+  /**
+   * Newer keys than `old`, from one fetch for all waiting requests; `old` itself if there have been too many fetches.
+   * Undefined if the issuer cannot be reached.
+   */
+  async #keysAfter(old: LocalJWKSet | undefined, url: string, known: Known): Promise<LocalJWKSet | undefined> {
+    const { keysPollMillis, keysTimeoutMillis, unknownKeyFetches } = TOKEN_LIMITS;
+    if (known.keys?.set === old && !this.#isFetching(known)) {
+      const { kind, bucket } = takeFrom(known.unknownKeyFetches, unknownKeyFetches, epochMillis(this.#now()));
+      known.unknownKeyFetches = bucket;
+      if (kind === "taken") await this.#fetch(url, known);
+    }
+    for (let waited = 0; waited < keysTimeoutMillis; waited += keysPollMillis) {
+      if (known.keys?.set !== old || !this.#isFetching(known)) break;
+      await new Promise<void>((resolve) => after(millis(keysPollMillis), resolve));
+    }
+    return known.keys?.set !== old || known.fetch === "done" ? known.keys?.set : undefined;
+  }
+
+  async #fetch(url: string, known: Known): Promise<void> {
+    const fetchedAt = this.#now();
+    known.triedAt = fetchedAt;
+    known.fetch = "pending";
+    try {
+      known.keys = { set: createLocalJWKSet(await this.#fetchKeys(url)), fetchedAt };
+      known.fetch = "done";
+    } catch (problem) {
+      known.fetch = "failed";
+      log("warn", "the keys of a token issuer cannot be fetched", { url, problem: `${problem}` });
+    }
+  }
+}
+
+/** The claims of a token that one of the keys has signed. Throws one of jose's errors otherwise. */
+async function verifiedClaims(token: string, keys: LocalJWKSet, options: JWTVerifyOptions): Promise<JWTPayload> {
+  try {
+    return (await jwtVerify(token, keys, options)).payload;
+  } catch (problem) {
+    if (!(problem instanceof errors.JWKSMultipleMatchingKeys)) throw problem;
+    // A token need not name its key (RFC 7515 section 4.1.4), and while an issuer replaces its key, it has two.
+    let wrong: unknown = problem;
+    for await (const key of problem) {
+      try {
+        return (await jwtVerify(token, key, options)).payload;
+      } catch (reason) {
+        if (!(reason instanceof errors.JWSSignatureVerificationFailed)) throw reason;
+        wrong = reason;
+      }
+    }
+    throw wrong;
+  }
+}
+
+/** Fetches a key set. Throws if there is none. */
+async function fetchKeySet(url: string): Promise<JSONWebKeySet> {
+  const headers = { accept: "application/json", "user-agent": USER_AGENT };
+  return within(after, TOKEN_LIMITS.keysTimeoutMillis, async (signal) => {
+    // The platform's cache would keep a withdrawn key valid, and hide a new one.
+    const response = await fetch(url, { cache: "no-store", signal, headers });
+    if (!response.ok) throw new Error(`the issuer answered ${response.status}`);
+    let text = "";
+    for await (const piece of (response.body ?? new ReadableStream()).pipeThrough(new TextDecoderStream())) {
+      text += piece;
+      if (text.length > TOKEN_LIMITS.keysBytes) throw new Error("the answer is too long for a key set");
+    }
+    return JSON.parse(text) as JSONWebKeySet;
+  });
+}

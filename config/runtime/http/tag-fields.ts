@@ -1,0 +1,33 @@
+// Reads tags from the fields that origins already send for this and other CDNs: Cache-Tag and Edge-Cache-Tag (commas),
+// Surrogate-Key (spaces), Cache-Groups (RFC 9875, a structured list of strings). Tags that no purge can name (empty,
+// too long, with a space) are ignored. The cache and the command line both read them here, so they cannot disagree.
+
+import { LIMITS } from "../../limits.ts";
+import type { ReadableFields } from "./sign-of-cache.ts";
+import { listOf } from "./structured.ts";
+
+/** All tags of a response as they are written, without duplicates, in the order of their fields. */
+export function tagsIn(fields: ReadableFields): string[] {
+  const found = [
+    ...(fields.get("cache-tag")?.split(",") ?? []),
+    ...(fields.get("edge-cache-tag")?.split(",") ?? []),
+    // Several lines were joined with commas, which no key contains.
+    ...(fields.get("surrogate-key")?.split(/[ ,]/) ?? []),
+    ...groupsIn(fields.get("cache-groups")),
+  ];
+  const tags = new Set<string>();
+  for (const text of found) {
+    const tag = text.trim();
+    if (isTag(tag)) tags.add(tag);
+  }
+  return [...tags];
+}
+
+/** Visible ASCII without commas, as in the control API. */
+const isTag = (text: string): boolean => text.length <= LIMITS.tagCharacters && /^[\x21-\x2b\x2d-\x7e]+$/.test(text);
+
+/** The strings of a list. Other members, and lists that do not parse, are ignored (RFC 9875 section 2). */
+export function groupsIn(value: string | undefined): string[] {
+  if (value === undefined) return [];
+  return (listOf(value) ?? []).flatMap(([member]) => (typeof member === "string" ? [member] : []));
+}

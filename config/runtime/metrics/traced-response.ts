@@ -1,0 +1,63 @@
+// A response as it can be looked up by its request's id, for some time. Shards remember their own responses, and meters
+// those of edges. Nothing about clients and no content is kept.
+
+import type { EpochMillis, Millis } from "../units.ts";
+
+export interface TracedResponse {
+  readonly requestId: string;
+  readonly at: EpochMillis;
+  /** Who answered: an edge its client, a shard an edge, or a shield another shard. */
+  readonly tier: "edge" | "shard" | "shield";
+  readonly method: string;
+  /** Normalized, and shortened to `TRACED_CHARACTERS` at most. */
+  readonly url: string;
+  readonly route: string;
+  readonly status: number;
+  /** How it was answered and by which tier, as metrics name them. */
+  readonly outcome: string;
+  readonly by: string;
+  /** Why the store did not answer, as one word. */
+  readonly cause?: string;
+  /** The members of `Cache-Status` so far, the origin's side first. */
+  readonly cacheStatus: readonly string[];
+  readonly timings: Readonly<Partial<Record<"route" | "shard" | "shield" | "origin", Millis>>>;
+  readonly ageSeconds?: number;
+}
+
+/** The last responses, in bounded memory. Each kind has its own list, so a frequent kind does not displace a rare one. */
+export class RecentResponses {
+  readonly #lists: readonly { readonly max: number; readonly responses: TracedResponse[] }[];
+  readonly #kindOf: (response: TracedResponse) => number;
+
+  /** `max`: the limit of each kind. `kindOf` returns an index into that. */
+  private constructor(max: readonly number[], kindOf: (response: TracedResponse) => number) {
+    this.#lists = max.map((max) => ({ max, responses: [] }));
+    this.#kindOf = kindOf;
+  }
+
+  /** For edges' responses: `max` server errors, client errors and others. A flood of refusals spares a rare 502. */
+  static byStatus(max: number): RecentResponses {
+    return new RecentResponses([max, max, max], ({ status }) => (status >= 500 ? 0 : status >= 400 ? 1 : 2));
+  }
+
+  /** For shards' responses. Hits are far more frequent than the others, and say less. */
+  static byOutcome(hits: number, others: number): RecentResponses {
+    return new RecentResponses([hits, others], ({ outcome }) => (outcome === "hit" ? 0 : 1));
+  }
+
+  add(response: TracedResponse): void {
+    const list = this.#lists[this.#kindOf(response)];
+    if (list !== undefined && list.responses.push(response) > list.max) list.responses.shift();
+  }
+
+  /** Removes and returns up to `max` of them, in the order of their kinds. */
+  take(max: number): TracedResponse[] {
+    const taken: TracedResponse[] = [];
+    for (const { responses } of this.#lists) taken.push(...responses.splice(0, max - taken.length));
+    return taken;
+  }
+
+  find(requestId: string): TracedResponse[] {
+    return this.#lists.flatMap(({ responses }) => responses.filter((response) => response.requestId === requestId));
+  }
+}

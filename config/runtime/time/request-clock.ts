@@ -1,0 +1,68 @@
+// The clock and the timers of one request at an edge. A deployed clock never passes the due time of the request's
+// earliest pending timer, and shows that time in the timer's callback (workerd, `IoContext::now`). In a busy isolate,
+// an edge would then release a response under a lease that has expired. Invariant: no timer of this request holds back
+// a reading. Overdue timers are cleared first, and no work runs in a native timer's callback. A Durable Object cannot
+// afford to clear timers, and waits instead (timers.ts).
+
+import { type EpochMillis, millis } from "../units.ts";
+import type { After, TimerPorts } from "./timers.ts";
+
+export interface RequestClockPorts extends TimerPorts {
+  /** Starts a native timer, and returns the function that clears it. */
+  readonly start: After;
+}
+
+interface PendingTimer {
+  readonly dueAt: number;
+  readonly clear: () => void;
+  readonly run: () => void;
+}
+
+/** Only its own request may use an instance: no other can clear its timers. */
+export class RequestClock {
+  readonly #ports: RequestClockPorts;
+  readonly #pending = new Set<PendingTimer>();
+
+  constructor(ports: RequestClockPorts) {
+    this.#ports = ports;
+  }
+
+  /** The time at which the present event began. */
+  now(): EpochMillis {
+    const reading = this.#ports.now();
+    let next: PendingTimer | undefined;
+    for (const timer of this.#pending) if (next === undefined || timer.dueAt < next.dueAt) next = timer;
+    // mutant: edge-reads-a-held-clock
+    if (next !== undefined && next.dueAt <= reading) return this.#nowWithout(next);
+    return reading;
+  }
+
+  readonly after: After = (delay, act) => {
+    // The platform counts whole milliseconds.
+    const whole = millis(Math.ceil(Math.max(0, delay)));
+    let isCancelled = false;
+    const timer: PendingTimer = {
+      dueAt: this.now() + whole,
+      clear: this.#ports.start(whole, () => this.#end(timer)),
+      run: () => {
+        if (!isCancelled) act();
+      },
+    };
+    this.#pending.add(timer);
+    return () => {
+      isCancelled = true;
+      if (this.#pending.delete(timer)) timer.clear();
+    };
+  };
+
+  #nowWithout(overdue: PendingTimer): EpochMillis {
+    overdue.clear();
+    this.#end(overdue);
+    return this.now();
+  }
+
+  #end(timer: PendingTimer): void {
+    // mutant: edge-works-in-the-timer, with if (this.#pending.delete(timer)) timer.run();
+    if (this.#pending.delete(timer)) this.#ports.nextEvent(timer.run);
+  }
+}

@@ -1,0 +1,148 @@
+// Timers of a Durable Object. An object lives for days and starts ten timers for each fetch, most of which are
+// cancelled. Of each timer that is cleared workerd keeps about 250 bytes until the object ends, and it fires at most
+// one timer per millisecond. So all delays of an object share ticks: while any delay is pending, a native timer runs
+// for at most `TICK_MILLIS`, and it is never cleared. A delay can therefore be late by one tick. An object without
+// pending delays has no timer after one tick, because a native timer would keep it billed.
+//
+// A deployed clock never passes the due time of a pending native timer, and shows that time in the timer's callback
+// (workerd, `IoContext::now`). So a late tick holds the clock back, at exactly its due time. A clock that shows any
+// other time is not held. Invariant: while the clock may be held, no delay ends, no native timer starts, and
+// `caughtUp` waits (docs/reference/consistency.md, "Clocks that fall behind"). That fails inside `blockConcurrencyWhile`, so an
+// object uses that only before it has any timer. The local runtime never holds its clock.
+//
+// Only these keep an object awake, and each ends with its work:
+// - A shard: the deadlines of waiting requests; a lent slot, until five seconds after its last renewal; a fetch, for a
+//   second after its last client. A streaming response notices an orderly close at the next byte, or after ten minutes.
+// - A hub: about two seconds after a purge, to record it as complete; moments between two pushes, to batch purges; an
+//   alarm while another hub lacks events, or a region has missed a change.
+// - A meter: an alarm while there are counts to collect or write; a second at most in every five during `meridian tail`.
+
+import { type EpochMillis, type Millis, millis } from "../units.ts";
+
+/** Calls `act` once after `delay`, unless the returned function is called before. */
+export type After = (delay: Millis, act: () => void) => () => void;
+
+/**
+ * The time between two ticks. Shorter delays are not rounded to a tick. After each request to another node the object
+ * stays billed until the next tick: `npm run cost` shows how much that is.
+ */
+export const TICK_MILLIS = millis(20);
+
+export interface TimerPorts {
+  /** The platform's clock, which native timers hold back. */
+  now(): EpochMillis;
+  /** Starts a native timer. */
+  start(delay: Millis, fire: () => void): void;
+  /** Calls `act` soon, in an event of its own that is no timer. A microtask would still be part of the timer's event. */
+  nextEvent(act: () => void): void;
+}
+
+/**
+ * The readings between which a native timer is due, by the platform's clock. The runtime adds the delay to a reading of
+ * its own (`TimeoutManagerImpl::setTimeoutImpl`), which lies between ours before and after the start. They are equal
+ * if the clock stands still during an event, as a deployed one does.
+ */
+interface DueReadings {
+  readonly earliest: number;
+  readonly latest: number;
+}
+
+/**
+ * Pending delays of one object, which must have no other timers. `act` runs in the object's own I/O context, so objects
+ * must not share an instance.
+ */
+export class Timers {
+  readonly #ports: TimerPorts;
+  readonly #tick: Millis;
+  /** What is due at each instant. */
+  readonly #due = new Map<number, Set<() => void>>();
+  /** When the native timers are due. Each is earlier than those before it, so there is at most one for each millisecond of a tick. */
+  readonly #native = new Map<number, DueReadings>();
+  #nextNativeAt = Number.POSITIVE_INFINITY;
+  #catchingUp: PromiseWithResolvers<void> | undefined;
+  #lastReading = Number.NEGATIVE_INFINITY;
+  #setBackBy = 0;
+
+  constructor(ports: TimerPorts, tick: Millis = TICK_MILLIS) {
+    this.#tick = tick;
+    this.#ports = ports;
+  }
+
+  readonly after: After = (delay, act) => {
+    const now = this.#now();
+    const exactly = now + Math.ceil(Math.max(0, delay));
+    const at = delay <= this.#tick ? exactly : Math.ceil(exactly / this.#tick) * this.#tick;
+    const acts = this.#due.get(at) ?? new Set();
+    const remove = (): boolean => {
+      const isPending = acts.delete(run);
+      if (isPending && acts.size === 0) this.#due.delete(at);
+      return isPending;
+    };
+    const run = (): void => {
+      if (remove()) act();
+    };
+    this.#due.set(at, acts.add(run));
+    this.#wakeBy(at, now);
+    return () => void remove();
+  };
+
+  /**
+   * Resolves once the clock has reached the time of this call. Undefined if it has already, which is the usual case.
+   * The object awaits it before it takes a message of another node, so that it never dates a message before its arrival.
+   */
+  caughtUp(): Promise<void> | undefined {
+    // mutant: messages-under-a-held-clock
+    if (this.#mayBeHeld()) this.#catchingUp ??= Promise.withResolvers();
+    return this.#catchingUp?.promise;
+  }
+
+  /**
+   * Whether the clock shows the due time of a native timer. It may be any of them: the earliest releases the clock when
+   * its callback ends, one event before `#fired`, and the next can hold it meanwhile.
+   */
+  #mayBeHeld(): boolean {
+    if (this.#native.size === 0) return false;
+    const reading = this.#ports.now();
+    for (const { earliest, latest } of this.#native.values()) if (earliest <= reading && reading <= latest) return true;
+    return false;
+  }
+
+  /** The clock without its steps back, which would delay everything that is pending. */
+  #now(): number {
+    const reading = this.#ports.now();
+    this.#setBackBy += Math.max(0, this.#lastReading - reading);
+    this.#lastReading = reading;
+    return reading + this.#setBackBy;
+  }
+
+  /** Ensures that a native timer fires by `at`, and within a tick. */
+  #wakeBy(at: number, now: number): void {
+    const delay = millis(Math.min(Math.ceil(Math.max(0, at - now)), this.#tick));
+    const dueAt = now + delay;
+    if (this.#nextNativeAt <= dueAt) return;
+    this.#nextNativeAt = dueAt;
+    const earliest = this.#lastReading + delay;
+    // mutant: work-in-the-timer, with this.#ports.start(delay, () => this.#fired(dueAt));
+    this.#ports.start(delay, () => this.#ports.nextEvent(() => this.#fired(dueAt)));
+    this.#native.set(dueAt, { earliest, latest: this.#ports.now() + delay });
+  }
+
+  #fired(dueAt: number): void {
+    this.#native.delete(dueAt);
+    this.#nextNativeAt = Math.min(...this.#native.keys());
+    const now = this.#now();
+    // Another native timer holds the clock, and is about to fire.
+    if (this.#mayBeHeld()) return;
+    this.#catchingUp?.resolve();
+    this.#catchingUp = undefined;
+    const due = [...this.#due].filter(([at]) => at <= now).sort(([a], [b]) => a - b);
+    try {
+      for (const run of due.flatMap(([, acts]) => [...acts])) run();
+    } finally {
+      // If one `act` throws, the others run with the next native timer.
+      let next = Number.POSITIVE_INFINITY;
+      for (const at of this.#due.keys()) next = Math.min(next, at);
+      if (this.#due.size > 0) this.#wakeBy(next, this.#now());
+    }
+  }
+}

@@ -1,0 +1,64 @@
+// The platform's clock and timers. Each pending timer can hold back the clock of its request or object, so all timers
+// start here: a request at an edge has a `RequestClock` (config/runtime/time/request-clock.ts), and a Durable Object has
+// `Timers` (config/runtime/time/timers.ts). Requests share the isolate's leases and crowds, which cannot be given one
+// request's clock. So `now` and `after` find it by the asynchronous context.
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../units.ts";
+import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
+import { type After, Timers } from "./timers.ts";
+
+/** The platform's own. Only the probe of `meridian doctor` uses them directly. */
+export const NATIVE_TIMERS: RequestClockPorts = {
+  now: () => epochMillis(Date.now()),
+  start(delay, fire) {
+    const timer = setTimeout(fire, delay);
+    return () => clearTimeout(timer);
+  },
+  // The runtime reads a body outside JavaScript, and sets the clock when it returns. `meridian doctor` checks that.
+  nextEvent: (act) => void new Response("-").text().then(act),
+};
+
+const requestClocks = new AsyncLocalStorage<RequestClock>();
+
+const ownClock = (): RequestClock => requestClocks.getStore() ?? new RequestClock(NATIVE_TIMERS);
+
+/** Runs a request of a stateless Worker, and all that it causes, with a clock that its timers do not hold back. */
+export const withRequestClock = <Result>(serve: () => Result): Result => requestClocks.run(ownClock(), serve);
+
+/** The time of this process, which may be wrong: the local run can set it so (edge/local/local-clock.worker.ts). */
+export const now = (): EpochMillis => requestClocks.getStore()?.now() ?? NATIVE_TIMERS.now();
+
+/** Timers of one request of a stateless Worker. */
+export const after: After = (delay, act) => ownClock().after(delay, act);
+
+/** Resolves after `delay` milliseconds, in a request of a stateless Worker. */
+export const sleep = (delay: number): Promise<void> => new Promise((resolve) => void after(millis(delay), resolve));
+
+/** Timers that share ticks, for a request of a stateless Worker that needs one for each piece of a body. */
+export function bodyTimers(tick: Millis): After {
+  const clock = ownClock();
+  return new Timers({ now: () => clock.now(), start: clock.after, nextEvent: (act) => act() }, tick).after;
+}
+
+/** The timers of one Durable Object instance. Create them once, in its constructor, and use no others in it. */
+export const timersOfObject = (): Timers => new Timers(NATIVE_TIMERS);
+
+/**
+ * Runs `act` with a signal that aborts after `delay` milliseconds, and ends the timer together with `act`. The timer of
+ * `AbortSignal.timeout` lasts for its whole time and keeps a Durable Object billed for that, however soon the request
+ * ended.
+ */
+export async function within<Result>(
+  after: After,
+  delay: number,
+  act: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const controller = new AbortController();
+  const end = after(millis(delay), () => controller.abort(new DOMException("the time is up", "TimeoutError")));
+  try {
+    return await act(controller.signal);
+  } finally {
+    end();
+  }
+}

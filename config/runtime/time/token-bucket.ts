@@ -1,0 +1,42 @@
+// The token bucket: every rate limit of this product decides with it. A bucket starts full, fills evenly up to its
+// burst, and a request is admitted if the bucket holds its cost. The functions are pure: callers keep the buckets,
+// bound how many there are, and pass the time. A refused request takes nothing, so impatience does not lengthen the
+// wait.
+
+import { type EpochMillis, type Seconds, seconds } from "../units.ts";
+
+/** The capacity of a bucket, and its refill per second. Both are greater than 0. */
+export interface Rate {
+  readonly burst: number;
+  readonly perSecond: number;
+}
+
+/** The content of a bucket at an instant. */
+export interface Bucket {
+  readonly left: number;
+  readonly at: EpochMillis;
+}
+
+/** The bucket afterwards, and whether the cost was taken from it. */
+export interface Taken {
+  readonly kind: "taken" | "refused";
+  readonly bucket: Bucket;
+}
+
+/** Tolerance for rounding: without it, a client that waits exactly as long as it was told is refused again. */
+const ROUNDING = 1e-9;
+
+/** Takes `cost` from a bucket; undefined is a full one. If the clock was set back, nothing is refilled. */
+export function takeFrom(before: Bucket | undefined, { burst, perSecond }: Rate, now: EpochMillis, cost = 1): Taken {
+  const elapsed = before === undefined ? 0 : Math.max(0, now - before.at) / 1000;
+  const left = before === undefined ? burst : Math.min(burst, before.left + elapsed * perSecond);
+  if (left < cost - ROUNDING) return { kind: "refused", bucket: { left, at: now } };
+  return { kind: "taken", bucket: { left: Math.max(0, left - cost), at: now } };
+}
+
+/**
+ * How long after `bucket.at` a bucket holds `amount`, rounded up to whole seconds; at least 1, as `Retry-After: 0`
+ * would invite a loop.
+ */
+export const secondsUntil = (bucket: Bucket, { perSecond }: Rate, amount: number): Seconds =>
+  seconds(Math.max(1, Math.ceil((amount - bucket.left - ROUNDING / 2) / perSecond)));

@@ -1,0 +1,41 @@
+// Every reason for which a request is private has words for people. A new reason fails the type check until it is here.
+
+import { expect, test } from "vitest";
+import { explainCause } from "../../../../config/runtime/explain/causes.ts";
+import type { PrivateReason } from "../../../../edge/sharing/reasons.ts";
+
+const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
+  authorization: true,
+  "bypass-cookie": true,
+  cookie: true,
+  "cross-origin": true,
+  "event-stream": false,
+  "fill-differs": true,
+  "fill-fails": true,
+  "form-token": true,
+  method: true,
+  "must-understand": false,
+  "never-usable": true,
+  "no-freshness": true,
+  "no-store": true,
+  "other-cache": true,
+  parameters: true,
+  private: true,
+  scout: false,
+  "set-cookie": true,
+  status: false,
+  "too-large": true,
+  "too-many-tags": true,
+  vary: true,
+};
+
+test.each(Object.entries(HAS_REMEDY))("the cause %s is explained (with a remedy: %s)", (cause, hasRemedy) => {
+  const { text, advice } = explainCause(cause);
+  expect(text).not.toBe(cause.replaceAll("-", " "));
+  expect(advice !== undefined).toBe(hasRemedy);
+});
+
+test("an error's code is explained like a cause, without its status", () => {
+  expect(explainCause("signature-expired")).toEqual({ text: "the signature has expired", advice: expect.any(String) });
+  expect(explainCause("segment-origin-500").text).toBe("the origin sent an error for a part of the file");
+});
