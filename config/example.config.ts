@@ -1,5 +1,5 @@
 // The example shop behind five regions, which `npm start` runs until meridian.config.ts describes another site. Tests
-// use it, too. `shop-copy` answers while `shop` fails. **Decided: the regions are those in which Cloudflare runs
+// use it, too. `shop-copy` responds while `shop` fails. **Decided: the regions are those in which Cloudflare runs
 // Durable Objects**, locally too, so that the local run shows no region in São Paulo or Dubai that a deployment would
 // not have. `eeur` is optional: it saves clients in eastern Europe about 35 ms and costs one more copy.
 // `npm start -- --regions` runs any other set with `weur`, which the route `eu-records` needs for its residency.

@@ -1,5 +1,5 @@
-// How `meridian deploy` asks a host whether the new version answers there. The request names the version, and the
-// answer only confirms or denies it: it reveals nothing, and involves neither a cache nor an origin.
+// How `meridian deploy` checks whether the new version serves a host. The request names the version, and the response
+// only confirms or denies it: it reveals nothing, and involves neither a cache nor an origin.
 
 import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
@@ -7,13 +7,13 @@ import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 export const DEPLOYMENT_FIELD = "meridian-deployment";
 
 /**
- * `same`: the edge and all hubs and shards have the version. `regions-behind`, `regions-silent`: the edge has it, but one
- * of those has another, or does not answer. `unknown`: the script has no binding `VERSION`. A limit: it keeps one of
- * those from answering.
+ * `same`: the edge and all hubs and shards have the version. `regions-behind`, `regions-silent`: the edge has it, but
+ * one of those has another, or does not respond. `unknown`: the script has no binding `VERSION`. A limit: it prevents
+ * one of those from responding.
  */
 export type DeploymentMatch = "same" | "regions-behind" | "regions-silent" | "other" | "unknown" | ObjectLimit;
 
-/** A node's answer at `/deployment`. */
+/** A node's response at `/deployment`. */
 export interface NodeDeployment {
   readonly deployment: string;
   /** From a shard: how many its region has, with those that were added at run time. */

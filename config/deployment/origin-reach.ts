@@ -1,7 +1,7 @@
 // Why a deployed Worker could not reach a server as it is configured. `meridian deploy` and the control API both refuse
-// these faults, so a change at run time cannot bring in what a deployment would refuse. A Worker's `Host` is that of
-// the URL that it fetches. `resolveOverride` selects another server, but only if both names are in the Worker's zone;
-// otherwise the platform ignores it silently (Cloudflare's documents, "Request").
+// such a configuration, so a change at run time cannot bring in what a deployment would refuse. A Worker's `Host` is
+// that of the URL that it fetches. `resolveOverride` selects another server, but only if both names are in the Worker's
+// zone; otherwise the platform ignores it silently (Cloudflare's documents, "Request").
 
 import { parseIpAddress } from "../runtime/geo/ip-address.ts";
 import { originBinding } from "../schema/origin-binding.ts";
@@ -16,7 +16,7 @@ import { hostPattern, isWildcardInZoneOf, mayShareZone, type PublicRoute, siteRo
 export interface Entrances {
   readonly routes: readonly PublicRoute[];
   readonly controlHost: string | undefined;
-  /** Whether it answers on its workers.dev name. */
+  /** Whether it responds on its workers.dev name. */
   readonly workersDev: boolean;
 }
 
@@ -26,10 +26,10 @@ interface Obstacle {
   readonly lacks?: "vpc" | "routes";
 }
 
-/** A fault of an origin, with its place in the configuration. */
+/** An error in an origin's settings, with its place in the configuration. */
 export type OriginFault = ConfigError & Obstacle;
 
-/** The faults of the origin with this name. */
+/** The errors of the origin with this name. */
 export function originFaults(name: string, origin: Origin, kind: OriginKind, entrances: Entrances): OriginFault[] {
   return Object.entries(obstaclesOf(origin, kind, entrances)).flatMap(([field, obstacle]) =>
     obstacle === undefined ? [] : [{ path: `origins.${name}.${field}`, ...obstacle }],
@@ -55,7 +55,7 @@ function obstaclesOf(origin: Origin, kind: OriginKind, entrances: Entrances): Re
   }
 }
 
-/** Cloudflare answers 520 if a Worker presents a certificate to one of the `proxied` names (its documents, "mTLS"). */
+/** Cloudflare returns 520 if a Worker presents a certificate to one of the `proxied` names (its documents, "mTLS"). */
 export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): Obstacle | undefined {
   if (!proxied.includes(new URL(url).hostname)) return undefined;
   const detail =
@@ -129,7 +129,7 @@ function whyNoHost({ url, host }: Origin, { routes, controlHost, workersDev }: E
 function whyUnreachable(hostname: string): string | undefined {
   const host = hostname.replace(/^\[|\]$/g, "").toLowerCase();
   const address = parseIpAddress(host);
-  // Cloudflare answers a Worker's request to any bare address with error 1003.
+  // Cloudflare responds to a Worker's request to any bare address with error 1003.
   if (address !== undefined) return address.lookup === undefined ? "a private or loopback address" : "a bare address";
   if (host === "localhost" || host.endsWith(".localhost")) return "this machine";
   if (/\.(local|internal|lan|home\.arpa|test|invalid|example)$/.test(host))
@@ -137,7 +137,7 @@ function whyUnreachable(hostname: string): string | undefined {
   return host.includes(".") ? undefined : "a name without a domain";
 }
 
-/** The faults of a version of the configuration in a running deployment. A binding of unknown kind has none. */
+/** The errors of a version of the configuration in a running deployment. A binding of unknown kind has none. */
 export function deployedFaults(
   config: Config,
   entrances: Entrances,

@@ -1,4 +1,4 @@
-// Where clients reach a deployment: the routes and custom domains of wrangler.toml, in one form. A Worker cannot ask
+// Where clients reach a deployment: the routes and custom domains of wrangler.toml, in one form. A Worker cannot query
 // the platform for them, so they are built into its script (environments.ts). Patterns follow Cloudflare's documents
 // ("Routes", "Matching behavior"): an optional scheme, a host that may begin with `*`, a path that may end with `*`.
 

@@ -1,4 +1,4 @@
-// What release 5392365 answered and saved lacks members that are required since. The command line adds them before it
+// What release 5392365 returned and saved lacks members that are required since. The command line adds them before it
 // checks the shape, with the value that means "none". A member that is there is never replaced.
 
 import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
@@ -20,10 +20,10 @@ const ANSWERS: Readonly<Record<string, Additions>> = {
   "/v1/explain": { "regions.*": { rttSource: "distance" } },
 };
 
-/** The control API's answer on the route with this path. */
+/** The control API's response on the route with this path. */
 export const upgradeAnswer = (path: string, json: unknown): unknown => complete(json, ANSWERS[path] ?? {});
 
-/** Any answer of a local run's launcher. */
+/** Any response of a local run's launcher. */
 export const upgradeLauncherAnswer = (json: unknown): unknown => complete(json, { "regions.*": { cut: [] } });
 
 /** The output of `meridian latency --json`, which had percentiles but no single times. */

@@ -1,4 +1,4 @@
-// Release 5392365 kept a local run's API tokens in a file of the state folder. The launcher hands them to the hubs
+// Release 5392365 stored a local run's API tokens in a file of the state folder. The launcher hands them to the hubs
 // (control-plane/local/state/import-tokens.node.ts), where they are listed, rotated and revoked like any other.
 
 import { type EpochMillis, epochMillis } from "../runtime/units.ts";

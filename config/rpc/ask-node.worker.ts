@@ -1,4 +1,4 @@
-// Sends a message to a node and reads the answer, both as JSON. Two kinds of requests need more: those of clients,
+// Sends a message to a node and reads the response, both as JSON. Two kinds of requests need more: those of clients,
 // whose bodies stream and which may go to another region (edge/upstream/reach.worker.ts), and those of the control API,
 // which reports why a node refused (control-plane/api/nodes.worker.ts).
 
@@ -17,7 +17,7 @@ export interface NodeMessage {
   readonly after: After;
 }
 
-/** The node's answer. Rejects if the node cannot be reached, is late, or answers with an error. */
+/** The node's response. Rejects if the node cannot be reached, is late, or responds with an error. */
 export const askNode = <Answer>(node: Node, { path, message, timeoutMillis, after }: NodeMessage): Promise<Answer> =>
   within(after, timeoutMillis, async (signal) => {
     const init = message === undefined ? {} : { method: "POST", body: JSON.stringify(message) };

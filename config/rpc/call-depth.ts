@@ -94,8 +94,8 @@ export class CallDepth {
 }
 
 /**
- * A node's URL with the call's depth. That takes the place of the host, which no node reads. A field would reach the
- * origin, if a shard of an earlier release forwarded it with the client's fields.
+ * A node's URL with the call's depth. That takes the place of the host, which no node reads. A header would reach the
+ * origin, if a shard of an earlier release forwarded it with the client's headers.
  */
 export const withDepth = (url: string, depth: number): string => url.replace(/\/\/[^/]*/, `//depth-${depth}.internal`);
 

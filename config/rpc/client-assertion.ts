@@ -1,18 +1,20 @@
-// How the local front door passes a client's address to an edge: one field with the address, a timestamp and a
+// How the local front door passes a client's address to an edge: one header with the address, a timestamp and a
 // signature with the cluster key. The format is defined here for both sides; signing and verifying need a platform's
-// HMAC and are in their shells. An edge ignores an address that is unsigned or old. Only the door of a run for
-// tests asserts a scheme, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
-// The field may be used more than once, because a team's own code may call Meridian several times for one request.
+// HMAC and are in their shells. An edge ignores an address that is unsigned or old. Only the door of a run for tests
+// asserts a scheme, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
+// The header may be used more than once, because a team's own code may call Meridian several times for one request.
 //
 // Meridian-Internal-Client: v1;<address>;<timestamp in ms>[;<scheme>];<base64url HMAC-SHA256>
 
-/** The field, in lower case. Data ports remove it from clients' requests if it does not verify. */
+/** The header, in lower case. Data ports remove it from clients' requests if it does not verify. */
 export const CLIENT_FIELD = "meridian-internal-client";
 
-/** The field in which a test tells its front door the scheme of a request. Other doors ignore it, and all remove it. */
+/**
+ * The header in which a test tells its front door the scheme of a request. Other doors ignore it, and all remove it.
+ */
 export const SCHEME_FIELD = "meridian-internal-scheme";
 
-/** The asserted facts. */
+/** What an assertion states. */
 export interface ClientAssertion {
   /** IPv4 or IPv6 in text form, without brackets or zone. */
   readonly address: string;
@@ -36,13 +38,13 @@ export const signedText = (assertion: ClientAssertion): string =>
 const partsOf = ({ address, timestampMillis, scheme }: ClientAssertion): readonly (string | number)[] =>
   scheme === undefined ? [address, timestampMillis] : [address, timestampMillis, scheme];
 
-/** The field's value. `signature` is base64url without padding. */
+/** The header's value. `signature` is base64url without padding. */
 export const formatClientAssertion = (assertion: ClientAssertion, signature: string): string =>
   ["v1", ...partsOf(assertion), signature].join(";");
 
 const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15})(?:;(https?))?;([\w-]{43})$/;
 
-/** Parses a field's value; undefined if it has another form. The signature is not verified here. */
+/** Parses a header's value; undefined if it has another form. The signature is not verified here. */
 export function parseClientAssertion(text: string): (ClientAssertion & { readonly signature: string }) | undefined {
   const [, address, timestamp, scheme, signature] = PATTERN.exec(text) ?? [];
   if (address === undefined || signature === undefined) return undefined;

@@ -4,13 +4,15 @@
 import type { Coordinates } from "../runtime/geo/regions.ts";
 
 /**
- * The field with the code of a request's data centre. It needs no signature: locally, any client may choose its place.
+ * The header with the code of a request's data centre. It needs no signature: locally, any client may choose its place.
  */
 export const DATA_CENTRE_FIELD = "meridian-internal-data-centre";
 
 /** Where one binding leads. */
 export interface Destination {
-  /** The binding that the edges call instead. If it is a link, it has the usual one's faults but no length. */
+  /**
+   * The binding that the edges call instead. If it is a link, it has the usual link's injected faults but no length.
+   */
   readonly binding: string;
   readonly place: Coordinates;
 }

@@ -1,6 +1,6 @@
-// Sends an isolate's tally to a meter. Concurrent sends, and a retry after a lost answer, carry the same numbered push,
-// so nothing counts twice. It never throws: measuring must not disturb requests; an unsent push stays in the tally for
-// the next attempt.
+// Sends an isolate's counters to a meter. Concurrent sends, and a retry after a lost response, carry the same numbered
+// push, so nothing counts twice. It never throws: measuring must not disturb requests; an unsent push stays in the
+// counters for the next attempt.
 
 import { LIMITS } from "../limits.ts";
 import { log } from "../runtime/log.worker.ts";
@@ -9,12 +9,12 @@ import { sleep } from "../runtime/time/timers.worker.ts";
 import type { Node } from "./ports.worker.ts";
 
 /**
- * `refused`: the meter will never accept it (another version, too large), so it is dropped. `unreachable`: kept for a
- * retry.
+ * `refused`: the meter will never accept it (another version, too large), so it is dropped. `unreachable`: retained for
+ * a retry.
  */
 export type Pushed = "nothing" | "pushed" | "refused" | "unreachable";
 
-/** When each tally was last pushed, and whether the next push is scheduled. */
+/** When each set of counters was last pushed, and whether the next push is scheduled. */
 const paced = new WeakMap<Tally, { pushedAt: number; isSetUp: boolean }>();
 
 /**
@@ -41,9 +41,9 @@ export function pushPaced(tally: Tally, meter: () => Node, waitUntil: (work: Pro
 }
 
 /**
- * Sends the tally's current push, if there is one, and acknowledges it. `to`: the recipient, which `node` reaches; the
- * meter unless given. `shard`: the shard that sends it, from which the meter collects from now on. `acknowledged` is
- * called with the answer.
+ * Sends the current push of the counters, if there is one, and acknowledges it. `to`: the recipient, which `node`
+ * reaches; the meter unless given. `shard`: the shard that sends it, from which the meter collects from now on.
+ * `acknowledged` is called with the response.
  */
 export async function pushTally(
   tally: Tally,

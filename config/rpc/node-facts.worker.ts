@@ -1,6 +1,6 @@
-// Determines a node's facts: answers `/facts`, `/time` and `/deployment` for every Durable Object, and reports the isolate of the
-// caller. That takes tens of milliseconds of processor time and one request to the platform, so it happens only for
-// `GET /v1/diagnosis`.
+// Gathers information about a node: serves `/facts`, `/time` and `/deployment` for every Durable Object, and reports
+// the isolate of the caller. That takes tens of milliseconds of processor time and one request to the platform, so it
+// happens only for `GET /v1/diagnosis`.
 
 import { TRIAL_BINDING } from "../deployment/trial.ts";
 import { shortHash } from "../runtime/hash.ts";
@@ -22,7 +22,7 @@ export const isolateName = (): string => (isolate ??= crypto.randomUUID());
 export const deploymentOf = (env: Environment): string =>
   `${env.VERSION?.id} ${shortHash(JSON.stringify(writtenConfigOf(env)))}`;
 
-/** The answer to a request for a node's facts, time or deployment; undefined for any other path. */
+/** The response to a request for a node's info, time or deployment; undefined for any other path. */
 export async function answerFacts(path: string, env: Environment, after: After): Promise<Response | undefined> {
   if (path === "/deployment") return Response.json({ deployment: deploymentOf(env) });
   if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
@@ -39,11 +39,14 @@ export function trialFacts(env: Environment): { site: string; boundOrigins: stri
   };
 }
 
-/** The facts of an edge. In a trial it computes nothing, because the Free plan gives it 10 ms of processor time. */
+/**
+ * Information about an edge. In a trial the edge computes nothing, because the Free plan gives it 10 ms of processor
+ * time.
+ */
 export const edgeFacts = (env: Environment, after: After): Promise<NodeFacts> =>
   nodeFacts(env, after, trialFacts(env) === undefined ? ROUNDS : 0);
 
-/** The facts of this isolate. `after`: the caller's timers. */
+/** Information about this isolate. `after`: the caller's timers. */
 async function nodeFacts(env: Environment, after: After, rounds: number): Promise<NodeFacts> {
   const computation = await compute(after, rounds);
   const controlHost = env.MERIDIAN_CONTROL_HOST ?? configOf(env).controlHost;
@@ -63,7 +66,7 @@ async function nodeFacts(env: Environment, after: After, rounds: number): Promis
 /** Rounds of the computation: 10 to 30 ms on an idle processor. */
 const ROUNDS = 10_000_000;
 
-/** The result of the last computation. It is kept, so that the loop is not optimized away. */
+/** The result of the last computation. It is retained, so that the loop is not optimized away. */
 let computed = 1;
 
 /** Keeps the processor busy. */
@@ -90,7 +93,7 @@ const CACHE_TIMEOUT_MILLIS = millis(2_000);
 
 type CacheFacts = Pick<NodeFacts, "cacheApi" | "cacheOverwrite">;
 
-/** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other facts. */
+/** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other findings. */
 function probeCache(host: string | undefined, after: After): Promise<CacheFacts> {
   return new Promise((resolve) => {
     const stopTimer = after(CACHE_TIMEOUT_MILLIS, () => resolve({ cacheApi: "fails" }));
@@ -125,7 +128,7 @@ export async function observeCache(cache: Pick<Cache, "put" | "match" | "delete"
 const TRACE = "https://www.cloudflare.com/cdn-cgi/trace";
 const TRACE_TIMEOUT_MILLIS = 2_000;
 
-/** The data centre from which a request of this isolate leaves: the platform answers with its code. */
+/** The data centre from which a request of this isolate leaves: the platform responds with its code. */
 async function findColo(after: After): Promise<string | undefined> {
   try {
     return await within(after, TRACE_TIMEOUT_MILLIS, async (signal) => {

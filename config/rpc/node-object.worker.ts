@@ -1,7 +1,7 @@
 // What shards, hubs and meters share as Durable Objects: each knows the depth of its newest request, and all its calls
 // to other nodes are bounded by that (call-depth.ts). The object's `env` carries the bound to `nodesOf`, so an object
 // must use its own `this.env`, and never keep it where other objects of the isolate find it.
-// An object has one set of timers. It takes a request, an alarm or the answer to a call only once no timer holds its
+// An object has one set of timers. It takes a request, an alarm or the response to a call only once no timer holds its
 // clock back, so it never dates a message before its arrival (config/runtime/time/timers.ts).
 
 import { DurableObject } from "cloudflare:workers";
@@ -42,7 +42,7 @@ export abstract class NodeObject extends DurableObject<Environment> {
     return this.#timers.caughtUp()?.then(() => this.#alarm.fired()) ?? this.#alarm.fired();
   }
 
-  /** Answers a request of another node. */
+  /** Responds to a request from another node. */
   protected abstract respond(request: Request): Promise<Response>;
 
   /** Has `work` run at `at` or soon after, even if this instance is gone by then. Replaces an earlier time. */

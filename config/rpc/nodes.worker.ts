@@ -143,7 +143,7 @@ const isStream = (init?: RequestInit): boolean => init?.body instanceof Readable
 
 /**
  * The part of a namespace whose objects stay in a jurisdiction. `wrangler dev` runs on workerd alone, which has no
- * jurisdictions: there the namespace itself is returned. Any other fault is thrown, so that a deployment never places
+ * jurisdictions: there the namespace itself is returned. Any other error is thrown, so that a deployment never places
  * an object elsewhere.
  */
 function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJurisdiction): DurableObjectNamespace {

@@ -1,5 +1,5 @@
 // Authenticates traffic between processes: HMAC-SHA256 with the cluster key over the receiving region, the request
-// line, every field, a timestamp, a nonce and the body's digest. The receiver refuses messages that are unsigned,
+// line, every header, a timestamp, a nonce and the body's digest. The receiver refuses messages that are unsigned,
 // signed for another region, older than the window or than its own process, or seen before. So a message is valid once,
 // at one process: nonces that a process lost when it stopped are older than the next process. Bodies of clients'
 // requests stream through and are not covered; every other message carries its digest.
@@ -53,7 +53,7 @@ function fromBase64url(text: string): Uint8Array | undefined {
   return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
 }
 
-/** Fields that the transport may change on the way, so they cannot be signed; none of them is ever trusted. */
+/** Headers that the transport may change on the way, so they cannot be signed; none of them is ever trusted. */
 const UNSIGNED = new Set([
   FIELD,
   "host",
@@ -98,7 +98,7 @@ async function digestOf(body: unknown): Promise<string> {
   return base64url(await crypto.subtle.digest("SHA-256", bytes as BufferSource));
 }
 
-/** Signs a request: adds the signature field to its headers. `now` is the sender's clock. */
+/** Signs a request by adding the signature header. `now` is the sender's clock. */
 export async function signPeer(
   secret: string,
   message: PeerMessage & { readonly body: unknown },

@@ -1,6 +1,6 @@
-// The probes of `POST /v1/diagnosis/probes`: what they ask, and what they saw. They settle what the platform's
-// documentation leaves open. These are observations only; `meridian doctor` judges them. `POST /v1/diagnosis/origins`
-// uses the same objects to time origins.
+// The probes of `POST /v1/diagnosis/probes`: what they request, and what they saw. They settle what the platform's
+// documentation leaves open. These are observations only; `meridian doctor` evaluates them.
+// `POST /v1/diagnosis/origins` uses the same objects to time origins.
 
 import type { RegionId } from "../runtime/geo/regions.ts";
 
@@ -12,7 +12,7 @@ export interface ProbedUrl {
   readonly path: string;
   /** The site's host, for an origin with `host: "client"`. */
   readonly clientHost: string;
-  /** Fields that the route adds. */
+  /** Headers that the route adds. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
@@ -21,7 +21,7 @@ export interface ProbeFault {
   readonly fault: string;
 }
 
-/** The fields of a response that probes report. No cookie and no body is ever reported. */
+/** The headers of a response that probes report. No cookie and no body is ever reported. */
 export const PROBED_FIELDS = [
   "cache-tag",
   "cf-cache-status",
@@ -55,7 +55,7 @@ export const PROBE_REQUESTS = [
 ] as const;
 
 export interface UrlProbe {
-  /** One for each of `PROBE_REQUESTS`, up to the first fault. */
+  /** One for each of `PROBE_REQUESTS`, up to the first error. */
   readonly replies: ProbedReply[];
   /**
    * Whether a request returned to an edge of this deployment. Absent if the origin is not fetched by a name of
@@ -92,7 +92,7 @@ export interface ProbeFacts {
   readonly chain: ProbedCalls | ProbeFault;
   /** Round trips between two objects, one after another. */
   readonly roundTrips: ProbedCalls | ProbeFault;
-  /** Of `LIMITS.probeBurst` calls from one object to another, how many arrived before any was answered. */
+  /** Of `LIMITS.probeBurst` calls from one object to another, how many arrived before any got a response. */
   readonly callsAtOnce: number | ProbeFault;
   /** When the responses to as many concurrent HEADs for the last URL arrived, in milliseconds. */
   readonly fetchMillis: number[] | ProbeFault;
@@ -102,7 +102,7 @@ export interface ProbeFacts {
   readonly urls: (UrlProbe | ProbeFault)[];
 }
 
-/** How an origin answered consecutive HEADs. The first, which opens the connection, is not timed. */
+/** How an origin responded to consecutive HEADs. The first, which opens the connection, is not timed. */
 export interface HeadTimes {
   readonly status: number;
   /** Whether a cache gave one of the responses. It may run on the origin's own machine. */

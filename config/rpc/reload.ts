@@ -4,7 +4,7 @@
 
 /** The path at which a region's control port takes its `LinkedOrigins`. */
 export const LINKS_PATH = "/links";
-/** The path at which a region's edges ask for the version at once. The answer is the version that they then use. */
+/** The path at which a region's edges fetch the version at once. The response is the version that they then use. */
 export const RENEW_PATH = "/renew";
 
 /** The binding of each origin's link, by `linkKey`. */

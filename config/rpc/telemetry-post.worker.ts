@@ -1,5 +1,5 @@
-// Sends compressed text to a receiver of logs, traces or metrics, and says what its answer means. A redirect never
-// takes the receiver's secret to another origin, and a login page never counts as a delivery.
+// Sends compressed text to a receiver of logs, traces or metrics, and interprets its response. A redirect never takes
+// the receiver's secret to another origin, and a login page never counts as a delivery.
 
 import { gzipSync } from "node:zlib";
 import { LIMITS } from "../limits.ts";
@@ -28,7 +28,7 @@ export type Delivery =
   /** The receiver may accept it later. */
   | { readonly kind: "failed"; readonly problem: string; readonly retryAfterMillis?: number };
 
-/** How to read a kind of receiver's answers. */
+/** How to read the responses of one kind of receiver. */
 export interface ReceiverProtocol {
   /** The statuses after which the same batch may succeed. */
   readonly retried: readonly number[];
@@ -36,7 +36,7 @@ export interface ReceiverProtocol {
   readonly partialSuccessOf?: (answer: string) => PartialSuccess | undefined;
 }
 
-/** Where the runtime alone would throw for a failed connection, Cloudflare's network answers with one of these. */
+/** Where the runtime alone would throw for a failed connection, Cloudflare's network responds with one of these. */
 const isFailedConnection = (status: number): boolean => status >= 520 && status <= 530;
 
 /** Posts a compressed text, and waits for at most `exportSendMillis`. Never rejects. */

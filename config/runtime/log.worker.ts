@@ -1,6 +1,6 @@
-// The log of the deployed script. It contains only faults: `error` if something must be corrected, `warn` if the system
-// tolerates the fault (a failing origin, a lost node). Each message has its own rate limit. So a fault in every request
-// costs little and hides no other.
+// The log of the deployed script. It contains only failures: `error` if something must be corrected, `warn` if the
+// system tolerates the failure (a failing origin, a lost node). Each message has its own rate limit. So a failure in
+// every request costs little and hides no other.
 
 import { type LogDetails, logLine } from "./log-line.ts";
 import { type Bucket, takeFrom } from "./time/token-bucket.ts";

@@ -1,4 +1,4 @@
-// Remembers what a pure function makes of short texts that recur in nearly every request, such as the names of fields
+// Remembers what a pure function makes of short texts that recur in nearly every request, such as the names of headers
 // and cookies. Clients choose these texts, so their number and length are limited. Beyond that, a call costs what it
 // would cost without this file. What is derived from a part of the configuration is remembered with that part.
 

@@ -7,7 +7,7 @@ import { lotsOf, ownerOf, SLOT_BITS } from "./ring-slots.ts";
 import { setLatest } from "./set-latest.ts";
 
 const SLOTS = 2 ** SLOT_BITS;
-/** Two rings for each region, at 64 KiB each. The dashboard asks for the same ones whenever it draws. */
+/** Two rings for each region, at 64 KiB each. The dashboard needs the same ones whenever it draws. */
 const MAX_TABLES = 24;
 
 interface SlotTable {

@@ -3,10 +3,10 @@
 // hubs' logs, and never changes. docs/reference/operating.md explains how versions spread, and what happens to
 // stored responses.
 //
-// An edge that has not heard from a shard for `versionHeldMillis` asks one before it redirects, refuses or bypasses. If it
-// reaches none, it keeps its version. A shard that restarts while its hub is down cannot read an applied version, so other
-// regions answer. A rollback gets new keys, because the earlier responses may have missed changes. A failed canary returns
-// to the earlier keys, which the other regions have used all along.
+// An edge that has not heard from a shard for `versionHeldMillis` consults one before it redirects, refuses or
+// bypasses. If it reaches none, it keeps its version. A shard that restarts while its hub is down cannot read an
+// applied version, so other regions serve its requests. A rollback gets new keys, because the earlier responses may
+// have missed changes. A failed canary returns to the earlier keys, which the other regions have used all along.
 
 import type { RegionId } from "./geo/regions.ts";
 

@@ -31,7 +31,7 @@ export interface WarmOrder {
   readonly v: 1;
   readonly queries: readonly WarmQuery[];
   readonly concurrency: number;
-  /** The warmer answers after this time at the latest. */
+  /** The warmer responds after this time at the latest. */
   readonly withinMillis: Millis;
 }
 
@@ -45,11 +45,11 @@ export type Warmed =
       readonly stored?: boolean;
       /** Why it was not stored, as in the `detail` of Cache-Status. */
       readonly cause?: string;
-      /** The only Accept-Language that was warmed, if the URL varies by that field. */
+      /** The only Accept-Language that was warmed, if the URL varies by that header. */
       readonly onlyLanguage?: string;
       /** The query named no country, and visitors who have one get another cached response. */
       readonly lacksCountry?: true;
-      /** The response varies by a field that did not select the query's `variant`, so visitors need another one. */
+      /** The response varies by a header that did not select the query's `variant`, so visitors need another one. */
       readonly variesMore?: true;
       /** The absolute target, if the response is a redirect. */
       readonly redirect?: string;

@@ -1,12 +1,13 @@
-// The fields that a route's actions may not change, and why. Towards the origin: fields that Meridian sets from facts,
-// fields that control caching, and those of one connection. Towards the client: fields that explain the answer, and
-// that frame or identify its body. Names are in lower case; a reason completes "must not be NAME:".
+// The headers that a route's actions may not change, and why. Towards the origin: headers that Meridian sets from what
+// it knows of the client, headers that control caching, and those of one connection. Towards the client: headers that
+// explain the response, and that frame or identify its body. Names are in lower case; a reason completes "must not be
+// NAME:".
 
 import { HOP_BY_HOP, whyReserved } from "./reserved-fields.ts";
 
 /**
  * Names that other software uses for the client's address and host: from clients they are claims, from Meridian they
- * are facts.
+ * are trustworthy.
  */
 const FACT_NAMES: ReadonlySet<string> = new Set([
   "x-host",
@@ -18,7 +19,7 @@ const FACT_NAMES: ReadonlySet<string> = new Set([
   "fastly-client-ip",
 ]);
 
-/** Why an action cannot set or add a field of the origin's request; undefined if it can. */
+/** Why an action cannot set or add a header of the origin's request; undefined if it can. */
 export function whyNotSent(name: string): string | undefined {
   if (name === "host") return "set the Host with the origin's `host`";
   if (name === "cookie") return "cookies belong to the client; key.cookies selects the shared ones";
@@ -28,7 +29,7 @@ export function whyNotSent(name: string): string | undefined {
   return whyReserved(name);
 }
 
-/** Why an action cannot remove a field of the client's request; undefined if it can. */
+/** Why an action cannot remove a header of the client's request; undefined if it can. */
 export function whyNotTaken(name: string): string | undefined {
   if (HOP_BY_HOP.has(name)) return "it belongs to one connection and is never forwarded";
   if (name === "host") return "every request needs it";
@@ -37,7 +38,7 @@ export function whyNotTaken(name: string): string | undefined {
   return undefined;
 }
 
-/** Fields by which Meridian explains an answer. */
+/** Headers by which Meridian explains a response. */
 const EXPLAINING: ReadonlySet<string> = new Set([
   "age",
   "cache-status",
@@ -49,10 +50,10 @@ const EXPLAINING: ReadonlySet<string> = new Set([
   "via",
 ]);
 
-/** Fields that say how the body is to be read. */
+/** Headers that say how the body is to be read. */
 const FRAMING: ReadonlySet<string> = new Set(["content-encoding", "content-length", "content-range"]);
 
-/** Why an action cannot do `what` with a response field; undefined if it can. */
+/** Why an action cannot do `what` with a response header; undefined if it can. */
 export function whyNotAnswered(name: string, what: "remove" | "set" | "add"): string | undefined {
   if (EXPLAINING.has(name) || name.startsWith("meridian-")) return "Meridian uses it to explain a response";
   if (HOP_BY_HOP.has(name)) return "it belongs to one connection";

@@ -16,7 +16,7 @@ import { cookieName, countryList, distinctFields, fieldName, fieldNameUnless, ru
 export const REDIRECT_PATHS = 20_000;
 /** Networks in one list of `access`. They are looked up too, but each instance of the Worker first sorts them. */
 export const ACCESS_NETWORKS = 5_000;
-/** Characters of a field value that an action sets: what common servers accept in one line, with a margin. */
+/** Characters of a header value that an action sets: what common servers accept in one line, with a margin. */
 export const ACTION_VALUE_CHARACTERS = 1_024;
 /** One custom error page. It is part of the configuration, so images stay outside. */
 export const ERROR_PAGE_CHARACTERS = 16 * KiB;
@@ -27,11 +27,11 @@ const fieldValue = z
   .max(ACTION_VALUE_CHARACTERS);
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).min(1).max(LIMITS.actionRules);
 const status = z.int().min(100).max(599);
-/** Fields by name, each with its value. */
+/** Headers by name, each with its value. */
 const fields = <Value extends z.ZodType>(whyNot: Parameters<typeof fieldNameUnless>[0], value: Value) =>
   z.record(fieldNameUnless(whyNot), value).superRefine(distinctFields).optional();
 
-/** Fields of the origin's request: a constant, or a fact about the client that Meridian knows. */
+/** Headers of the origin's request: a constant, or information about the client that Meridian knows. */
 const requestValue = z.union([
   fieldValue,
   z.strictObject({ client: z.enum(["country", "device", "address", "scheme", "host"]) }),
@@ -138,7 +138,7 @@ export const actionsSchema = z.strictObject({
       page: z.string().min(1).max(ERROR_PAGE_CHARACTERS).optional(),
     })
     .optional(),
-  /** Redirects, answered by the edge without asking the origin. */
+  /** Redirects, sent by the edge without contacting the origin. */
   redirect: z
     .strictObject({
       /** http:// to https://; ignored in the local run, which has no https. */
@@ -201,7 +201,7 @@ export const actionsSchema = z.strictObject({
       expose: z.array(fieldName).max(LIMITS.actionRules).default([]),
       /** Whether scripts may send cookies and other credentials. */
       credentials: z.boolean().default(false),
-      /** How long a browser may cache the answer to a preflight. */
+      /** How long a browser may cache the response to a preflight. */
       maxAgeSeconds: z.int().min(0).max(86_400).default(600),
     })
     .refine(({ origins, credentials }) => origins !== "any" || !credentials, {
@@ -210,8 +210,8 @@ export const actionsSchema = z.strictObject({
     })
     .optional(),
   /**
-   * Only requests with a password are answered (HTTP basic authentication, with any user name). Neither the cache nor
-   * the origin sees it.
+   * Only requests with a password are served (HTTP basic authentication, with any user name). Neither the cache nor the
+   * origin sees it.
    */
   password: z
     .strictObject({
@@ -221,7 +221,7 @@ export const actionsSchema = z.strictObject({
       hosts: list(hostPattern).optional(),
     })
     .optional(),
-  /** Only URLs with a valid signature are answered: keys by their ids, each the name of a secret in the environment. */
+  /** Only URLs with a valid signature are served: keys by their ids, each the name of a secret in the environment. */
   signed: z
     .strictObject({
       keys: z
@@ -233,7 +233,7 @@ export const actionsSchema = z.strictObject({
     })
     .optional(),
   /**
-   * Only requests with a valid JSON Web Token (RFC 7519) are answered. Clients share responses, unless the token is in
+   * Only requests with a valid JSON Web Token (RFC 7519) are served. Clients share responses, unless the token is in
    * the key.
    */
   jwt: z

@@ -1,4 +1,4 @@
-// Conditions on a request beyond its URL. They choose a route, whose own key, origin, fields and redirects then apply.
+// Conditions on a request beyond its URL. They choose a route, whose own key, origin, headers and redirects then apply.
 // **Decided: conditions are data, not code.** A function in the configuration could not be rolled out without a deploy,
 // the platform has nothing to isolate it with, and its running time could not be limited. Conditions are checked by
 // `validate`, and `meridian explain` tells which route they choose.
@@ -11,7 +11,7 @@ import { cookieName, countryList, distinctFields, fieldNameUnless, name, rule } 
 /** A pattern of a route's conditions: longer than the texts by which programs name themselves. */
 export const CONDITION_CHARACTERS = 256;
 
-/** Classes of devices, by a client's own fields (edge/request/device.ts). */
+/** Classes of devices, by a client's own headers (edge/request/device.ts). */
 export const DEVICES = ["mobile", "tablet", "desktop", "bot"] as const;
 
 const pattern = z
@@ -21,7 +21,7 @@ const pattern = z
   .regex(/^\*?[^*]*\*?$/, 'a text with a "*" at its beginning or end at most, such as "*GPTBot*"');
 const patterns = z.array(pattern).min(1).max(LIMITS.actionRules);
 
-/** Why a field cannot be a condition. Cookies are compared one by one. */
+/** Why a header cannot be a condition. Cookies are compared one by one. */
 const whyNoCondition = (field: string): string | undefined =>
   field === "cookie" ? "use `cookies`, which compares each cookie" : whyReserved(field);
 

@@ -1,10 +1,10 @@
-// Presets for web frameworks on cached routes: the request fields by which their servers vary, and the cookies of
+// Presets for web frameworks on cached routes: the request headers by which their servers vary, and the cookies of
 // visitors who must never get a shared response. Validation adds a preset's settings to the route's own; nothing else
 // changes. Frameworks that vary only by URL need no preset: Nuxt (`_payload.json`), SvelteKit (`__data.json`), React
 // Router (`.data`), Astro, Hugo.
 
 interface Preset {
-  /** Fields that distinguish pages from their data. */
+  /** Headers that distinguish pages from their data. */
   readonly variantHeaders: readonly string[];
   /** Cookies of previews, logged-in users and carts; a `*` at the end stands for any rest of the name. */
   readonly bypassCookies: readonly string[];
@@ -39,7 +39,7 @@ export const FRAMEWORKS: Readonly<Record<Framework, Preset>> = {
     ],
     bypassCookies: [],
   },
-  // Fragments of pages, selected by fields that the script sends.
+  // Fragments of pages, selected by headers that the script sends.
   htmx: {
     variantHeaders: ["HX-Request", "HX-Boosted", "HX-Target", "HX-History-Restore-Request"],
     bypassCookies: [],

@@ -1,8 +1,8 @@
-// Request fields that routes may not use for keys, variants or secrets, and why: some belong to one connection, some
-// could be forged by a client, some would share one client's answer with others, some select a part or an age rather
+// Request headers that routes may not use for keys, variants or secrets, and why: some belong to one connection, some
+// could be forged by a client, some would share one client's response with others, some select a part or an age rather
 // than a variant. Validation and forwarding use the same lists.
 
-/** Fields of one connection, never forwarded (RFC 9110 section 7.6.1), besides those that `Connection` names. */
+/** Headers of one connection, never forwarded (RFC 9110 section 7.6.1), besides those that `Connection` names. */
 export const HOP_BY_HOP: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
@@ -17,8 +17,9 @@ export const HOP_BY_HOP: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Fields that an origin may trust for a client's address, host or country, or for the requested path, and that a client
- * could forge. With another path than that of the URL, a request would reach pages for which another route has rules.
+ * Headers that an origin may trust for a client's address, host or country, or for the requested path, and that a
+ * client could forge. With another path than that of the URL, a request would reach pages for which another route has
+ * rules.
  */
 const CLAIMS: ReadonlySet<string> = new Set([
   "forwarded",
@@ -39,20 +40,20 @@ const CLAIMS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * A field name as CGI, WSGI and similar gateways map it: there `X_Real.IP` equals `X-Real-IP` (RFC 3875 section
+ * A header name as CGI, WSGI and similar gateways map it: there `X_Real.IP` equals `X-Real-IP` (RFC 3875 section
  * 4.1.18).
  */
 export const asGatewaysRead = (name: string): string => name.replace(/[^0-9a-z]/g, "-");
 
 /**
- * Whether a client's field could be mistaken for `own`, a lower-case name that only Meridian may set: directly, or in
+ * Whether a client's header could be mistaken for `own`, a lower-case name that only Meridian may set: directly, or in
  * the spelling that gateways forward.
  */
 export const readsAs = (name: string, own: string): boolean => asGatewaysRead(name) === asGatewaysRead(own);
 
 /**
- * Whether a field with this lower-case name identifies or locates a client, so that only Meridian may set it. A
- * client's field of this name is not forwarded, in any spelling that an origin's gateway would treat as equal. `Cf-`
+ * Whether a header with this lower-case name identifies or locates a client, so that only Meridian may set it. A
+ * client's header of this name is not forwarded, in any spelling that an origin's gateway would treat as equal. `Cf-`
  * belongs to the platform, which adds its own; its signed assertion of a user proves itself and may pass.
  */
 export function isClaim(name: string): boolean {
@@ -65,7 +66,7 @@ export function isClaim(name: string): boolean {
   );
 }
 
-/** Fields with a fixed role in caching by RFC 9110 and 9111, which therefore select no variant. */
+/** Headers with a fixed role in caching by RFC 9110 and 9111, which therefore select no variant. */
 const PROTOCOL: ReadonlySet<string> = new Set([
   "age",
   "cache-control",
@@ -82,8 +83,8 @@ const PROTOCOL: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why a route's key or variants cannot use a request field of this name, in any case, and what to do; undefined if they
- * can.
+ * Why a route's key or variants cannot use a request header of this name, in any case, and what to do; undefined if
+ * they can.
  */
 export function whyReserved(fieldName: string): string | undefined {
   const name = fieldName.toLowerCase();
@@ -101,5 +102,5 @@ export function whyReserved(fieldName: string): string | undefined {
   return undefined;
 }
 
-/** Prefix of every internal field; such fields are removed from outside requests. */
+/** Prefix of every internal header; such headers are removed from outside requests. */
 export const INTERNAL_PREFIX = "meridian-internal-";

@@ -1,5 +1,5 @@
 // Kinds of fields that several schemas share, and how a schema states a rule that a pattern cannot. A rule asks "why
-// not?": the answer is the error's detail, such as `must not be cookie: ...`, or undefined for a value that is right.
+// not?": its result is the error's detail, such as `must not be cookie: ...`, or undefined for a value that is right.
 // validate.ts has the rules between fields.
 
 import * as z from "zod";
@@ -7,7 +7,7 @@ import { countryPlace } from "../runtime/geo/country-places.ts";
 import { REGION_IDS } from "../runtime/geo/regions.ts";
 import { normalHost } from "../runtime/url/normal-host.ts";
 
-/** Reports a fault of the field at `path`. */
+/** Reports an error in the field at `path`. */
 export type Report = (detail: string, ...path: PropertyKey[]) => void;
 
 /** Reports at paths that begin with `start`. */
@@ -16,7 +16,7 @@ export const below =
   (detail, ...path) =>
     report(detail, ...start, ...path);
 
-/** A rule for one value, for `superRefine`; `path` leads to the faulty field of an object. */
+/** A rule for one value, for `superRefine`; `path` leads to the invalid field of an object. */
 export const rule =
   <Value>(whyNot: (value: Value) => string | undefined, ...path: PropertyKey[]) =>
   (value: Value, context: z.core.$RefinementCtx): void => {
@@ -60,7 +60,7 @@ export const secretNameInAnyCase = z
     'must be the name of a separate secret in the environment, such as "ORIGIN_KEY"',
   );
 
-/** A field name as the configuration writes it. */
+/** A header name as the configuration writes it. */
 export const fieldName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
 /** A client's country. */
@@ -84,7 +84,7 @@ export const isListable = (name: string): boolean => /^[!-~]+$/.test(name) && !/
 /** A cookie's name as the configuration writes it. */
 export const cookieName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, "a cookie's name (RFC 6265)");
 
-/** A field name, unless `whyNot` has a reason against it, which it is asked in lower case. */
+/** A header name, unless `whyNot` has a reason against it. `whyNot` gets the name in lower case. */
 export const fieldNameUnless = (whyNot: (name: string) => string | undefined) =>
   fieldName.superRefine(
     rule((name) => {
@@ -114,7 +114,7 @@ const distinctAs =
     }
   };
 export const distinct = distinctAs((name) => name);
-/** The same for field names, in which case does not count. */
+/** The same for header names, in which case does not count. */
 export const distinctFields = distinctAs((name) => name.toLowerCase());
 
 /** Why a text cannot be the control API's host; undefined if it can. */

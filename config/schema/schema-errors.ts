@@ -5,11 +5,11 @@ import type { z } from "zod";
 import { expectationOf } from "../runtime/text/expectation.ts";
 import { isSlip } from "../runtime/text/slip.ts";
 
-/** One fault. */
+/** One error. */
 export interface ConfigError {
   /** The field: `routes[2].key.query`, or "" for the whole. */
   readonly path: string;
-  /** The fault, and what the field must be. */
+  /** What is wrong, and what the field must be. */
   readonly detail: string;
 }
 

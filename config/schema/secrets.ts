@@ -23,7 +23,7 @@ export const sentSecrets = ({ origins }: Pick<Config, "origins">): SentSecret[] 
   );
 
 /**
- * Every secret that the configuration names, each once: fields for origins and for receivers of telemetry, keys of
+ * Every secret that the configuration names, each once: headers for origins and for receivers of telemetry, keys of
  * signed URLs, and passwords.
  */
 export function secretNames(config: Config): string[] {

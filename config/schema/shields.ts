@@ -52,7 +52,7 @@ const nearestServers = memoizedFor((config: Places) =>
   }),
 );
 
-/** The order in which region `own` asks its shields and itself: those that failed recently come last. */
+/** The order in which region `own` tries its shields and itself: those that failed recently come last. */
 export function shieldsByHealth(
   own: RegionId,
   origin: Origin,
@@ -70,8 +70,8 @@ export function shieldsByHealth(
 
 /**
  * The regions that a fetch in region `own` tries: the first of `shields`, at most `attempts`. The last attempt is the
- * region itself, if it may contact the origin. So a region that is cut off from all others still answers what it has
- * not stored.
+ * region itself, if it may contact the origin. So a region that is cut off from all others still serves what it has not
+ * stored.
  */
 export function shieldsToTry(shields: readonly RegionId[], own: RegionId, attempts: number): readonly RegionId[] {
   const first = shields.slice(0, attempts);

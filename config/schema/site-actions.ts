@@ -111,7 +111,7 @@ function joinFields(site: FieldRules, own: FieldRules, dropped: readonly string[
   const added = new Map(kept(site.add).map((line) => [line[0].toLowerCase(), line]));
   for (const [name, value] of Object.entries(own.add ?? {})) {
     const [, before = value] = added.get(name.toLowerCase()) ?? [];
-    // RFC 9110 section 5.3: several lines of a field mean the same as one list.
+    // RFC 9110 section 5.3: several lines of a header mean the same as one list.
     added.set(name.toLowerCase(), [name, before === value ? value : `${before}, ${value}`]);
   }
   return {

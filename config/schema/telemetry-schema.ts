@@ -5,7 +5,7 @@ import * as z from "zod";
 import { whyReserved } from "./reserved-fields.ts";
 import { fieldNameUnless, secretName } from "./rules.ts";
 
-/** The field's name, and the name of the environment's secret that is its value. */
+/** The header's name, and the name of the environment's secret that is its value. */
 const receiverSecret = z.strictObject({
   name: fieldNameUnless((name) => (name === "authorization" ? undefined : whyReserved(name))),
   secret: secretName,
@@ -14,8 +14,8 @@ const receiverSecret = z.strictObject({
 export type ReceiverSecret = z.output<typeof receiverSecret>;
 
 /**
- * What a line of the log can say. `cause`: why no store answered; `cache`: the response's Cache-Status; `bytes`: the
- * announced length of its body.
+ * What a line of the log can say. `cause`: why no store served the request; `cache`: the response's Cache-Status;
+ * `bytes`: the announced length of its body.
  */
 const LOG_FIELDS = [
   "time",

@@ -1,6 +1,6 @@
-// Rules between actions and the rest of the configuration. Above all the key must still determine the
-// request: on a cached `forward: "key"` route an action may add only a constant or a part of the key to the origin's
-// request. Each fault is reported once, where its action is written.
+// Rules between actions and the rest of the configuration. Above all the key must still determine the request: on a
+// cached `forward: "key"` route an action may add only a constant or a part of the key to the origin's request. Each
+// error is reported once, where its action is written.
 
 import { remembered } from "../runtime/memoized.ts";
 import { KiB } from "../runtime/units.ts";
@@ -14,7 +14,7 @@ import { layersOf, writtenActions } from "./site-actions.ts";
 /** All custom error pages together: every isolate has them in memory, as part of the configuration. */
 export const ERROR_PAGES_CHARACTERS = 128 * KiB;
 
-/** Reports all faults of the actions. Those of the site are merged into the routes. */
+/** Reports all errors in the actions. Those of the site are merged into the routes. */
 export function checkActions(config: Config, report: Report): void {
   for (const [{ redirect }, ...place] of writtenActions(config)) {
     for (const [index, host] of (redirect?.hosts?.from ?? []).entries()) {
@@ -45,7 +45,7 @@ export function checkActions(config: Config, report: Report): void {
       ...path,
     );
   }
-  // Any route that has the site's rule can answer the preflights for the others.
+  // Any route that has the site's rule can respond to the preflights for the others.
   if (config.actions?.cors !== undefined && !config.routes.some(takesPreflights))
     report(NEEDS_OPTIONS, "actions", "cors");
   checkErrorPagesTogether(config, report);
@@ -131,7 +131,10 @@ function checkFields({ request, response }: Actions, route: Route, config: Confi
   }
 }
 
-/** Why a route's origin cannot receive a fact about the client: clients would share a response that depends on it. */
+/**
+ * Why a route's origin cannot receive a piece of information about the client: clients would share a response that
+ * depends on it.
+ */
 function whyUnkeyed({ mode, forward, key }: Route, fact: string): string | undefined {
   if (mode !== "cache" || forward !== "key") return undefined;
   if (fact === "country" && !key.country) return "needs key.country: true, because the response may differ by country";

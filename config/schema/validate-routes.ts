@@ -10,7 +10,7 @@ import type { Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
 import { checkActions } from "./validate-actions.ts";
 
-/** Reports all faults of the routes of a configuration that matches the schema. */
+/** Reports all errors in the routes of a configuration that matches the schema. */
 export function checkRoutes(config: Config, report: Report): void {
   const spelt = config.routes.map(forComparison);
   for (const [index, route] of spelt.entries()) {

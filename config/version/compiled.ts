@@ -1,6 +1,6 @@
 // The compiled configuration, version 0, as the Worker reads it: validated, and with every default. **Decided: it is
 // validated where the script is built or launched, and not by the Worker.** Otherwise every new isolate would build the
-// whole schema before it answers its first request.
+// whole schema before it serves its first request.
 
 import type { BuiltEnvironment } from "../deployment/environments.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
@@ -17,7 +17,7 @@ export interface CompiledConfig {
   readonly environments?: readonly BuiltEnvironment[];
 }
 
-/** The JSON of a `CompiledConfig`. Throws if the configuration is invalid, with every fault and its field. */
+/** The JSON of a `CompiledConfig`. Throws if the configuration is invalid, with every error and its field. */
 export function compiledText(written: unknown): string {
   const result = validate(written);
   if (result.kind === "valid") {

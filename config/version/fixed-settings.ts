@@ -1,6 +1,6 @@
-// The settings that no version can change: all but routes, origins and actions. The control API names each by a
-// digest, so that `meridian config` can say which settings of a file need a deployment. **Decided: no value leaves the
-// CDN.** A collector's URL may contain a key, and every token that may read gets this answer.
+// The settings that no version can change: all but routes, origins and actions. The control API names each by a digest,
+// so that `meridian config` can say which settings of a file need a deployment. **Decided: no value leaves the CDN.** A
+// collector's URL may contain a key, and every token that may read gets this response.
 
 import { isJsonObject } from "../runtime/parse-json.ts";
 import { type Config, configSchema } from "../schema/schema.ts";

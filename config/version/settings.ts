@@ -36,7 +36,7 @@ export const settingsText = (settings: Settings): string => JSON.stringify(withF
  */
 export const nameOfCompiled = (settings: Settings): string => shortHash(JSON.stringify(settingsIn(settings)));
 
-/** The compiled configuration with these settings, or the faults of the result. Never throws. */
+/** The compiled configuration with these settings, or the errors in the result. Never throws. */
 export function withSettings(compiled: Config, settings: string): Validation {
   const bytes = utf8Length(settings);
   if (bytes > LIMITS.versionBytes) return invalid("", tooLarge(bytes));

@@ -1,4 +1,4 @@
-// Translates between the visitors' cookies and the site's headers, and asks the mirrors if the site fails.
+// Translates between the visitors' cookies and the site's headers, and fetches from the mirrors if the site fails.
 
 import meridian, { type Environment, type FetchOrigin } from "meridian/worker";
 import { countMiss, missesOf } from "./misses.ts";

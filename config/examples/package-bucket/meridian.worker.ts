@@ -4,7 +4,7 @@ import type { FetchOrigin } from "meridian/worker";
 
 const fetchOrigin: FetchOrigin = async (request, next, { origin }) => {
   const response = await next(request);
-  // S3 answers 403 for a missing object, unless you may list the bucket. Wrong keys give 403 too.
+  // S3 returns 403 for a missing object, unless you may list the bucket. Wrong keys give 403 too.
   if (response.status === 403) return new Response("Not found\n", { status: 404 });
 
   const location = response.headers.get("Location");

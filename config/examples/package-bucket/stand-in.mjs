@@ -1,4 +1,4 @@
-// Stands in for the three origins in tests. It answers as S3's documentation says of GetObject, Requester Pays and
+// Stands in for the three origins in tests. It responds as S3's documentation says of GetObject, Requester Pays and
 // website redirects. It checks the key's id and which headers are signed, but not the signature.
 
 import { createHash } from "node:crypto";

@@ -28,7 +28,7 @@ interface Assembly {
   fragmentsLeft: number;
 }
 
-/** A hook that offers ESI to the origin, and marks the responses that ask for it. */
+/** A hook that offers ESI to the origin, and marks the responses that request it. */
 export const announceEsi: FetchOrigin = async (request, next) => {
   request.headers.set("Surrogate-Capability", 'meridian="Surrogate/1.0 ESI/1.0"');
   const response = await next(request);

@@ -172,7 +172,7 @@ export const OUTDATED_CAUSES: CauseTexts = {
   },
 };
 
-/** Why an edge has asked the origin in place of a shard (edge/serve/fallback.ts). */
+/** Why an edge has fetched from the origin instead of a shard (edge/serve/fallback.ts). */
 export type FallbackCause = (typeof LABEL_VALUES.reason)[number];
 
 const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {

@@ -1,5 +1,5 @@
-// The answer of `GET /v1/explain`: where and how a URL would be served to a client at a given place, and why. The edge
-// computes it with the same functions that serve requests; the control API only forwards it, so the type is here.
+// The response of `GET /v1/explain`: where and how a URL would be served to a client at a given place, and why. The
+// edge computes it with the same functions that serve requests; the control API only forwards it, so the type is here.
 // Nothing is fetched from an origin or stored for an explanation.
 
 import type { TripSource } from "../geo/expected-trip.ts";
@@ -13,17 +13,17 @@ export interface ExplainQuery {
   /** Where the client is, as in `Meridian-From`: a country, an address or `lat,long`. Absent: an unknown place. */
   readonly from?: string;
   readonly method: string;
-  /** The client's request fields, which may select a variant or be a part of the key. */
+  /** The client's request headers, which may select a variant or be a part of the key. */
   readonly fields?: readonly (readonly [string, string])[];
   /** The client's content, if its response can be cached by that. */
   readonly content?: string;
   /** The version of the configuration to explain; by default the present one. */
   readonly version?: VersionContent & { readonly id: VersionId };
-  /** Whether to ask every region what it has stored. */
+  /** Whether to query every region for what it has stored. */
   readonly live?: boolean;
 }
 
-/** One region in the order in which they are asked, and the reason for its rank. */
+/** One region in the order in which regions are tried, and the reason for its rank. */
 export interface ExplainedRegion {
   readonly region: RegionId;
   readonly distanceKm: Kilometres;
@@ -35,7 +35,7 @@ export interface ExplainedRegion {
   readonly rttSource: TripSource;
   readonly reason: string;
   /**
-   * Set if the edge that explains asks this region last: since when (ISO 8601), and whether it did not answer or was
+   * Set if the edge that explains tries this region last: since when (ISO 8601), and whether it did not respond or was
    * slow.
    */
   readonly avoided?: { readonly since: string; readonly because: "lost" | "slow" };
@@ -67,9 +67,9 @@ export interface StoredVariant {
   readonly tiers: readonly ("memory" | "disk")[];
   readonly memoryOnly?: MemoryOnly;
   readonly notWarmed?: NotWarmed;
-  /** Whether it is the variant for the request's fields. */
+  /** Whether it is the variant for the request's headers. */
   readonly matches: boolean;
-  /** The request fields that select it, with their normalized values; empty if it answers every request. */
+  /** The request headers that select it, with their normalized values; empty if it serves every request. */
   readonly selectedBy: Readonly<Record<string, string>>;
   readonly status: number;
   /** Of the body; absent if unknown. */
@@ -86,14 +86,14 @@ export interface StoredVariant {
  * What the next request would get. `hit`: a fresh stored response; `stale`: a stale one, while a new one is fetched;
  * `confirmed`: the stored response, if the next tier confirms it; `fetched`: a response from the next tier; `bypass`:
  * the origin's own response; `error`: an error of ours; `elsewhere`: this region does not serve it; `edge`: the edge
- * answers by itself.
+ * responds by itself.
  */
 export type NextOutcome = "hit" | "stale" | "confirmed" | "fetched" | "bypass" | "error" | "elsewhere" | "edge";
 
 /** What one region has stored for a URL now. */
 export interface LiveRegion {
   readonly region: RegionId;
-  /** `excluded`: the route's residency forbids it to store or serve the URL, so it was not asked. */
+  /** `excluded`: the route's residency forbids it to store or serve the URL, so it was not queried. */
   readonly state: "alive" | "cut-off" | "silent" | "excluded";
   /** Whether it serves no clients at the moment. */
   readonly drained: boolean;
@@ -125,11 +125,11 @@ export interface LearnedTraits {
 export const NOT_COPIED_BECAUSE = ["uncached", "route", "residency", "private", "cut-off", "large", "changed"] as const;
 export type NotCopied = (typeof NOT_COPIED_BECAUSE)[number];
 
-/** What the client's data centre does with a response. Without `live`, only the request and its route are judged. */
+/** What the client's data centre does with a response. Without `live`, only the request and its route are evaluated. */
 export interface EdgeTier {
   readonly copies: boolean;
   readonly because?: NotCopied;
-  /** With copies: for how long they answer without a shard, at most. */
+  /** With copies: the longest time for which they are served without a shard. */
   readonly leaseSeconds?: number;
   /** For people. */
   readonly text: string;
@@ -142,7 +142,7 @@ export type CountryRule = (typeof COUNTRY_RULES)[number];
 /** Why `origin` is that server of an origin with replicas. Only `live` shows recent purges and changes. */
 export interface ReplicaChoice {
   readonly primary: string;
-  /** As `meridian-primary` in Cache-Status; absent if a replica is asked. */
+  /** As `meridian-primary` in Cache-Status; absent if a replica is used. */
   readonly whyPrimary?: string | undefined;
   /** For people. */
   readonly text: string;
@@ -168,11 +168,11 @@ export interface Explanation {
     readonly dataCentre?: string;
   };
   /**
-   * What the edge answers by itself, because of the route's actions: then no region and no origin is asked. `reason`:
-   * the code of a refusal, `redirect` or `preflight`.
+   * The edge's own response, because of the route's actions: then no region and no origin is contacted. `reason`: the
+   * code of a refusal, `redirect` or `preflight`.
    */
   readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
-  /** Absent if the edge answers by itself, or if no region may serve the request. */
+  /** Absent if the edge responds by itself, or if no region may serve the request. */
   readonly edge?: EdgeTier;
   /** In the order in which they are tried. Empty if residency and drains leave none: the request would get an error. */
   readonly regions: readonly ExplainedRegion[];
@@ -180,14 +180,15 @@ export interface Explanation {
   readonly excluded?: readonly ExcludedRegion[];
   /**
    * The owner of the key in the first region. Absent without a region, and if the request goes from the edge straight
-   * to the origin because no cache can answer it.
+   * to the origin because no cache can serve it.
    */
   readonly shard?: {
     readonly region: RegionId;
     readonly index: number;
     readonly ring: string;
     /**
-     * After a change of the region's shards: the one that owned the key before, and is asked for what the owner lacks.
+     * After a change of the region's shards: the one that owned the key before, and is queried for what the owner
+     * lacks.
      */
     readonly earlierIndex?: number;
   };
@@ -198,7 +199,7 @@ export interface Explanation {
   readonly shield?: { readonly region: RegionId; readonly index: number };
   /** What the client's country decides for this URL; absent if nothing. */
   readonly byCountry?: readonly CountryRule[];
-  /** The origin that is asked first. */
+  /** The origin that is tried first. */
   readonly origin: { readonly name: string; readonly url: string };
   readonly replicas?: ReplicaChoice;
   /** Path and query for the origin; absent unless the route rewrites them. */
@@ -216,11 +217,11 @@ export interface Explanation {
   readonly guardedBy?: readonly string[];
   /** The handlers of meridian.worker.ts, which an explanation does not run; absent without any. */
   readonly ownCode?: readonly ("fetch" | "fetchOrigin")[];
-  /** The others of its site, in the order in which they are asked if it fails; absent if there are none. */
+  /** The others of its site, in the order in which they are tried if it fails; absent if there are none. */
   readonly otherOrigins?: readonly { readonly name: string; readonly url: string }[];
-  /** Request fields in the origin's `Vary` that are not forwarded to it; absent if there are none. */
+  /** Request headers in the origin's `Vary` that are not forwarded to it; absent if there are none. */
   readonly varyWithheld?: readonly string[];
-  /** What each region has stored now, in the order of `REGION_IDS`. Only if that was asked for. */
+  /** What each region has stored now, in the order of `REGION_IDS`. Only if that was requested. */
   readonly live?: readonly LiveRegion[];
   /** The rules of the route that apply, as the configuration has them after defaults. */
   readonly rules: {

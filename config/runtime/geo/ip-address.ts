@@ -13,7 +13,7 @@ export interface IpAddress {
   /**
    * The address to look up: this one, or the IPv4 address inside a 6to4 or NAT64 address. Undefined for addresses
    * without a place: private, shared, loopback, link-local, multicast, unspecified and reserved ones. Documentation
-   * addresses are kept, so that examples work.
+   * addresses are accepted, so that examples work.
    */
   readonly lookup: string | undefined;
 }

@@ -1,6 +1,6 @@
-// The fields by which browsers negotiate content. Prefetch sends them to store the variants that visitors will request,
-// and `meridian doctor` to see a site as visitors do. A browser's Accept depends on what it will do with the response:
-// the request's destination (Fetch standard, section 2.2.5).
+// The headers by which browsers negotiate content. Prefetch sends them to store the variants that visitors will
+// request, and `meridian doctor` to see a site as visitors do. A browser's Accept depends on what it will do with the
+// response: the request's destination (Fetch standard, section 2.2.5).
 
 /** As in `Sec-Fetch-Dest`. */
 export type Destination = "document" | "image" | "style" | "script" | "font" | "empty";
@@ -41,7 +41,7 @@ export const DEVICE_AGENTS = {
   bot: FILL_AGENT,
 } as const;
 
-/** The field lines of a browser without cookies that opens a URL. Explanations assume them by default. */
+/** The header lines of a browser without cookies that opens a URL. Explanations assume them by default. */
 export const NAVIGATION_LINES: readonly string[] = [
   "Accept-Encoding: gzip, deflate, br, zstd",
   `Accept: ${BROWSER_ACCEPT.document[0]}`,

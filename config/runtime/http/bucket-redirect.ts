@@ -1,4 +1,4 @@
-// Recognizes that an S3 bucket was asked at the wrong address or for the wrong region. Amazon answers 301 without a
+// Recognizes that an S3 bucket got a request at the wrong address or for the wrong region. Amazon returns 301 without a
 // `Location` at another region's address, 307 at the global address of a new bucket, and 400 to a signature for another
 // region. None of these is meant for a visitor, who cannot sign a request. The Worker and `doctor` share this rule.
 

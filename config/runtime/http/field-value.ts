@@ -1,7 +1,7 @@
-// Control characters in field values. RFC 9110 section 5.5 calls them invalid, has CR, LF and NUL refused or replaced
+// Control characters in header values. RFC 9110 section 5.5 calls them invalid, has CR, LF and NUL refused or replaced
 // by a space, and leaves the others to the recipient. Some software refuses a whole message for one of them, so two
 // ways to the same page would give two results. **Decided:** a request with one is refused, since no legitimate client
-// sends it; in an origin's answer it becomes a space, since clients cannot fix it. A tab is white space, and bytes
+// sends it; in an origin's response it becomes a space, since clients cannot fix it. A tab is white space, and bytes
 // beyond ASCII are opaque: both pass.
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are its subject.

@@ -5,7 +5,7 @@
 import { unmarked } from "./marked-tag.ts";
 import type { ReadableFields } from "./sign-of-cache.ts";
 
-/** Whether a response with these fields is a file from a disk or a bucket. */
+/** Whether a response with these headers is a file from a disk or a bucket. */
 export function isFromFileServer(fields: ReadableFields): boolean {
   const modifiedAt = Date.parse(fields.get("last-modified") ?? "");
   if (Number.isNaN(modifiedAt)) return false;

@@ -1,4 +1,4 @@
-// Finds what an origin says only in fields that Cloudflare keeps for its own cache, and words the warning. Such an
+// Finds what an origin says only in headers that Cloudflare reserves for its own cache, and words the warning. Such an
 // origin works in the local run, and silently stops working once Meridian is deployed. According to Cloudflare's
 // documentation, `Cache-Tag` is removed before a Worker gets a response ("Cloudflare HTTP headers").
 // `Cloudflare-CDN-Cache-Control` is not passed downstream ("CDN-Cache-Control"), and it is not said whether that
@@ -7,7 +7,7 @@
 import type { ReadableFields } from "./sign-of-cache.ts";
 import { tagsIn } from "./tag-fields.ts";
 
-/** What a deployment would not learn from an origin, with an example: a tag, or the field's value. */
+/** What a deployment would not learn from an origin, with an example: a tag, or the header's value. */
 export interface FieldLoss {
   readonly kind: "tags" | "lifetime";
   readonly example: string;
@@ -26,7 +26,7 @@ export function lostFields(responses: readonly ReadableFields[]): readonly Field
   });
 }
 
-/** A tag that is in `Cache-Tag` and in no other field. Purges ignore case. */
+/** A tag that is in `Cache-Tag` and in no other header. Purges ignore case. */
 function lostTag(fields: ReadableFields): string | undefined {
   if (fields.get("cache-tag") === undefined) return undefined;
   const arriving = tagsIn({ get: (name) => (name === "cache-tag" ? undefined : fields.get(name)) });
@@ -34,7 +34,7 @@ function lostTag(fields: ReadableFields): string | undefined {
   return tagsIn(fields).find((tag) => !kept.has(tag.toLowerCase()));
 }
 
-/** The value of Cloudflare's field, unless Meridian's own overrides it, or the next one says the same. */
+/** The value of Cloudflare's header, unless Meridian's own overrides it, or the next one says the same. */
 function lostControl(fields: ReadableFields): string | undefined {
   const value = fields.get("cloudflare-cdn-cache-control");
   if (!value || fields.get("meridian-cdn-cache-control") !== undefined) return undefined;

@@ -1,8 +1,8 @@
 // The methods with which sites purge a Varnish, and the remedy for a site that sends them to Meridian. They carry no
-// credentials, so the site's own address refuses them. Their senders ignore the answer, so `up`, `top` and `doctor`
+// credentials, so the site's own address refuses them. Their senders ignore the response, so `up`, `top` and `doctor`
 // report each refusal.
 
-/** Whether a method asks for a purge, as `PURGE`, `PURGEKEYS`, `SOFTPURGE`, `BAN` and `URIBAN` do. */
+/** Whether a method requests a purge, as `PURGE`, `PURGEKEYS`, `SOFTPURGE`, `BAN` and `URIBAN` do. */
 export const isPurgeMethod = (method: string): boolean => /^[A-Z-]{0,8}(?:PURGE|BAN)[A-Z-]{0,8}$/.test(method);
 
 /** The code of the refusal, and its cause in `top`. */
@@ -15,8 +15,8 @@ export const RELAY_ADVICE =
 export const PURGE_REFUSAL = `Nothing was purged: the site's address takes no purges. Use the control API (POST /v1/purges), or the relay. ${RELAY_ADVICE}`;
 
 /**
- * Node parses no `BAN`. The local front door refuses such a request itself, and has it counted by sending a `PURGE` with
- * the real method in this field. It changes only the name in reports.
+ * Node parses no `BAN`. The local front door refuses such a request itself, and has it counted by sending a `PURGE`
+ * with the real method in this header. It changes only the name in reports.
  */
 export const SENT_METHOD_FIELD = "meridian-sent-method";
 

@@ -1,8 +1,8 @@
-// Whether a cache gave a response instead of the origin behind it, by the fields in which caches report that. Such a
+// Whether a cache gave a response instead of the origin behind it, by the headers in which caches report that. Such a
 // response may be older than the request for it. A miss is no sign, nor is `Age: 0`, which some origins send
 // themselves. A cache that reports nothing cannot be recognized.
 
-/** The header fields of a response, by lower-case name; several lines of one field joined by commas. */
+/** The headers of a response, by lower-case name; several lines of one header joined by commas. */
 export interface ReadableFields {
   get(name: string): string | undefined;
 }
@@ -24,7 +24,7 @@ const SIGNS: readonly (readonly [field: string, shows: (value: string) => boolea
   ["age", (value) => Number.parseInt(value, 10) > 0],
 ];
 
-/** The field that shows that a cache gave the response, as `name: value`; undefined if none does. */
+/** The header that shows that a cache gave the response, as `name: value`; undefined if none does. */
 export function signOfCache(fields: ReadableFields): string | undefined {
   for (const [field, shows] of SIGNS) {
     const value = fields.get(field);

@@ -1,4 +1,4 @@
-// Reads tags from the fields that origins already send for this and other CDNs: Cache-Tag and Edge-Cache-Tag (commas),
+// Reads tags from the headers that origins already send for this and other CDNs: Cache-Tag and Edge-Cache-Tag (commas),
 // Surrogate-Key (spaces), Cache-Groups (RFC 9875, a structured list of strings). Tags that no purge can name (empty,
 // too long, with a space) are ignored. The cache and the command line both read them here, so they cannot disagree.
 
@@ -6,7 +6,7 @@ import { LIMITS } from "../../limits.ts";
 import type { ReadableFields } from "./sign-of-cache.ts";
 import { listOf } from "./structured.ts";
 
-/** All tags of a response as they are written, without duplicates, in the order of their fields. */
+/** All tags of a response as they are written, without duplicates, in the order of their headers. */
 export function tagsIn(fields: ReadableFields): string[] {
   const found = [
     ...(fields.get("cache-tag")?.split(",") ?? []),

@@ -1,6 +1,6 @@
-// Finds where the frames of a zstd body end, from their headers alone (RFC 8878 section 3.1). A body may have any number
-// of frames, but the decoders of workerd and Node silently drop the input that follows a frame in the same piece. Nothing
-// is decoded or kept here, and the decoder still checks each frame's content.
+// Finds where the frames of a zstd body end, from their headers alone (RFC 8878 section 3.1). A body may have any
+// number of frames, but the decoders of workerd and Node silently drop the input that follows a frame in the same
+// piece. Nothing is decoded or buffered here, and the decoder still checks each frame's content.
 
 const FRAME_MAGIC = 0xfd2fb528;
 /** The first of sixteen (section 3.1.2). */

@@ -10,7 +10,7 @@ export interface CountryCounts {
   readonly hits: number;
   /** The sum of the times to first byte. */
   readonly millis: number;
-  /** Requests such as redirects, which an edge answered without a region. Any region's meter may count them. */
+  /** Requests such as redirects, to which an edge responded without a region. Any region's meter may count them. */
   readonly atEdge: number;
   /** Requests that the hit ratio excludes. Absent without any. */
   readonly excluded?: number;

@@ -1,6 +1,6 @@
-// The hit ratio of every screen: hits over the requests that a cache could have answered. It excludes the requests that
-// Meridian blocks, and those that a rule answers with a redirect or a CORS preflight's response. Meridian's own errors
-// count as misses, because an outage would otherwise look healthy.
+// The hit ratio of every screen: hits over the requests that a cache could have served. It excludes the requests that
+// Meridian blocks, and those to which a rule responds: redirects and CORS preflights. Meridian's own errors count as
+// misses, because an outage would otherwise look healthy.
 // Invariant: a ratio is between 0 and 1, or absent.
 
 import { type EndingCounts, endingOf } from "./endings.ts";
@@ -9,7 +9,7 @@ import { type EndingCounts, endingOf } from "./endings.ts";
 export interface HitCounts {
   readonly requests: number;
   readonly hits: number;
-  /** The part of `requests` that no cache could have answered. Releases up to 0.22.0 do not count it. */
+  /** The part of `requests` that no cache could have served. Releases up to 0.22.0 do not count it. */
   readonly excluded?: number | undefined;
 }
 
@@ -26,7 +26,7 @@ export const excludedMember = (excluded = 0): { readonly excluded?: number } => 
 /** The divisor. An edge sends a few series at a time, so `excluded` may arrive before its requests. */
 export const eligibleOf = ({ requests, hits, excluded = 0 }: HitCounts): number => Math.max(hits, requests - excluded);
 
-/** From 0 to 1; null without a request that a cache could have answered. */
+/** From 0 to 1; null without a request that a cache could have served. */
 export const hitRatioOf = (counts: HitCounts): number | null =>
   eligibleOf(counts) > 0 ? counts.hits / eligibleOf(counts) : null;
 

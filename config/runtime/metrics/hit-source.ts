@@ -1,4 +1,4 @@
-// Where a hit was answered, in the words that all reports use. The three differ in what the client waits for: nothing
+// Where a hit was served, in the words that all reports use. The three differ in what the client waits for: nothing
 // beyond its data centre, a round trip to the region, or that round trip and the body's transfer.
 
 /**

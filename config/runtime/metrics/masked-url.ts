@@ -1,6 +1,6 @@
-// Removes what may be a secret from a URL that meters keep: `;` parameters, and every segment or query value that looks
-// random, such as the token of a link that resets a password. It judges by the characters alone, so a secret that reads
-// like words or is a short number stays. In doubt it masks. Masking twice changes nothing.
+// Removes what may be a secret from a URL that meters store: `;` parameters, and every segment or query value that
+// looks random, such as the token of a link that resets a password. It decides by the characters alone, so a secret
+// that reads like words or is a short number stays. In doubt it masks. Masking twice changes nothing.
 
 /** Stands for what was removed. No normalized URL has this character. */
 export const MASK = "…";

@@ -14,7 +14,7 @@ export interface Miss {
   readonly route: string;
   /** As in config/runtime/explain/causes.ts. */
   readonly cause: string;
-  /** What the request asked for. */
+  /** The kind of content that was requested. */
   readonly wants: "asset" | "download" | "embedded" | "events" | "page";
   /** Its Accept begins with `text/html`, as when a browser opens a page. */
   readonly acceptsHtml?: true;

@@ -6,7 +6,7 @@
 
 import { hash32 } from "../hash.ts";
 
-/** Longer URLs are not counted, because counts travel in a header field. */
+/** Longer URLs are not counted, because counts travel in a header. */
 export const POPULAR_URL_CHARACTERS = 1_024;
 /** The same for a variant: a browser's Accept, Accept-Language and Origin fit. */
 export const POPULAR_VARIANT_CHARACTERS = 384;
@@ -26,7 +26,7 @@ export interface PopularUrl {
   readonly country?: string | undefined;
   /** The visitors' route, if it has conditions. */
   readonly route?: string | undefined;
-  /** The request fields that selected the response, as a `variantKey`. Releases up to 0.7.0 do not report it. */
+  /** The request headers that selected the response, as a `variantKey`. Releases up to 0.7.0 do not report it. */
   readonly variant?: string | undefined;
   readonly requests: number;
   /** The entry is to be forgotten, because its page is gone. It has no requests, so earlier releases ignore it. */

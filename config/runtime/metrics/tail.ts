@@ -1,13 +1,14 @@
 // One request as `meridian tail` shows it, the listeners' filters, and the messages that carry both. They contain no
-// part of a response. An edge cannot be reached from outside, so it learns of listeners from answers that it gets anyway:
+// part of a response. An edge cannot be reached from outside, so it learns of listeners from responses that it gets
+// anyway:
 //
-//   API --(/tail, every second)--> meter --(/watch, every five seconds)--> shards --(facts of each answer)--> edges
-//   edges --(/lines, at most once a second)--> meter --(answer to the next /tail)--> API --> listener
+//   API --(/tail, every second)--> meter --(/watch, every five seconds)--> shards --(each response's metadata)--> edges
+//   edges --(/lines, at most once a second)--> meter --(response to the next /tail)--> API --> listener
 
 import type { EpochMillis, Millis } from "../units.ts";
 import type { HitSource } from "./hit-source.ts";
 
-/** A request that an edge has answered. */
+/** A request to which an edge has responded. */
 export interface TailLine {
   readonly at: EpochMillis;
   readonly requestId: string;
@@ -17,11 +18,14 @@ export interface TailLine {
   /** Path and query, shortened to `LIMITS.tailPathCharacters`. */
   readonly path: string;
   readonly status: number;
-  /** How it was answered, as metrics name it: `hit`, `miss`, `bypass` and so on. */
+  /** How it was served, as metrics name it: `hit`, `miss`, `bypass` and so on. */
   readonly outcome: string;
-  /** Where a hit was answered; absent for other outcomes. */
+  /** Where a hit was served; absent for other outcomes. */
   readonly hitFrom?: HitSource;
-  /** Why no store answered, or why it was refused: a word of `meridian top`, or an error's code. Absent for hits. */
+  /**
+   * Why no store served the request, or why it was refused: a word of `meridian top`, or an error's code. Absent for
+   * hits.
+   */
   readonly cause?: string;
   readonly route: string;
   /** Until the response's header. */
@@ -68,7 +72,7 @@ const matchesHost = (wanted: string, host: string): boolean => {
   return wanted.startsWith("*.") ? name.endsWith(wanted.slice(1)) : wanted === host || wanted === name;
 };
 
-/** What listeners of a region want to know. Meter -> shard, `POST /watch`; shard -> edge, in the facts of an answer. */
+/** What listeners of a region want to know. Meter -> shard, `POST /watch`; shard -> edge, in a response's metadata. */
 export interface TailWatch {
   /** For how long, from its receipt. */
   readonly lasts: Millis;
@@ -86,7 +90,7 @@ export interface TailReport {
   readonly omitted: number;
 }
 
-/** The meter's answer: how often the isolate may report from now on, and how many lines at once. */
+/** The meter's response: how often the isolate may report from now on, and how many lines at once. */
 export interface TailPace {
   readonly v: 1;
   readonly pause: Millis;

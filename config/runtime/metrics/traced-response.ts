@@ -1,22 +1,22 @@
 // A response as it can be looked up by its request's id, for some time. Shards remember their own responses, and meters
-// those of edges. Nothing about clients and no content is kept.
+// those of edges. Nothing about clients and no content is stored.
 
 import type { EpochMillis, Millis } from "../units.ts";
 
 export interface TracedResponse {
   readonly requestId: string;
   readonly at: EpochMillis;
-  /** Who answered: an edge its client, a shard an edge, or a shield another shard. */
+  /** Who responded: an edge to its client, a shard to an edge, or a shield to another shard. */
   readonly tier: "edge" | "shard" | "shield";
   readonly method: string;
   /** Normalized, and shortened to `TRACED_CHARACTERS` at most. */
   readonly url: string;
   readonly route: string;
   readonly status: number;
-  /** How it was answered and by which tier, as metrics name them. */
+  /** How it was served and by which tier, as metrics name them. */
   readonly outcome: string;
   readonly by: string;
-  /** Why the store did not answer, as one word. */
+  /** Why the store did not serve the request, as one word. */
   readonly cause?: string;
   /** The members of `Cache-Status` so far, the origin's side first. */
   readonly cacheStatus: readonly string[];

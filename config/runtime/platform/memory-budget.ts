@@ -10,7 +10,7 @@
 // | encoders   |         8 | compression and decompression                          | text is sent plain                          |
 // | purges     |        16 | purge sets of the region's shards and of its hub       | older scopes are folded, and leave hashes   |
 // | copies     |         8 | the edge's copies of responses                         | large and rarely used ones are evicted      |
-// | leases     |         2 | what edges judge copies by, and which were granted     | copies need a confirmation                  |
+// | leases     |         2 | what edges check copies by, and which were granted     | copies need a confirmation                  |
 // | rates      |         4 | clients' rates                                         | the rate that was idle longest is dropped   |
 // | shards     |         2 | what each of 256 shards needs, even if it is empty     | the configuration is refused                |
 //

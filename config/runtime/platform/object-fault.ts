@@ -1,7 +1,7 @@
 // Reads the properties by which the platform describes an error of a Durable Object: `overloaded` if the object has
 // more requests than it can process, `retryable` if the same request may succeed at once, `durableObjectReset` if the
 // object ended while it handled the request, as at each deployment. The next request starts it again. An overloaded
-// object must not be asked again because of the error: neither for the same request nor by a probe, since both add to
+// object must not be called again because of the error: neither for the same request nor by a probe, since both add to
 // its load (Cloudflare, "Error handling" of Durable Objects). Errors that cross a process boundary locally lose these
 // properties. The runtime itself repeats a call that did not reach its object, four times within ten seconds
 // (Cloudflare, "Automatic retries"). So such a failure may come late, and every caller needs a timeout of its own.

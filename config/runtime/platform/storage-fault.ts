@@ -6,7 +6,7 @@ import { refusalIn } from "../stored/format.ts";
 
 const INTERNAL = /\binternal error; reference = /;
 
-/** The storage fault behind `cause`, and the remedy; undefined for any other error. */
+/** The storage failure behind `cause`, and the remedy; undefined for any other error. */
 export function storageFault(cause: unknown): string | undefined {
   const text = String(cause);
   if (/\bSQLITE_FULL\b/.test(text)) return "its disk is full; free space where its state is stored";

@@ -1,6 +1,6 @@
 // How long a receiver of logs, traces or metrics is left alone after a failure: a pause that doubles with each failure
-// in a row, or the receiver's `Retry-After` if that is longer (OTLP/HTTP, "Throttling"). It has no timer. A sender asks
-// it when there is something to send, so an outage keeps no isolate or object awake.
+// in a row, or the receiver's `Retry-After` if that is longer (OTLP/HTTP, "Throttling"). It has no timer. A sender
+// consults it when there is something to send, so an outage keeps no isolate or object awake.
 
 /**
  * The pause after a failed delivery doubles from `first` to `max`. A receiver's `Retry-After` counts up to `asked`,
@@ -26,13 +26,13 @@ export class Backoff {
     this.#until = Math.max(this.#until, Math.ceil(now + Math.max(own, Math.min(asked, retryAfterMillis))));
   }
 
-  /** The receiver has answered. A pause that it asked of another delivery remains. */
+  /** The receiver has responded. A pause that it demanded in response to another delivery remains. */
   answered(): void {
     this.#failures = 0;
   }
 }
 
-/** The milliseconds that `Retry-After` asks for, as seconds or a date (RFC 9110 section 10.2.3); 0 if it is invalid. */
+/** The milliseconds that `Retry-After` demands, as seconds or a date (RFC 9110 section 10.2.3); 0 if it is invalid. */
 export function retryAfterOf(value: string | null, now: number): number {
   if (value === null) return 0;
   if (/^\d+$/.test(value)) return Number(value) * 1_000;

@@ -21,7 +21,7 @@ function encodeValue(value: Attribute): object {
 /** Milliseconds since 1970 as nanoseconds. A double cannot hold today's nanoseconds, but it holds microseconds. */
 export const inNanoseconds = (at: number): string => `${Math.round(at * 1_000)}000`;
 
-/** What a receiver did not accept of a batch that it answered with success. It is never sent again. */
+/** What a receiver did not accept of a batch for which it reported success. That part is never sent again. */
 export interface PartialSuccess {
   /** Spans or data points; 0 if the receiver only warns. */
   readonly rejected: number;
@@ -41,5 +41,5 @@ function partialSuccessOf(answer: string): PartialSuccess | undefined {
   return rejected === 0 && reason === "" ? undefined : { rejected, reason };
 }
 
-/** How to read a collector's answers: the statuses after which a batch may be sent again, and partial successes. */
+/** How to read a collector's responses: the statuses after which a batch may be sent again, and partial successes. */
 export const OTLP = { retried: [429, 502, 503, 504], partialSuccessOf } as const;

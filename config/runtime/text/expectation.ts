@@ -18,7 +18,7 @@ const FORMATS: Readonly<Record<string, string>> = {
   url: 'an http or https URL, such as "https://origin.example"',
 };
 
-/** Completes "must be". Undefined for a fault that only its schema can word, such as a pattern's. */
+/** Completes "must be". Undefined for an error that only its schema can word, such as a pattern's. */
 export function expectationOf(issue: z.core.$ZodIssue | z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case "invalid_type":

@@ -1,4 +1,4 @@
-// Makes foreign text (a purge's reason, an origin's message, another server's answer) safe for a terminal: characters
+// Makes foreign text (a purge's reason, an origin's message, another server's response) safe for a terminal: characters
 // that would move its cursor, change its title or colours, or reverse text direction are escaped.
 
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: control characters are what this file looks for

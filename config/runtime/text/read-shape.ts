@@ -9,13 +9,13 @@ export type ReadShape<Value> =
   | { readonly success: true; readonly data: Value }
   | { readonly success: false; readonly error: z.ZodError };
 
-/** The message for a fault whose schema has none of its own. */
+/** The message for an error whose schema has none of its own. */
 function wordFault(issue: z.core.$ZodRawIssue): string | undefined {
   const expected = expectationOf(issue);
   return expected && `${issue.input === undefined ? "is missing; it " : ""}must be ${expected}`;
 }
 
-/** The parsed value, or its faults. Never throws, for any value. `word` may give a fault another message. */
+/** The parsed value, or its errors. Never throws, for any value. `word` may give an error another message. */
 export function readShape<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,

@@ -1,6 +1,6 @@
 // The token bucket: every rate limit of this product decides with it. A bucket starts full, fills evenly up to its
 // burst, and a request is admitted if the bucket holds its cost. The functions are pure: callers keep the buckets,
-// bound how many there are, and pass the time. A refused request takes nothing, so impatience does not lengthen the
+// bound how many there are, and pass the time. A refused request takes nothing, so early retries do not lengthen the
 // wait.
 
 import { type EpochMillis, type Seconds, seconds } from "../units.ts";

@@ -1,5 +1,5 @@
 // The paths that a redirect leaves alone although its `from` matches them: its own target, as with `/*` to `/de/*`.
-// Otherwise that rule would loop. The edge, validation and the comparison of versions all ask here.
+// Otherwise that rule would loop. The edge, validation and the comparison of versions all use this file.
 // A target with a host spares nothing, because it may be another site.
 
 import { normalizePart } from "./normal-url.ts";

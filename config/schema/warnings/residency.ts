@@ -1,5 +1,6 @@
-// Finds servers that take a route's requests out of its `residency`, which restricts only the caches. A backup is easily
-// overlooked until an outage. If the origin itself is outside, requests are meant to leave. A server needs a `place` to be judged.
+// Finds servers that take a route's requests out of its `residency`, which restricts only the caches. A backup is
+// easily overlooked until an outage. If the origin itself is outside, requests are meant to leave. A server needs a
+// `place` to be checked.
 
 import { roundTrip } from "../../runtime/geo/distance.ts";
 import { type Coordinates, REGION_IDS, type RegionId } from "../../runtime/geo/regions.ts";
