@@ -1,5 +1,5 @@
 // The control plane as the edge's entry mounts it: its Durable Object classes, and the control API. **Decided: their
-// code is evaluated when it is first used.** Every isolate evaluates the script before it answers, and a client waits
+// code is evaluated when it is first used.** Every isolate evaluates the script before it responds, and a client waits
 // for that. The API's and the hubs' schemas would take most of that time, and a client's request needs none of them.
 // test/tidy/bundle-rules.ts keeps them out of the start.
 
@@ -49,8 +49,8 @@ export const Hub = loadedWhenCreated(async () => (await import("./hub/hub.worker
 export const loadMeter: LoadImplementation = async () => (await import("./meter/meter.worker.ts")).Meter;
 
 /**
- * Answers a request to the control API. `edge` is kept for later requests of the same environment, so it must not refer
- * to the current one.
+ * Responds to a request to the control API. `edge` is retained for later requests of the same environment, so it must
+ * not refer to the current one.
  */
 export async function controlFetch(
   request: Request,

@@ -133,7 +133,7 @@ export function findToken(tokens: readonly TokenRecord[], digest: string): Token
   return found;
 }
 
-/** The token of an `Authorization` field (RFC 6750 section 2.1); undefined if there is none of the scheme Bearer. */
+/** The token of an `Authorization` header (RFC 6750 section 2.1); undefined if there is none of the scheme Bearer. */
 export const bearerToken = (field: string | null | undefined): string | undefined =>
   /^bearer +([\w\-.~+/]+=*) *$/i.exec(field ?? "")?.[1];
 

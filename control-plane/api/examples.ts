@@ -1,5 +1,5 @@
-// One example of each of the API's answers, for the OpenAPI document. A test validates each against its schema.
-// The values are invented, and belong together: one purge of one tag in a deployment of two regions.
+// One example of each of the API's responses, for the OpenAPI document. A test validates each against its schema. The
+// values are invented, and belong together: one purge of one tag in a deployment of two regions.
 
 /** Derived from the cluster key "an example's cluster key": the signature below is valid. */
 const KEY = {

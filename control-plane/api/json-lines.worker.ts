@@ -1,4 +1,4 @@
-// An answer of JSON lines (`application/jsonl`), which is written while the client reads it. It ends with the token
+// A response of JSON lines (`application/jsonl`), which is written while the client reads it. It ends with the token
 // that requested it.
 
 import type { Call, Mount } from "./route.worker.ts";
@@ -7,8 +7,8 @@ import type { Call, Mount } from "./route.worker.ts";
 export type SendLine<Line> = (line: Line) => Promise<"sent" | "disconnected">;
 
 /**
- * Answers with the lines that `work` sends. It may continue after the client has disconnected. `failure`: a message for
- * the log.
+ * Responds with the lines that `work` sends. It may continue after the client has disconnected. `failure`: a message
+ * for the log.
  */
 export function answerLines<Line>(
   { ports, created }: Mount,

@@ -6,7 +6,7 @@ export const API_LIMITS = {
   hubAnswerMillis: 5_000,
   /**
    * How long after its start a purge by tag waits for meters, while none of them knows of tags: a round trip to the
-   * farthest region. Only the answer waits.
+   * farthest region. Only the response waits.
    */
   tagWarningMillis: 400,
   /**

@@ -1,9 +1,9 @@
 // Infers cut links and lost regions from the hubs' reports about each other. A link is directed: over `weur -> apac`
-// weur sends requests and apac answers. It is cut while apac leaves weur's requests unanswered although apac is alive:
-// it answered the control API, or another hub heard from it since. Decided: a region is lost only if hubs of a majority
-// of the regions answer and none of them can reach it. A minority cannot distinguish lost regions from being cut off
-// itself; those regions are `unreachable` and nothing more is claimed. The same applies for the seconds until every hub
-// has noticed a loss.
+// weur sends requests and apac responds. It is cut while weur's requests get no response although apac is alive: it
+// responded to the control API, or another hub heard from it since. Decided: a region is lost only if hubs of a
+// majority of the regions respond and none of them can reach it. A minority cannot distinguish lost regions from being
+// cut off itself; those regions are `unreachable` and nothing more is claimed. The same applies for the seconds until
+// every hub has noticed a loss.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { RegionView } from "./observe/region-view.ts";

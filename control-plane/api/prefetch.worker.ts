@@ -18,7 +18,9 @@ import { type ApiProblem, problem } from "./problems.ts";
 import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts";
 import { ROUTES } from "./routes.ts";
 
-/** Concurrent visits, if the origin allows as many: an invocation waits for six answers, and clients have priority. */
+/**
+ * Concurrent visits, if the origin allows as many: an invocation waits for six responses, and clients have priority.
+ */
 export const PREFETCH_CONCURRENCY = 4;
 
 /** Mounts /v1/prefetch. */

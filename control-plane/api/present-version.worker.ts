@@ -25,7 +25,7 @@ export async function presentVersion(ports: ControlPorts): Promise<Result<Versio
   return state.kind === "answer" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
 }
 
-/** The configuration of that version; undefined if no hub answers, or if it is invalid for this deployment. */
+/** The configuration of that version; undefined if no hub responds, or if it is invalid for this deployment. */
 export async function presentConfig(ports: ControlPorts): Promise<Config | undefined> {
   const present = await presentVersion(ports);
   if (present.kind === "problem") return undefined;

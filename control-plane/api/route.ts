@@ -1,12 +1,12 @@
-// Routes as data: method, path, access, inputs and answers. The API mounts its routes from these declarations and the
+// Routes as data: method, path, access, inputs and responses. The API mounts its routes from these declarations and the
 // CLI calls them, so an incompatible change is a compile error in the CLI. **Decided: no `hc` client.** It would need
-// workerd's types in Node's files, and cannot read an answer line by line.
+// workerd's types in Node's files, and cannot read a response line by line.
 
 import type { z } from "zod";
 import type { AccessScope } from "../../config/schema/control-access.ts";
 import type { ProblemCode } from "./problems.ts";
 
-/** An answer in the OpenAPI document: a schema per media type. */
+/** A response in the OpenAPI document: a schema per media type. */
 export interface RouteAnswer {
   readonly description: string;
   readonly content: Readonly<Record<string, { readonly schema: z.ZodType }>>;
@@ -29,9 +29,9 @@ export interface ApiRoute {
   readonly parameters?: z.ZodObject;
   /** A JSON body. The schema has an `id`, its name among the document's components. */
   readonly body?: z.ZodType;
-  /** Answers of success, by status. */
+  /** Successful responses, by status. */
   readonly responses: Readonly<Record<number, RouteAnswer>>;
-  /** For an answer of JSON lines: a line's schema, with an `id` like that of a body. */
+  /** For a response of JSON lines: a line's schema, with an `id` like that of a body. */
   readonly line?: z.ZodType;
   /** Its problems, in addition to those of every route with a token or a query. */
   readonly problems: readonly ProblemCode[];
@@ -39,13 +39,13 @@ export interface ApiRoute {
 
 const JSON_TYPE = "application/json";
 
-/** An answer in JSON. */
+/** A JSON response. */
 export const json = <Schema extends z.ZodType>(schema: Schema, description: string) => ({
   description,
   content: { [JSON_TYPE]: { schema } } as { readonly [JSON_TYPE]: { readonly schema: Schema } },
 });
 
-/** The schema of a JSON answer with this status; undefined if the route has none. */
+/** The schema of a JSON response with this status; undefined if the route has none. */
 export const schemaOf = ({ responses }: ApiRoute, status: number): z.ZodType | undefined =>
   responses[status]?.content[JSON_TYPE]?.schema;
 
@@ -56,9 +56,9 @@ type JsonOf<Answer> = Answer extends { readonly content: { readonly [JSON_TYPE]:
 
 /** A route's query as its handler reads it. */
 export type QueryOf<R extends ApiRoute> = OutputOf<R["query"]>;
-/** A route's JSON answer, over all success statuses. */
+/** A route's JSON response, over all success statuses. */
 export type AnswerOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;
-/** A line of a route's answer. */
+/** A line of a route's response. */
 export type LineOf<R extends ApiRoute> = OutputOf<R["line"]>;
 
 /** A schema's input type for clients, accepting readonly values. */

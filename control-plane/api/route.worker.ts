@@ -97,7 +97,7 @@ function invalidQuery({ req }: Context, { issues: [issue] }: z.ZodError): Respon
   );
 }
 
-/** The answer for an unknown region. */
+/** The response for an unknown region. */
 export const noSuchRegion = (regions: readonly string[]): Response =>
   problemResponse(problem("no-such-region", `the regions are ${regions.join(", ")}`));
 
@@ -108,7 +108,7 @@ export const problemResponse = (what: ApiProblem, headers: Readonly<Record<strin
     headers: { ...headers, "content-type": "application/problem+json" },
   });
 
-/** A JSON answer; the schema's type checks what goes into it. */
+/** A JSON response; the schema's type checks what goes into it. */
 export const jsonResponse = <Schema extends z.ZodType>(
   _schema: Schema,
   body: z.input<Schema>,

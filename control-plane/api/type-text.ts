@@ -1,6 +1,6 @@
 // Prints a JSON schema as a TypeScript type, for the reference page and the published client's declarations. It throws
 // on a keyword that it does not know, so that no part of a type is lost by oversight. Everything is readonly: callers
-// pass literals, and nobody changes answers.
+// pass literals, and nobody changes responses.
 
 /** A JSON schema (draft 2020-12), as zod and the OpenAPI document have it. */
 export type JsonSchema = Readonly<Record<string, unknown>>;

@@ -118,8 +118,8 @@ export class Acceptance {
 
   /**
    * Queries the other hubs for this key. Two hubs store every acknowledged purge, so once all others but one have
-   * answered, one of the two has. If fewer answer in time, the purge proceeds: a repeated purge is harmless, a missing
-   * one is not. Two hubs that get a new key at the same moment each create a purge.
+   * responded, one of the two has. If fewer respond in time, the purge proceeds: a repeated purge is harmless, a
+   * missing one is not. Two hubs that get a new key at the same moment each create a purge.
    */
   async #askForKey(by: string, key: string): Promise<void> {
     const { ports, peers, condition } = this.#parts;

@@ -10,7 +10,7 @@ import { HUB_LIMITS } from "./limits.ts";
 import type { HubPorts } from "./ports.ts";
 import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 
-/** How long a change by an unsafe method waits for a lease holder's answer, before it waits for its lease instead. */
+/** How long a change by an unsafe method waits for a lease holder's response, before it waits for its lease instead. */
 export const TELL_CHANGES_MILLIS = 250;
 
 export class ChangeLog {
@@ -35,7 +35,7 @@ export class ChangeLog {
     return this.#changes?.hub === hub ? this.#changes : { hub, count: 0, scopes: [] };
   }
 
-  /** Numbers changes, and says for how long edges may still answer without them. */
+  /** Numbers changes, and says for how long edges may still serve responses without them. */
   async record({ scopes }: ChangedRequest): Promise<ChangedResponse> {
     const changes = withChanged(this.changes, scopes ?? "everything", this.#listed);
     // mutant: changes-in-memory
@@ -53,7 +53,7 @@ export class ChangeLog {
     return { v: 1, appliesIn: this.#timeUntil(Math.max(earlierEnd, ...ends)) };
   }
 
-  /** Tells a holder. Returns until when its edges may answer without the changes. */
+  /** Tells a holder. Returns until when its edges may serve responses without the changes. */
   async #tell({ isolate, shard, until }: HeldLease, changes: RegionChanges): Promise<number> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], changes } as const;
     const answer = await this.#ports.shards.apply(shard, message).catch(() => undefined);

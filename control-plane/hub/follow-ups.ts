@@ -2,7 +2,7 @@
 // - A webhook's purge is repeated. A hosted CMS often calls before its API has the change, so the first purge only caches
 //   the old page again.
 // - Saves that keep coming share a purge. Some programs save while their editor types, and a small origin cannot render
-//   all pages that often. Each host has its own pace.
+//   all pages that often. Each host has its own rate.
 
 import { type Bucket, type Rate, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -21,7 +21,7 @@ const OTHERS = "*";
 const SAVES_INTERVAL_MILLIS = 30_000;
 /** The saves that purge at once. Only a whole interval without a purge allows another one. */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
-/** Hosts whose saves are counted. Those of further hosts have the pace of other changes. */
+/** Hosts whose saves are counted. Those of further hosts have the rate of other changes. */
 export const PACED_HOSTS = 64;
 
 /** The calls of one webhook, or the saves for one host. */

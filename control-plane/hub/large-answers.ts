@@ -1,8 +1,8 @@
 // Sends a large table of hashes only once to the shards of an isolate, which share their purges. A full table takes 8 MB
 // with its records, so sixteen shards that start together would exhaust the memory of their isolate.
 //
-// The other shards get only the purges after the large answer. If that has not arrived yet, theirs leaves a gap and so
-// grants no lease. They then ask again (edge/shard/purges/purge-knowledge.ts). Shards before 0.21 do not, so each
+// The other shards get only the purges after the large response. If that has not arrived yet, theirs leaves a gap and
+// so grants no lease. They then sync again (edge/shard/purges/purge-knowledge.ts). Shards before 0.21 do not, so each
 // of them gets all records, without the hashes that it would ignore.
 //
 // If many isolates start together, only the first ones get the table. The others get only the records too, so their
@@ -15,7 +15,7 @@ import type { PurgeSet } from "../purge/purge-set.ts";
 import { coversAll, join, type Vector } from "../purge/vector.ts";
 import type { PurgeNews, SyncRequest } from "../purge/wire.ts";
 
-/** An answer is large from this length of its encoded hashes on: about 6,000 of them. */
+/** A response is large from this length of its encoded hashes on: about 6,000 of them. */
 const LARGE_CHARACTERS = 64 * KiB;
 /** One for each shard of the largest region. */
 const MAX_ISOLATES = 256;
@@ -44,7 +44,7 @@ export class LargeAnswers {
     this.#transitCharacters = transitCharacters;
   }
 
-  /** The vector of a large answer that is on its way to another shard in the requester's isolate, if there is one. */
+  /** The vector of a large response that is on its way to another shard in the requester's isolate, if there is one. */
   onItsWay({ isolate, shard, vector }: SyncRequest, now: EpochMillis): Vector | undefined {
     const sent = this.#sent.get(isolate);
     if (sent === undefined || sent.shard === shard || coversAll(vector, sent.vector)) return undefined;

@@ -14,7 +14,7 @@ export const HUB_LIMITS = {
   driftMargin: PURGE_LIMITS.driftMargin,
   /** How long a sync waits for hubs that were not heard recently: two of the longest round trips on earth. */
   hearTimeoutMillis: 800,
-  /** A hub that failed to answer is queried again after this long; until then no request waits for it. */
+  /** A hub that failed to respond is queried again after this long; until then no request waits for it. */
   hearRetryMillis: 1_000,
 
   // --- a hub
@@ -40,7 +40,7 @@ export const HUB_LIMITS = {
   gossipBatchBytes: 2 * MiB,
   /** Messages in flight to one peer, or one if it fails: as many as their pauses fit into the longest round trip. */
   gossipInFlight: 16,
-  /** Timeout for a peer's answer to one message. */
+  /** Timeout for a peer's response to one message. */
   peerTimeoutMillis: 2_000,
   /** How long to wait for another hub to store a purge before it is refused as not durable. */
   durableTimeoutMillis: 2_500,

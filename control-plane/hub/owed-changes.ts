@@ -1,7 +1,7 @@
 // Turns changes by unsafe methods into purges: those that a region has missed, those of routes with
-// `invalidation: "everywhere"` or `"site"`, those that an origin announces, and calls of webhooks. They enter the log at a
-// limited pace. The others wait on the hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a change
-// leaves a queue only as part of a purge that covers it.
+// `invalidation: "everywhere"` or `"site"`, those that an origin announces, and calls of webhooks. They enter the log
+// at a limited rate. The others wait on the hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a
+// change leaves a queue only as part of a purge that covers it.
 // **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
 // the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one
 // disk.
@@ -44,7 +44,7 @@ interface Queue {
   readonly bucket?: Bucket;
   /** When widened scopes last left the queue. For the held queue, at first when the outage began. */
   readonly wideAt?: EpochMillis;
-  /** An origin has asked for some of the scopes, so the next purge has the wide ones too. */
+  /** An origin has announced some of the scopes, so the next purge has the wide ones too. */
   readonly isAnnounced?: true | undefined;
 }
 
@@ -52,7 +52,7 @@ interface Queue {
 interface Owed {
   readonly prompt: Queue;
   readonly held: Queue;
-  /** Regions that have missed a change, and whose hubs have not answered since. */
+  /** Regions that have missed a change, and whose hubs have not responded since. */
   readonly away: readonly RegionId[];
   /** When the latest change arrived. */
   readonly changedAt?: EpochMillis;
@@ -105,7 +105,10 @@ export class OwedChanges {
     return { v: 1, state: peers.isDurable(event.dot) ? "accepted" : "deferred" };
   }
 
-  /** A region's hub has answered, or asks. Call it before answering that hub, which then gets the purge at once. */
+  /**
+   * A region's hub has responded, or has sent a request. Call this before responding to that hub, which then gets the
+   * purge at once.
+   */
   heard(region: RegionId): void {
     const { prompt, held, away } = this.#owed;
     if (!away.includes(region)) return;
@@ -117,7 +120,7 @@ export class OwedChanges {
     this.#plan();
   }
 
-  /** The hub's alarm has fired: logs what is due, and asks the regions that are away whether they are back. */
+  /** The hub's alarm has fired: logs what is due, and checks whether the regions that are away are back. */
   async alarm(): Promise<void> {
     this.#despiteDisk(() => {
       this.#queueFollowUps();
@@ -147,7 +150,7 @@ export class OwedChanges {
     if (!peers.others.includes(region) || (await peers.exchangeWith(region))) this.heard(region);
   }
 
-  /** Logs the scopes of a queue that its pace allows now, as one purge. */
+  /** Logs the scopes of a queue that its rate allows now, as one purge. */
   #release(name: QueueName): PurgeEvent | undefined {
     const { ports, ledger, peers } = this.#parts;
     const queue = this.#owed[name];
@@ -194,7 +197,7 @@ export class OwedChanges {
     this.#owed = owed;
   }
 
-  /** A hub with a full disk still answers other hubs. The queues stay as they are, and the alarm tries again. */
+  /** A hub with a full disk still responds to other hubs. The queues stay as they are, and the alarm tries again. */
   #despiteDisk(write: () => void): void {
     try {
       write();

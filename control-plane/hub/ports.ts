@@ -121,7 +121,7 @@ export interface HubSetup {
   readonly shards: number | readonly number[];
   /** How long a shard may use a stored response; seven days if absent. */
   readonly maxRetentionSeconds?: number;
-  /** How long new owners ask the earlier ones; shorter than usual in tests. */
+  /** How long new owners consult the earlier ones; shorter than usual in tests. */
   readonly ringOverlap?: Millis;
   /** Whether some route serves stored responses while its region is cut off. If absent, one may. */
   readonly servesWhenCutOff?: boolean;

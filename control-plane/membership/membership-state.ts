@@ -1,6 +1,6 @@
 // What remains in effect after its events are dropped from a log: hubs, decisions about regions, versions of the
 // configuration, and tokens. A hub derives it from all events that its vector covers. So if one of two hubs covers an
-// event but no longer has its fact, the fact is void, even if the other hub still has it.
+// event but no longer has its effect, the effect is void, even if the other hub still has it.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, MiB } from "../../config/runtime/units.ts";
@@ -77,7 +77,7 @@ export const versionsOf = ({ events }: Events): ReadonlyMap<VersionId, VersionEv
       .map((event) => [formatDot(event.dot), event]),
   );
 
-/** Versions are large, so only the latest are kept, those in use, and those that these replaced. */
+/** Versions are large, so only the latest are retained, those in use, and those that these replaced. */
 function withoutOldVersions(events: readonly MembershipEvent[]): readonly MembershipEvent[] {
   const versions = versionsOf({ events });
   const decisions = [...activationsOf({ events }).values(), activationForAll({ events })];
@@ -138,7 +138,7 @@ export function stateAfterDropping(
 export type CoveredState = MembershipState & { readonly vector: Vector };
 
 /**
- * Merges two hubs' states. Each follows from all events that its `vector` covers. A fact that one of them covers but
+ * Merges two hubs' states. Each follows from all events that its `vector` covers. An entry that one of them covers but
  * does not contain is no longer in effect.
  */
 export function mergedState(mine: CoveredState, theirs: CoveredState, own: HubId): MembershipState {

@@ -49,9 +49,9 @@ function tokensWhere(
 }
 
 /**
- * Which of these events must be kept when the log drops all events up to `dropped`: those of tokens that are not over,
- * and revocations whose token's event has not been dropped. That event may still arrive, and would otherwise revive the
- * token.
+ * Which of these events must be retained when the log drops all events up to `dropped`: those of tokens that are not
+ * over, and revocations whose token's event has not been dropped. That event may still arrive, and would otherwise
+ * revive the token.
  */
 export function tokenEventsInEffect(
   events: readonly MembershipEvent[],

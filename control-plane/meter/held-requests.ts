@@ -1,6 +1,6 @@
-// Finds origins whose requests are held back, by the waits that the shards' limiters have measured (origin/count.ts). That
-// needs no usual time, and so covers any kind of request, and an origin that was overloaded from the start. Each meter
-// keeps the last minute, and all regions are judged together.
+// Finds origins whose requests are held back, by the waits that the shards' limiters have measured (origin/count.ts).
+// That needs no usual time, and so covers any kind of request, and an origin that was overloaded from the start. Each
+// meter keeps the last minute, and all regions are evaluated together.
 
 import { type HeldSpan, type Measurements, parseSeriesKey, seriesKey } from "../../config/runtime/metrics/tally.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -56,7 +56,7 @@ function heldIn(spans: readonly HeldSpan[]): Held {
   return { requests, waitMillis: requests === 0 ? 0 : Math.round((1_000 * sum("seconds")) / requests) };
 }
 
-/** Judges the spans of all regions. */
+/** Evaluates the spans of all regions. */
 export function heldOriginsOf(spans: readonly HeldSpan[], now: EpochMillis): HeldOrigin[] {
   return [...Map.groupBy(lastMinuteOf(spans, now), ({ origin }) => origin)]
     .filter(([, own]) => new Set(own.map(({ at }) => at)).size >= MIN.spans && heldIn(own).requests >= MIN.requests)

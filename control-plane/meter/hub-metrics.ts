@@ -12,7 +12,7 @@ const COMPLETION_MILLIS = 300_000;
 
 export type ScrapedMetrics = Readonly<Partial<Record<ScrapedName, number>>>;
 
-/** A region's own: `hub` is undefined if its hub did not answer. */
+/** A region's own: `hub` is undefined if its hub did not respond. */
 export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
   meridian_region_up: hub?.joined === true ? 1 : 0,
   ...(hub !== undefined && {

@@ -1,6 +1,6 @@
-// A region's meter: the Durable Object around the ledger. It answers POST /add (a push from an isolate), GET /totals,
-// GET /traffic, /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and passes on live
-// requests (/lines, /tail).
+// A region's meter: the Durable Object around the ledger. It serves POST /add (a push from an isolate), GET /totals,
+// GET /traffic, /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and passes on
+// live requests (/lines, /tail).
 // A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
 // a crash loses only counts that were never reported. An idle meter wakes only to delete the quarters of its history
@@ -63,7 +63,7 @@ export class Meter extends NodeObject {
     migrateDatabase(ctx.storage, METER_DATABASE);
   }
 
-  /** Answers 400 to an invalid push, 413 to one that is too large, and 404 to any other path. */
+  /** Responds with 400 to an invalid push, 413 to one that is too large, and 404 to any other path. */
   protected override async respond(request: Request): Promise<Response> {
     const { pathname, searchParams } = new URL(request.url);
     if (request.method === "POST" && pathname === "/add") return this.#add(await request.text());
@@ -143,7 +143,7 @@ export class Meter extends NodeObject {
     });
   }
 
-  /** Answers a listener. Shards first learn of it, so that the next request is shown. */
+  /** Responds to a listener. Shards first learn of it, so that the next request is shown. */
   async #readTail(request: TailRequest): Promise<Response> {
     const now = epochMillis(Date.now());
     const answer = this.#tail.read(request, now);
@@ -194,7 +194,8 @@ export class Meter extends NodeObject {
   }
 
   /**
-   * Collects what a shard has counted since its `last` push. One that has nothing, or does not answer, will push again.
+   * Collects what a shard has counted since its `last` push. One that has nothing, or does not respond, will push
+   * again.
    */
   async #collect(shard: number, last: PushId): Promise<void> {
     this.#counting.delete(shard);
@@ -212,7 +213,9 @@ export class Meter extends NodeObject {
     }
   }
 
-  /** A GET asks whether the region has had tags, and a POST reports that it has. That is written before the answer. */
+  /**
+   * A GET queries whether the region has had tags, and a POST reports that it has. That is written before the response.
+   */
   async #tags(request: Request): Promise<Response> {
     const ledger = await this.#load();
     if (request.method === "POST") {
@@ -223,7 +226,7 @@ export class Meter extends NodeObject {
     return Response.json(ledger.tags);
   }
 
-  /** It is written before the answer, because an idle meter sets no alarm. */
+  /** It is written before the response, because an idle meter sets no alarm. */
   async #forget(urls: readonly PopularUrl[]): Promise<Response> {
     (await this.#load()).forget(urls, epochMillis(Date.now()));
     this.#dirty = true;
@@ -234,7 +237,7 @@ export class Meter extends NodeObject {
   async #totals(): Promise<Response> {
     const ledger = await this.#load();
     await this.#ensureExpiry();
-    // Serialized before the write, so that the answer has no counts that arrive during it.
+    // Serialized before the write, so that the response has no counts that arrive during it.
     const answer = JSON.stringify(this.#report(ledger));
     await this.#write();
     return new Response(answer, { headers: { "content-type": "application/json" } });

@@ -96,7 +96,7 @@ export class MetricExport {
     }
   }
 
-  /** What the region's hub says. One that does not answer is an expected state. */
+  /** What the region's hub says. One that does not respond is an expected state. */
   async #scrape(region: RegionId, now: EpochMillis): Promise<ScrapedMetrics> {
     const [hub, purges] = await Promise.all([
       this.#askHub<HubState>(region, "/state"),

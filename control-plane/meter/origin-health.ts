@@ -1,6 +1,7 @@
-// Judges each origin from the counters that edges and shards write, so the verdict does not depend on which tier asks
-// the origin. `meridian status`, the dashboard and Grafana all read it, as the gauge `meridian_origin_health`. It only
-// reports: breakers and failover decide for themselves. A push is a batch, so the order of its requests is unknown.
+// Evaluates each origin from the counters that edges and shards write, so the verdict does not depend on which tier
+// fetches from the origin. `meridian status`, the dashboard and Grafana all read it, as the gauge
+// `meridian_origin_health`. It only reports: breakers and failover decide for themselves. A push is a batch, so the
+// order of its requests is unknown.
 
 import { ANY_BREAKER, BREAKER_STATES, ORIGIN_HEALTH } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { type Measurements, parseSeriesKey, type SeriesKey, seriesKey } from "../../config/runtime/metrics/tally.ts";
@@ -14,7 +15,7 @@ const BAD_REQUESTS = 3;
 const ERRORS_FROM = 0.25;
 /** Errors count in the present span and the one before it, so for half a minute at most. */
 export const ERROR_SPAN_MILLIS = 15_000;
-/** Origins that a meter remembers. The one that was asked longest ago is forgotten first. */
+/** Origins that a meter remembers. The one that was contacted longest ago is forgotten first. */
 export const JUDGED_ORIGINS = 1_024;
 
 export type Health = (typeof ORIGIN_HEALTH)[number];
@@ -22,7 +23,7 @@ export type Health = (typeof ORIGIN_HEALTH)[number];
 /** What one push says about one origin. */
 interface Counts {
   answers: number;
-  /** Answers with a status of 5xx. */
+  /** Responses with a status of 5xx. */
   errors: number;
   failures: number;
   /** Requests that Meridian did not send, because of a full queue or an open breaker. */
@@ -40,9 +41,9 @@ interface ErrorSpan {
 
 interface History {
   readonly askedAt: EpochMillis;
-  /** Requests without an answer since the last answer. */
+  /** Requests that got no response, since the last one that did. */
   readonly unanswered: number;
-  /** Whether a breaker of any tier has opened since the last answer, or beside it. */
+  /** Whether a breaker of any tier has opened since the last response, or beside it. */
   readonly hasOpened: boolean;
   readonly spans: readonly ErrorSpan[];
 }
@@ -59,7 +60,7 @@ export class OriginHealth {
     }
   }
 
-  /** The gauges of each origin that was asked recently. */
+  /** The gauges of each origin that was contacted recently. */
   gauges(now: EpochMillis): Record<SeriesKey, number> {
     const gauges: Record<SeriesKey, number> = {};
     for (const [origin, history] of this.#histories) {
@@ -75,7 +76,7 @@ export class OriginHealth {
   }
 }
 
-/** An origin stays down until it answers, because a quiet site may not ask it again for minutes. */
+/** An origin stays down until it responds, because a quiet site may not contact it again for minutes. */
 function judge({ unanswered, spans }: History, now: EpochMillis): Health {
   if (unanswered >= BAD_REQUESTS) return "down";
   const recent = recentSpans(spans, now);
@@ -89,8 +90,8 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   // Checks are not counted as requests, but they open and close breakers.
   const answered = Math.max(counts.answers, counts.closed);
   const failed = Math.max(counts.failures, counts.opened);
-  // A site with several origins stops asking one that has failed, so then only its failovers grow. Without a failure
-  // since the last answer, they have another cause, such as a 404 whose count is in another push.
+  // A site with several origins stops contacting one that has failed, so then only its failovers grow. Without a
+  // failure since the last response, they have another cause, such as a 404 whose count is in another push.
   const unexplained = Math.max(0, counts.failovers - counts.answers - counts.rejected - failed);
   const hasOpened = counts.opened > counts.closed || (before.hasOpened && answered === 0);
   // An open breaker refuses requests in the origin's place. A full queue says nothing about the origin.
@@ -103,7 +104,7 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   return {
     askedAt: now,
     hasOpened,
-    // Beside answers, a failure may have been the last request.
+    // Beside responses, a failure may have been the last request.
     unanswered: answered > 0 ? Math.min(failed, 1) : before.unanswered + missed,
     spans: [
       ...spans.filter((span) => span.index !== index),

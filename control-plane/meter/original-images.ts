@@ -1,5 +1,5 @@
 // Finds out why visitors get originals instead of sizes, from the shields' attempts (edge/images/rendition.ts). Each
-// meter keeps the last ten minutes, and all regions are judged together. A refusal is cached for a minute, so one
+// meter keeps the last ten minutes, and all regions are evaluated together. A refusal is cached for a minute, so one
 // attempt stands for any number of visitors.
 
 import { isImageFault } from "../../config/runtime/explain/image-reasons.ts";

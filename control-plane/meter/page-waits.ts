@@ -1,7 +1,7 @@
 // Finds origins that are much slower than usual, by how long visitors waited for their pages. That includes the time in
-// Meridian's own queue, whichever tier asked the origin. Each meter keeps the last minute and a running mean. They are
-// judged together, because one region of a quiet site has too few pages. Files and scripts' calls do not count: they
-// take no worker, or may be long polls.
+// Meridian's own queue, whichever tier fetched from the origin. Each meter keeps the last minute and a running mean.
+// All regions are evaluated together, because one region of a quiet site has too few pages. Files and scripts' calls do
+// not count: they take no worker, or may be long polls.
 
 import {
   type Distribution,
@@ -23,7 +23,10 @@ const RECENT_MILLIS = 60_000;
 const USUAL_PAGES = { all: 10_000, added: 10 } as const;
 /** Slow pages become the usual ones if there were no others for a day. */
 const USUAL_LASTS_MILLIS = 86_400_000;
-/** Origins that a meter remembers, with about a kilobyte each. The one that was asked longest ago is forgotten first. */
+/**
+ * Origins that a meter remembers, with about a kilobyte each. The one that was contacted longest ago is forgotten
+ * first.
+ */
 export const TIMED_ORIGINS = 32;
 
 /** The mean times of an origin's pages: in the last minute, and usually. */
@@ -74,7 +77,7 @@ export function addPageWaits(
   return all.slice(-TIMED_ORIGINS);
 }
 
-/** Judges the waits of all regions. The region that has seen most of an origin says what is usual. */
+/** Evaluates the waits of all regions. The region that has seen most of an origin says what is usual. */
 export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): SlowOrigin[] {
   return [...Map.groupBy(waits, ({ origin }) => origin)].flatMap(([origin, regions]) => {
     const spans = regions.flatMap((region) => lastMinuteOf(region, now)).map(({ times }) => times);

@@ -23,7 +23,7 @@ import {
 /** Media type of the exposition. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-/** One region's series: those from its meter, if it answered, and those computed for this scrape. */
+/** One region's series: those from its meter, if it responded, and those computed for this scrape. */
 export interface RegionMetrics {
   readonly region: RegionId;
   readonly totals?: Measurements;

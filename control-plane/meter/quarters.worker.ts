@@ -1,5 +1,5 @@
-// Stores the finished quarters of a meter's history (history.ts), each under a key of its own. Their sums are kept until
-// the next quarter begins, so an open dashboard reads no rows.
+// Stores the finished quarters of a meter's history (history.ts), each under a key of its own. Their sums are cached
+// until the next quarter begins, so an open dashboard reads no rows.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -14,7 +14,7 @@ import {
   trafficOfHosts,
 } from "./history.ts";
 
-/** Sums that are kept, each of up to 350 URLs: one for each period and set of hosts that a dashboard shows. */
+/** Sums that are cached, each of up to 350 URLs: one for each period and set of hosts that a dashboard shows. */
 const KEPT_SUMS = 32;
 
 const PREFIX = "quarter ";

@@ -25,12 +25,12 @@ export type SampleCounts = Omit<MeterSample, "at">;
 
 /** The main figures of some totals. */
 export interface Summary extends Required<SampleCounts> {
-  /** Of the hits, those that an edge answered alone, and those whose shard only confirmed an edge's copy. */
+  /** Of the hits, those that an edge served alone, and those whose shard only confirmed an edge's copy. */
   readonly edgeHits: number;
   readonly confirmedHits: number;
   /** Responses that a cache in front of an origin gave. */
   readonly originCacheHits: number;
-  /** Requests that another origin answered, because the first one failed. */
+  /** Requests that another origin served, because the first one failed. */
   readonly originFailovers: number;
   readonly coalescedFollowers: number;
   readonly entries: number;

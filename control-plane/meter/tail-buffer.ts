@@ -31,7 +31,7 @@ const MAX_LISTENERS = 64;
  * are longer, edges report requests of all kinds, and only the meter applies the filters.
  */
 const TAIL_FILTER_CHARACTERS = 2_048;
-/** A listener that has not asked for this long is gone, and so is an edge that has not reported. */
+/** A listener that has not polled for this long is gone, and so is an edge that has not reported. */
 const LISTENER_MILLIS = 10_000;
 /** How often shards are told of listeners. They forget them after three times as long. */
 export const WATCH_RENEWED_MILLIS = 5_000;
@@ -54,7 +54,7 @@ export class TailBuffer {
     this.#name = name;
   }
 
-  /** What a listener has not seen yet. Its filter applies until it has not asked for a while. */
+  /** What a listener has not seen yet. Its filter applies until it has not polled for a while. */
   read({ listener, filter, after }: TailRequest, now: EpochMillis): TailAnswer {
     for (const [name, { at }] of this.#listeners) if (now - at > LISTENER_MILLIS) this.#listeners.delete(name);
     if (!this.#listeners.has(listener)) this.#toldAt = undefined;

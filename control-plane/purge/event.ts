@@ -162,7 +162,7 @@ export interface ActivationEvent extends Logged, Requested {
   readonly reason?: string;
   /** The region tries the version for this long before all others use it. */
   readonly trialSeconds?: Seconds;
-  /** The region's trial is over, and it uses what is decided for all regions; `version` is what that was by then. */
+  /** The region's canary is over, and it uses what is decided for all regions; `version` is what that was by then. */
   readonly endsTrial?: true;
 }
 

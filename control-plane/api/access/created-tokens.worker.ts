@@ -1,7 +1,7 @@
 // The tokens that were created at run time, as the nearest hub lists them. A list is used for a second, counted from
 // before it was requested: so a revocation holds in every isolate a second after the hubs know it, and an attacker who
-// guesses tokens costs a hub one request a second. Without an answer from a hub that may know every revocation, no such
-// token is accepted; the deployment's own are.
+// guesses tokens costs a hub one request a second. Without a response from a hub that may know every revocation, no
+// such token is accepted; the deployment's own are.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";
@@ -29,7 +29,7 @@ export class CreatedTokens {
     return answer;
   }
 
-  /** Whether a token that was admitted earlier still is: an answer that takes minutes ends with its token. */
+  /** Whether a token that was admitted earlier still is: a response that takes minutes ends with its token. */
   async isValid(ports: ControlPorts, { id }: TokenRecord): Promise<boolean> {
     if (id === undefined) return true;
     const listed = await this.read(ports);

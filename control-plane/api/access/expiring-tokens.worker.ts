@@ -17,7 +17,7 @@ const WARNING_MILLIS = 30 * DAY_MILLIS;
 /** A token with at most this lifetime was made for one job, and is meant to expire. The minute allows for clock skew. */
 const MAX_TEMPORARY_MILLIS = DAY_MILLIS + 60_000;
 
-/** The members of `GET /v1/regions` about expiry. Each is undefined if it is empty, or if no hub answers in time. */
+/** The members of `GET /v1/regions` about expiry. Each is undefined if it is empty, or if no hub responds in time. */
 export async function expiringFor(ports: ControlPorts, reader: TokenRecord) {
   const patience = ports.deadline(millis(LIMITS.gatherTimeoutMillis));
   const late = new Promise<undefined>((resolve) => patience.addEventListener("abort", () => resolve(undefined)));

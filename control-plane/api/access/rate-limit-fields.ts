@@ -1,6 +1,6 @@
-// The fields `RateLimit-Policy` and `RateLimit` (draft-ietf-httpapi-ratelimit-headers), from the token buckets that
+// The headers `RateLimit-Policy` and `RateLimit` (draft-ietf-httpapi-ratelimit-headers), from the token buckets that
 // enforce the limits. A bucket's quota is its burst, and its window the time in which it fills: so a client that
-// spreads its quota over the window is never refused. The draft's version of March 2025 or later has these two fields,
+// spreads its quota over the window is never refused. The draft's version of March 2025 or later has these two headers,
 // in this form.
 
 import type { Bucket, Rate } from "../../../config/runtime/time/token-bucket.ts";
@@ -14,7 +14,7 @@ export interface AppliedLimit {
   readonly cost?: number;
 }
 
-/** Both fields for these limits; none without limits. */
+/** Both headers for these limits; none without limits. */
 export function rateLimitFields(limits: readonly AppliedLimit[]): Readonly<Record<string, string>> {
   if (limits.length === 0) return {};
   const policies = limits.map(({ name, rate, cost = 1 }) => {

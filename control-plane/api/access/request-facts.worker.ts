@@ -1,5 +1,5 @@
-// Facts about a request that the API collects while it answers: the limits that applied, for the response's fields, and
-// the requester, for the audit log.
+// Information about a request that the API collects while it handles the request: the limits that applied, for the
+// response's headers, and the requester, for the audit log.
 
 import type { Context } from "hono";
 import type { TokenRecord } from "../../access/access.ts";
@@ -16,7 +16,7 @@ export function addLimit(context: Context, ...limits: readonly AppliedLimit[]): 
 /** The requester's name and address. Nobody has a name without a valid token. */
 export function requesterOf({ localMode }: Pick<ControlPorts, "localMode">, context: Context): Requested {
   const by = (context.get("token") as TokenRecord | undefined)?.name ?? "";
-  // Only Cloudflare's edge sets this field. A local client could send anything.
+  // Only Cloudflare's edge sets this header. A local client could send anything.
   const client = localMode ? undefined : context.req.header("cf-connecting-ip")?.slice(0, 64);
   return { by, client };
 }

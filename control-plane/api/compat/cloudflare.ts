@@ -1,6 +1,6 @@
 // Translates Cloudflare's purge call to ours, and our problems to its envelope. Its body becomes a body of ours, so
 // that scopes, limits and normalization are in one place. It decides nothing about tokens. Where its meaning is wider
-// than ours it is kept (a prefix covers both schemes); where it is narrower ours applies: fields that select one
+// than ours it is preserved (a prefix covers both schemes); where it is narrower ours applies: headers that select one
 // variant of a file are ignored, since a purge here covers all variants.
 
 import * as z from "zod";
@@ -47,18 +47,18 @@ export function readCloudflarePurge(text: string, severity: "soft" | "hard", ali
   );
 }
 
-/** Cloudflare's prefixes have no scheme and cover both; an explicit scheme is kept. */
+/** Cloudflare's prefixes have no scheme and cover both; an explicit scheme is preserved. */
 const withoutScheme = (prefix: string): string =>
   /^(?:[a-z][a-z0-9+.-]*:)?\/\//i.test(prefix) ? prefix : `//${prefix}`;
 
-/** One fault in Cloudflare's envelope. */
+/** One error in Cloudflare's envelope. */
 interface Fault {
   readonly code: number;
   readonly message: string;
   readonly source?: { readonly pointer: string };
 }
 
-/** Cloudflare's envelope around every answer. `state` is our addition: the receipt's state. */
+/** Cloudflare's envelope around every response. `state` is our addition: the receipt's state. */
 export interface CloudflareAnswer {
   readonly success: boolean;
   readonly errors: readonly Fault[];
@@ -66,7 +66,7 @@ export interface CloudflareAnswer {
   readonly result: { readonly id: string; readonly state: Receipt["state"] } | null;
 }
 
-/** The answer for a purge that a hub accepted, with an optional note and warnings for the client. */
+/** The response for a purge that a hub accepted, with an optional note and warnings for the client. */
 export const cloudflareReceipt = (
   { id, state }: Receipt,
   note?: string,
@@ -82,8 +82,8 @@ export const cloudflareReceipt = (
 });
 
 /**
- * The list of zones: one, with the name that was asked for. Later pages are empty, because Cloudflare's SDK reads on
- * until one is.
+ * The list of zones: one, with the requested name. Later pages are empty, because Cloudflare's SDK reads on until one
+ * is.
  */
 export function cloudflareZones(name = "meridian", page = "1"): object {
   const result = page === "1" ? [{ id: "0".repeat(32), name, status: "active" }] : [];
@@ -91,7 +91,7 @@ export function cloudflareZones(name = "meridian", page = "1"): object {
   return { success: true, errors: [], messages: [], result, result_info: info };
 }
 
-/** The answer for a problem, with Cloudflare's code if it has one of that meaning, else the HTTP status. */
+/** The response for a problem, with Cloudflare's code if it has one of that meaning, else the HTTP status. */
 export function cloudflareProblem(what: ApiProblem): { readonly status: number; readonly answer: CloudflareAnswer } {
   const nothing = what.errors?.length === 1 && what.errors[0]?.pointer === "";
   const { status, code } = nothing ? NOTHING_TO_PURGE : faultOf(what);
@@ -123,6 +123,6 @@ const FAULTS: Partial<Record<ProblemCode, { readonly status: number; readonly co
 const faultOf = ({ code, status }: ApiProblem): { readonly status: number; readonly code: number } =>
   FAULTS[code] ?? { status, code: status };
 
-/** The location of a fault in Cloudflare's body. */
+/** The location of an error in Cloudflare's body. */
 const cloudflarePointer = (pointer: string): string =>
   pointer.replace(/^\/urls\b/, "/files").replace(/^\/everything\b/, "/purge_everything");

@@ -45,7 +45,7 @@ export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Confi
 /** `https://host/path`, `//host/path` and `host/path` alike. */
 const withoutScheme = (target: string): string => `//${target.replace(/^(?:https?:)?\/*/i, "")}`;
 
-/** The keys of the body and of the field `Surrogate-Key`, each once. */
+/** The keys of the body and of the header `Surrogate-Key`, each once. */
 function readKeys(body: string, field: string | undefined): Result<readonly string[]> {
   const listed = (field ?? "").split(/ +/).filter((key) => key !== "");
   if (body.trim() === "") return named(listed);
@@ -77,6 +77,6 @@ export function fastlyProblem(what: ApiProblem): {
   return { status, answer: { msg: what.title, detail, code: what.code } };
 }
 
-/** The location of a fault, for a call with several keys; other calls have only one target. */
+/** The location of an error, for a call with several keys; other calls have only one target. */
 const faultPrefix = (pointer: string): string =>
   pointer.replace(/^\/tags\/(\d+)$/, "surrogate key $1: ").replace(/^\/.*$/, "");

@@ -12,7 +12,7 @@ import type { Mount } from "../route.worker.ts";
 import { type FastlyPurge, fastlyProblem, readFastlyPurge } from "./fastly.ts";
 import { purgeCompatibly } from "./purge.worker.ts";
 
-/** Mounts the calls, and answers in Fastly's format for every other path under /service and /purge. */
+/** Mounts the calls, and responds in Fastly's format for every other path under /service and /purge. */
 export function mountFastly(on: Mount): void {
   const { app } = on;
   app.get("/service/:service", (context) => describeService(on, context));
@@ -37,7 +37,7 @@ export function mountFastly(on: Mount): void {
 const tokenOf = ({ req }: Context): string | undefined =>
   req.header("fastly-key") ?? bearerToken(req.header("authorization"));
 
-/** Fastly's WordPress plugin asks for the service's name before each purge, and silently gives up without it. */
+/** Fastly's WordPress plugin requests the service's name before each purge, and silently gives up without it. */
 async function describeService(on: Mount, context: Context): Promise<Response> {
   const admission = await admit(on, context, tokenOf(context), ["purge"]);
   if (admission.kind === "refused") return refuse(withFastlyKey(admission.problem), admission.fields);
@@ -58,11 +58,11 @@ async function purge(on: Mount, context: Context, call: FastlyPurge | "keys"): P
   const { receipt, status, headers } = purged.value;
   const { id, state, scopes } = receipt;
   if (call !== "keys") return Response.json({ status: status === 200 ? "ok" : state, id }, { status, headers });
-  // The answer has an id for each key: here the id of their one receipt.
+  // The response has an id for each key: here the id of their one receipt.
   return Response.json(Object.fromEntries(groupScopes(scopes).tags.map((key) => [key, id])), { status, headers });
 }
 
-/** Fastly's clients send their token in a separate field. */
+/** Fastly's clients send their token in a separate header. */
 const withFastlyKey = (what: ApiProblem): ApiProblem =>
   what.code === "token-missing"
     ? problem("token-missing", "send a token of this deployment in the field Fastly-Key")

@@ -13,7 +13,7 @@ import { type SubmittedPurge, submitPurge } from "../purges/submit-purge.worker.
 import type { Mount } from "../route.worker.ts";
 import { readWait, type Wait } from "./wait.ts";
 
-/** An accepted purge, and what its answer has in every format. */
+/** An accepted purge, and what its response has in every format. */
 export interface CompatiblePurge extends SubmittedPurge {
   /** The state that the client has waited for. */
   readonly wait: Wait;

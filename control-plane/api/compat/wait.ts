@@ -1,5 +1,5 @@
-// `Meridian-Wait`: the state that a call in another CDN's format waits for. Those CDNs answer once a purge is accepted,
-// and without the field so do we. Their clients have no parameter for more, but all can send a header field.
+// `Meridian-Wait`: the state that a call in another CDN's format waits for. Those CDNs respond once a purge is
+// accepted, and without the header so do we. Their clients have no parameter for more, but all can send a header.
 
 import { problem, type Result, refusedFor } from "../problems.ts";
 
@@ -8,7 +8,7 @@ const STATES = ["accepted", "applied", "complete"] as const;
 /** The state to wait for. */
 export type Wait = (typeof STATES)[number];
 
-/** Reads the field; absent is `accepted`. Problem: malformed-field. */
+/** Reads the header; absent is `accepted`. Problem: malformed-field. */
 export function readWait(field: string | undefined): Result<Wait> {
   const wait = STATES.find((state) => state === (field ?? "accepted").trim().toLowerCase());
   if (wait !== undefined) return { kind: "value", value: wait };

@@ -1,4 +1,5 @@
-// Advice for more hits in the control API's answers. config/runtime/explain/advice.ts has the same as a type, and as text.
+// Advice for more hits in the control API's responses. config/runtime/explain/advice.ts has the same as a type, and as
+// text.
 
 import * as z from "zod";
 
@@ -30,7 +31,7 @@ const adviceSchema = z.strictObject({
   withheld: texts.optional().meta({ description: "The headers that visitors sent, and refused fills did not" }),
 });
 
-/** The member `withheldAdvice` of an answer. */
+/** The member `withheldAdvice` of a response. */
 export const withheldListSchema = z
   .array(
     z.strictObject({
@@ -46,7 +47,7 @@ export const withheldListSchema = z
     description: "Frequent misses that get no advice, because a TTL might do harm. Absent if there are none",
   });
 
-/** The member `advice` of an answer. */
+/** The member `advice` of a response. */
 export const adviceListSchema = z.array(adviceSchema).optional().meta({
   description:
     "Changes that would give hits, tried on the misses of the last ten to twenty minutes. Absent if there are none, and for a token that is limited to hosts",

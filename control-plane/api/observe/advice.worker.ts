@@ -1,4 +1,4 @@
-// Asks the advisor about the requests that the meters have counted, for /v1/top, /v1/explain and /v1/requests/{id}.
+// Consults the advisor about the requests that the meters have counted, for /v1/top, /v1/explain and /v1/requests/{id}.
 // Advice has a route's settings and the paths of all its hosts, so a token that is limited to hosts gets none.
 
 import { maskedUrl } from "../../../config/runtime/metrics/masked-url.ts";
@@ -31,7 +31,7 @@ export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
 /** What the meters have counted, and the advice on it. With `about`, only the advice that concerns this URL's path. */
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
   const { tops, missing, answers } = await countedTops(ports);
-  // Advice on one URL only adds to another answer.
+  // Advice on one URL only adds to another response.
   if (about === undefined) throwIfAllStopped(answers);
   const [path = ""] = about?.split("?") ?? [];
   const isMissed = (start: string): boolean =>

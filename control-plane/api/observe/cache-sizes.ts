@@ -1,4 +1,4 @@
-// Judges whether caches are large enough, in the same words for `status` and the dashboard. A cache that loses fresh
+// Decides whether caches are large enough, in the same words for `status` and the dashboard. A cache that loses fresh
 // responses is too small. One that loses only expired responses would gain nothing from more room, but may from longer
 // TTLs. Shards may share their memory, so a region's fill is that of its fullest shard, and never a sum.
 

@@ -1,4 +1,4 @@
-// The answer of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
+// The response of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
 
 import * as z from "zod";
 import {
@@ -213,5 +213,5 @@ export const explanationSchema = z
   })
   .meta({ id: "Explanation", example: EXAMPLES.explanation });
 
-/** The answer of `GET /v1/explain`. */
+/** The response of `GET /v1/explain`. */
 export type ApiExplanation = z.output<typeof explanationSchema>;

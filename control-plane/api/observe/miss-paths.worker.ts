@@ -11,12 +11,12 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { missPathsOf } from "./miss-paths.ts";
 import type { MissPaths } from "./miss-paths-schema.ts";
 
-/** The version that was last asked for, by the deployment's configuration. */
+/** The version that was last requested, by the deployment's configuration. */
 const latest = new WeakMap<Config, { readonly id: VersionId; readonly paths: MissPaths | undefined }>();
 
 /**
- * Asks only the hub of `region`, which has just reported the version, so that no caller waits for a silent hub again.
- * Undefined if that hub fails, or if the version is invalid for this deployment.
+ * Queries only the hub of `region`, which has just reported the version, so that no caller waits for a silent hub
+ * again. Undefined if that hub fails, or if the version is invalid for this deployment.
  */
 export async function missPathsIn(
   ports: ControlPorts,

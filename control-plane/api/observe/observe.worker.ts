@@ -1,5 +1,5 @@
 // Health, statistics, metrics and explanations. Meters and hubs are queried on request, never in between; a region that
-// does not answer is shown as such and never delays the others.
+// does not respond is shown as such and never delays the others.
 
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
@@ -26,7 +26,7 @@ import { topsAnswer, topsSchema } from "./top.ts";
 import { trafficAnswer, trafficSchema } from "./traffic.ts";
 import { trafficFacts } from "./traffic.worker.ts";
 
-/** The maximum age of a cached health answer: it is public, and must not cost the hub a request each time. */
+/** The maximum age of a cached health response: it is public, and must not cost the hub a request each time. */
 const HEALTH_MILLIS = 1_000;
 
 type Health = z.output<typeof healthSchema>;
@@ -139,7 +139,7 @@ async function gather(ports: ControlPorts): Promise<readonly RegionMetrics[]> {
   });
 }
 
-/** One hub's view of the latest purges; undefined if no hub answers. */
+/** One hub's view of the latest purges; undefined if no hub responds. */
 async function latestPurges(
   ports: ControlPorts,
 ): Promise<{ readonly region: RegionId; readonly scraped: ScrapedMetrics } | undefined> {

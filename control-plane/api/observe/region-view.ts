@@ -1,4 +1,4 @@
-// A region as the API shows it: its configuration, and its hub's own report if it answers. It never guesses: a region
+// A region as the API shows it: its configuration, and its hub's own report if it responds. It never guesses: a region
 // whose hub is silent is unreachable, regardless of what other hubs heard last.
 
 import type { z } from "zod";

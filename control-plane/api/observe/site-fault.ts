@@ -1,7 +1,7 @@
 // Decides for each host whether it fails for its visitors now, although every region is well: its first page fails, or
 // most requests do. A URL weighs as much as its requests of the last minutes, and its latest responses say on which
-// side. So a good morning hides no fault, and a repair ends one with the next visits. A scanner's 404s alone are no
-// fault, however many they are, and neither are one client's refusals.
+// side. So a good morning hides no failure, and a repair ends one with the next visits. A scanner's 404s alone are not
+// a failure, however many they are, and neither are one client's refusals.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { addressesIn, type ClientSet, hasOneAddress } from "../../../config/runtime/metrics/client-set.ts";
@@ -14,7 +14,7 @@ import { pathStart } from "../../../config/runtime/url/normal-url.ts";
 const REPEATED = 3;
 /** Fewer errors say nothing about a host. */
 const MIN_ERRORS = 5;
-/** A URL without requests for this long is not judged, unless it is a first page. */
+/** A URL without requests for this long is not evaluated, unless it is a first page. */
 const JUDGED_MILLIS = 900_000;
 /** Scanners that return look for files, such as `/.env` and `/wp-login.php`. */
 const PROBE = /\.(?!html?\??$)/;
@@ -94,7 +94,7 @@ function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
   const failing = rows.filter(
     (row) => row.failedInRow > 0 && (failsForAll(row) || !hasPages || row.content === "page"),
   );
-  // A scanner that repeats its list asks for `/admin` about as often as for `/.env`.
+  // A scanner that repeats its list requests `/admin` about as often as `/.env`.
   const probes = failing.filter(({ path, hasWorked, content }) => !hasWorked && content !== "file" && PROBE.test(path));
   const rounds = probes.map(errorsOf).sort((a, b) => a - b)[Math.floor(probes.length / 2) - 1] ?? 0;
   const isVisited = (row: Row): boolean => !PROBE.test(row.path) && errorsOf(row) >= Math.max(REPEATED, 2 * rounds);
@@ -119,7 +119,7 @@ function failingFirstPage(rows: readonly Row[]): Row | undefined {
   return rows.some(isWorkingPage) || !rows.some(({ hasWorked }) => hasWorked) ? first : undefined;
 }
 
-/** The fault of the first host in `paths` that has one. */
+/** The failure of the first host in `paths` that has one. */
 export function siteFaultOf(
   { paths, configured, servedPerListed }: SiteFacts,
   now: EpochMillis,

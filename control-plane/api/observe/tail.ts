@@ -1,6 +1,6 @@
-// `GET /v1/tail`: its query, the lines of its answer, and how it follows the requests of all regions for one listener.
-// Each region's meter is asked by itself, so that a silent one delays no other. While the listener does not read, no
-// meter is asked, and what it misses is counted.
+// `GET /v1/tail`: its query, the lines of its response, and how it follows the requests of all regions for one
+// listener. Each region's meter is polled separately, so that a silent one delays no other. While the listener does not
+// read, no meter is polled, and what it misses is counted.
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
@@ -15,7 +15,7 @@ import { type EpochMillis, instant, type Millis, millis } from "../../../config/
 import type { TokenRecord } from "../../access/access.ts";
 import { hostAllowed, isLimited } from "../../access/token-limits.ts";
 
-/** How often a listener's stream asks each region's meter for requests. */
+/** How often a listener's stream polls each region's meter for requests. */
 const TAIL_PAUSE_MILLIS = 1_000;
 /** After so long without a line a stream sends one anyway, which shows whether its client is still there. */
 const TAIL_QUIET_MILLIS = 5_000;
@@ -36,8 +36,8 @@ const listOf = (isItem: (item: string) => boolean, expected: string) =>
 
 /**
  * Which requests a listener wants, and where an earlier stream ended. Lists are separated by commas. Hosts and paths
- * are spelled as edges see them, in ASCII. That matters beyond matching: filters travel in a header field of shards'
- * answers, and a field with other characters would make every answer fail.
+ * are spelled as edges see them, in ASCII. That matters beyond matching: filters travel in a header of shards'
+ * responses, and a header with other characters would make every response fail.
  */
 export const tailQuerySchema = z.object({
   status: listOf((item) => /^[1-5](?:[0-9]{2}|xx)$/.test(item), "statuses such as 404 or 5xx").meta({
@@ -129,14 +129,14 @@ function readPositions(text: string): Positions | undefined {
 const region = z.enum(REGION_IDS);
 const count = z.int().min(0);
 
-/** The lines of the answer, one JSON object each. */
+/** The lines of the response, one JSON object each. */
 export const tailLineSchema = z
   .discriminatedUnion("kind", [
-    /** From now on requests are shown. Regions that do not answer are `silent`, and are asked again. */
+    /** From now on requests are shown. Regions that do not respond are `silent`, and are polled again. */
     z.object({ kind: z.literal("listening"), regions: z.array(region), silent: z.array(region) }),
     z.object({
       kind: z.literal("request"),
-      /** The region that answered. */
+      /** The region that responded. */
       region,
       at: z.iso.datetime(),
       requestId: z.string(),
@@ -147,9 +147,9 @@ export const tailLineSchema = z
       status: z.int(),
       /** `hit`, `miss`, `bypass` and so on, as in the metrics. */
       outcome: z.string(),
-      /** Where a hit was answered: at the edge, at the edge once its shard had confirmed the copy, or in the region. */
+      /** Where a hit was served: at the edge, at the edge once its shard had confirmed the copy, or in the region. */
       hitFrom: z.enum(HIT_SOURCES).optional(),
-      /** Why no store answered, or why it was refused; in words. */
+      /** Why no store served the request, or why it was refused; in words. */
       cause: z.string().optional(),
       route: z.string(),
       /** Until the response's header. */
@@ -163,7 +163,7 @@ export const tailLineSchema = z
      * are, in the same time.
      */
     z.object({ kind: z.literal("omitted"), region, omitted: count, shown: count }),
-    /** A region's meter has stopped answering, or answers again. */
+    /** A region's meter has stopped responding, or responds again. */
     z.object({ kind: z.literal("region"), region, state: z.enum(["silent", "answers"]) }),
     /** Nothing has happened for some seconds. */
     z.object({ kind: z.literal("quiet") }),
@@ -172,11 +172,11 @@ export const tailLineSchema = z
   ])
   .meta({ id: "TailLine", example: { kind: "omitted", region: "weur", omitted: 170, shown: 30 } });
 
-/** A line of the answer. */
+/** A line of the response. */
 export type TailEvent = z.output<typeof tailLineSchema>;
 
 export interface FollowPorts {
-  /** Asks a region's meter; undefined if it does not answer in time. Never rejects. */
+  /** Queries a region's meter; undefined if it does not respond in time. Never rejects. */
   read(region: RegionId, request: TailRequest): Promise<TailAnswer | undefined>;
   /** Sends a line to the listener, and waits until it can take another. */
   send(line: TailEvent): Promise<"sent" | "disconnected">;

@@ -14,7 +14,7 @@ import { ROUTES } from "../routes.ts";
 import type { TailEvent } from "./tail.ts";
 import { type FollowPorts, follow, readTailQuery } from "./tail.ts";
 
-/** Timeout for a meter's answer, in which it may also tell its shards. */
+/** Timeout for a meter's response. Within that time, the meter may also notify its shards. */
 const TAIL_TIMEOUT_MILLIS = 3_000;
 
 /** Mounts /v1/tail. */

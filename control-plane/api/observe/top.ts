@@ -1,6 +1,6 @@
-// The answer of `GET /v1/top`: the most requested hosts and URLs, the most missed URLs, and the routes and tags with the
-// lowest hit ratio, with causes, the cookies that cost hits, and the advice on all that. Counts are
-// estimates: of a sample under load, and halved every ten minutes.
+// The response of `GET /v1/top`: the most requested hosts and URLs, the most missed URLs, and the routes and tags with
+// the lowest hit ratio, with causes, the cookies that cost hits, and the advice on all that. Counts are estimates: of a
+// sample under load, and halved every ten minutes.
 
 import * as z from "zod";
 import type { Advice, WithheldAdvice } from "../../../config/runtime/explain/advice.ts";

@@ -1,4 +1,4 @@
-// The answer of `GET /v1/requests/{id}`: how each tier that took part answered a recent request, and why.
+// The response of `GET /v1/requests/{id}`: how each tier that took part handled a recent request, and why.
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
@@ -43,8 +43,8 @@ export interface FoundResponse extends TracedResponse {
 }
 
 /**
- * The answer for the responses that nodes remember; undefined if there are none. Shards in the same isolate remember
- * the same ones.
+ * The API's response, built from the responses that nodes remember; undefined if there are none. Shards in the same
+ * isolate remember the same ones.
  */
 export function tracedRequest(found: readonly FoundResponse[]): TracedRequest | undefined {
   // The fill that follows a scout has the same id, but the client got the scout's response.

@@ -1,4 +1,5 @@
-// GET /v1/requests/{id}: asks every shard and meter for a recent response. They remember the last ones only, in memory.
+// GET /v1/requests/{id}: queries every shard and meter for a recent response. They remember the last ones only, in
+// memory.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";

@@ -1,5 +1,5 @@
-// The answer of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, by URL and by country, with the
-// times of purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of
+// The response of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, by URL and by country, with
+// the times of purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of
 // them in use, and otherwise a little too low (config/runtime/metrics/tops.ts). Meters keep no figures by host, so a
 // limited token gets only its URLs and their sums.
 

@@ -1,4 +1,4 @@
-// Gathers the facts for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the marks are missing.
+// Gathers the data for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the marks are missing.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";

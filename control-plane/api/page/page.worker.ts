@@ -16,7 +16,7 @@ export function mountPage(on: Mount): void {
   );
 }
 
-/** Answers with one page, under a policy that allows only its own inline texts. `make` is called once. */
+/** Responds with one page, under a policy that allows only its own inline texts. `make` is called once. */
 function pageHandler(make: () => string): () => Promise<Response> {
   let page: Promise<{ readonly html: string; readonly policy: string }> | undefined;
   return async () => {

@@ -1,5 +1,5 @@
 // The API's reference as one page, made from the OpenAPI document alone: every route with its parameters, an example to
-// copy, its answers and errors, then all types. It has no script, and no text that is not in the document.
+// copy, its responses and errors, then all types. It has no script, and no text that is not in the document.
 
 import { declarationOf, factsOf, type JsonSchema, typeText } from "../type-text.ts";
 

@@ -1,4 +1,4 @@
-// Reads the body of `POST /v1/prefetch`: from text to normalized URLs, or a problem that locates the fault.
+// Reads the body of `POST /v1/prefetch`: from text to normalized URLs, or a problem that locates the error.
 // Authorization is decided elsewhere, and the edge decides which URLs may be fetched.
 
 import * as z from "zod";

@@ -62,7 +62,7 @@ export const prefetchLineSchema = z
     z.object({
       kind: z.literal("ended"),
       /**
-       * Visits by result: `failed` got no answer or a status of 400 or more; `unstored` got an answer that was not
+       * Visits by result: `failed` got no response or a status of 400 or more; `unstored` got a response that was not
        * stored.
        */
       warm: count,

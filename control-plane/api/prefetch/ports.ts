@@ -1,4 +1,4 @@
-// What a prefetch is asked to do, and what it needs from its surroundings. The control API provides the ports
+// The task of a prefetch, and what it needs from its surroundings. The control API provides the ports
 // (../prefetch.worker.ts), and tests provide fakes.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";

@@ -1,6 +1,6 @@
 // Turns the URLs that an origin writes, in sitemaps and redirects, into those that clients request. An origin may call
 // the site by its own host, or by a public one that this deployment does not serve, as in a local run. Every result has
-// the host that the caller asked for, so nothing that an origin writes can direct a prefetch to another site.
+// the host that the caller requested, so nothing that an origin writes can direct a prefetch to another site.
 
 import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";

@@ -1,8 +1,8 @@
 // Reads a sitemap (sitemaps.org protocol 0.9): the `<loc>` of each `<url>`, or of each `<sitemap>` of an index. It is a
 // scanner rather than an XML library, because little is needed and much must be refused. Document types are an error,
 // and so is every entity in a location except XML's own five. Elements of other vocabularies (`image:loc`) are ignored.
-// Text that is not well-formed is invalid as a whole. A sitemap may also be plain text, with one URL on each line.
-// The text comes in pieces, and only the wanted locations are kept.
+// Text that is not well-formed is invalid as a whole. A sitemap may also be plain text, with one URL on each line. The
+// text comes in pieces, and only the wanted locations are retained.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { KiB } from "../../../config/runtime/units.ts";

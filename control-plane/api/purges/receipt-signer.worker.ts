@@ -1,7 +1,7 @@
 // Signs receipts, so that one can be verified later. The key pair is Ed25519 (RFC 8032), derived from the cluster key
 // by HKDF (RFC 5869): every region's API signs with the same key, and none has to be distributed; verification needs
-// only the public key, which GET /v1/keys returns without a token. The signed text is the canonical JSON of the answer
-// without its signature. The derivation's label is for receipts only, so this key signs nothing else.
+// only the public key, which GET /v1/keys returns without a token. The signed text is the canonical JSON of the
+// response without its signature. The derivation's label is for receipts only, so this key signs nothing else.
 
 import type { z } from "zod";
 import { base64url } from "../../../config/runtime/digest.worker.ts";

@@ -21,7 +21,7 @@ export function groupScopes(scopes: readonly Scope[]): UnsignedReceipt["scopes"]
   return grouped;
 }
 
-/** The answer for a receipt, to be signed; `wait` is the state that the client requested, if any. */
+/** The response for a receipt, to be signed; `wait` is the state that the client requested, if any. */
 export function receiptAnswer(receipt: Receipt, wait?: PurgeCommand["wait"]): UnsignedReceipt {
   const { severity, minVersion, state } = receipt;
   return {

@@ -1,5 +1,5 @@
 // Warns of a purge by tag if no response has ever had a tag, as happens when the origin sends only `Cache-Tag`. Such a
-// purge is complete, and removes nothing. The warning needs proof: every region's meter must answer that it knows of
+// purge is complete, and removes nothing. The warning needs proof: every region's meter must report that it knows of
 // none (control-plane/meter/ledger.ts). A meter that is silent, late or unsure prevents the warning, never the purge.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -22,7 +22,7 @@ const NO_TAGS = {
     "No cached response has had a tag so far, so a purge by tag removes nothing. The origin must send its tags in Surrogate-Key, Edge-Cache-Tag or Cache-Groups: Cloudflare removes Cache-Tag before a Worker sees it.",
 };
 
-/** One for each instance of the API, so that a CDN with tags asks only once. */
+/** One for each instance of the API, so that a CDN with tags queries the meters only once. */
 export class TagWarning {
   readonly #ports: ControlPorts;
   /** A meter has said that there are tags, or may be. That never changes. */
@@ -33,8 +33,8 @@ export class TagWarning {
   }
 
   /**
-   * The warnings for these scopes, once `work` (the purge) is done. The meters are asked meanwhile, and awaited only if
-   * the purge takes less than `tagWarningMillis`. Never rejects.
+   * The warnings for these scopes, once `work` (the purge) is done. The meters are queried meanwhile, and awaited only
+   * if the purge takes less than `tagWarningMillis`. Never rejects.
    */
   async during(work: Promise<unknown>, scopes: readonly Scope[]): Promise<PurgeWarnings> {
     const isOfOrigin = (scope: Scope): boolean => scope.kind === "tag" && hostOfPagesTag(scope.tag) === undefined;
@@ -45,7 +45,7 @@ export class TagWarning {
     return (await Promise.race([this.#hasSeenNone(), givenUp])) ? [NO_TAGS] : undefined;
   }
 
-  /** The nearest meter is asked first, and usually settles it. Any other answer than "none" ends the wait. */
+  /** The nearest meter is queried first, and usually settles it. Any result other than "none" ends the wait. */
   async #hasSeenNone(): Promise<boolean> {
     const { config, ownRegion } = this.#ports;
     if (!(await this.#saysNone(ownRegion))) return false;

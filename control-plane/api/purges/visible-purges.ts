@@ -1,6 +1,6 @@
-// Decides which receipts of a hub's page a token may see. A limited token sees a purge only if all its scopes are within
-// the limits, and the receipt of a large purge in a brief list lacks most of them. So that purge is read whole, once:
-// its scopes never change, and a dashboard asks again every two seconds.
+// Decides which receipts of a hub's page a token may see. A limited token sees a purge only if all its scopes are
+// within the limits, and the receipt of a large purge in a brief list lacks most of them. So that purge is read whole,
+// once: its scopes never change, and a dashboard polls again every two seconds.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { TokenRecord } from "../../access/access.ts";

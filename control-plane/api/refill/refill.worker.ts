@@ -1,7 +1,7 @@
-// Refills after a purge: asks the regions' meters what is popular, and has each region's warmers fetch its part. Every
-// visit requires its purge, so no tier answers it with an older response, whatever the purge's state.
-// Invariant: a refill never fails its purge. Each region and each visit that is not warm afterwards is in the result.
-// Popular URLs are visitors' data: a token gets only those within its limits, and their queries only with `read`.
+// Refills after a purge: gets the popular URLs from the regions' meters, and has each region's warmers fetch its part.
+// Every visit requires its purge, so no tier serves it an older response, whatever the purge's state. Invariant: a
+// refill never fails its purge. Each region and each visit that is not warm afterwards is in the result. Popular URLs
+// are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { COUNTS_DEPLOYED_MILLIS } from "../../../config/rpc/count-pace.worker.ts";
@@ -60,7 +60,7 @@ export async function refill(
     const detail = `${one.region} was not refilled, because its meter ${failureText(one)}`;
     return [{ kind: "failed", url: "*", region: one.region, detail }];
   });
-  // A token that is limited to tags alone can refill nothing. For any other, other sites' URLs are no fault.
+  // A token that is limited to tags alone can refill nothing. For any other, other sites' URLs are not an error.
   if (isLimited(token) && token.hosts === undefined && token.prefixes === undefined && matching.length > 0) {
     const count = Math.min(max, matching.length);
     const detail = `the token may not request ${count} of the matching URLs: add their hosts to its limits`;
@@ -84,7 +84,7 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
   const first = await warmRegion(ports, region, queries, millis(LIMITS.refillMillis));
   const firstLine = (query: WarmQuery): RefillLine => first.get(query) ?? refillLine(query.url, region, NOT_REACHED);
   // 1. A variant is stored.
-  // 2. The next one's response varies by one more field, such as Accept-Encoding, so the shard drops the first.
+  // 2. The next one's response varies by one more header, such as Accept-Encoding, so the shard drops the first.
   // So variants that are not alone are requested again. That is a hit, unless it has happened.
   const inDoubt = visits.flatMap((visit) => (visit.queries.length > 1 ? visit.queries : []));
   const again = inDoubt.filter((query) => isWarm(firstLine(query)));
@@ -104,7 +104,7 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
 }
 
 /**
- * The line of each query that was answered in time. All regions take their URLs in the same order, so they share the
+ * The line of each query that got a response in time. All regions take their URLs in the same order, so they share the
  * shield's fills.
  */
 async function warmRegion(

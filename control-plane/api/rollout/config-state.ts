@@ -1,5 +1,5 @@
-// The answer of `GET /v1/config`, put together from the hubs' answers. The hub of the region that tries a version knows
-// the trial's counts; everything else is the same at all of them.
+// The response of `GET /v1/config`, put together from the hubs' responses. The hub of the region that tries a version
+// knows the canary's counts; everything else is the same at all of them.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { instant } from "../../../config/runtime/units.ts";
@@ -8,12 +8,12 @@ import type { RolloutState } from "../../hub/rollout/messages.ts";
 import type { RequestCounts } from "../../hub/rollout/trial.ts";
 import type { ConfigState } from "./schemas.ts";
 
-/** A hub's answer, or why there is none. */
+/** A hub's response, or why there is none. */
 export type HubsRollout =
   | { readonly region: RegionId; readonly state: RolloutState }
   | { readonly region: RegionId; readonly reason: string };
 
-/** `first`: the region whose hub decides, if it has answered. Undefined if none has. */
+/** `first`: the region whose hub decides, if it has responded. Undefined if none has. */
 export function configState(answers: readonly HubsRollout[], first: RegionId): ConfigState | undefined {
   const states = answers.flatMap((answer) => ("state" in answer ? [answer.state] : []));
   const state = states.find(({ region }) => region === first) ?? states[0];

@@ -1,5 +1,5 @@
 // What a version would change for URLs: it compares two explanations of each. They come from the edge, which computes
-// them with the functions that serve requests. No origin is asked, and nothing is stored.
+// them with the functions that serve requests. No origin is contacted, and nothing is stored.
 
 import type { Explained, ExplainQuery, Explanation } from "../../../config/runtime/explain/explanation.ts";
 import type { VersionContent, VersionId } from "../../../config/runtime/version.ts";

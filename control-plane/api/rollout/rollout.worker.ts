@@ -77,7 +77,7 @@ export function mountRollout(on: Mount): void {
   mount(on, ROUTES.previewVersion, (call) => previewVersion(ports, call));
 }
 
-/** The answer to a change that a hub has accepted. The change holds even if no hub answers afterwards. */
+/** The response to a change that a hub has accepted. The change holds even if no hub responds afterwards. */
 async function acceptedAnswer(
   ports: ControlPorts,
   accepted: NodeAnswer<RolloutState>,
@@ -158,7 +158,8 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
   }
   const { settled, versions } = state.body;
   const [latest] = versions;
-  // Its trial may have failed a moment ago. The version before it is good, and nobody has asked to undo that.
+  // The latest version's canary may have failed a moment ago. The version before it is good, and nobody has asked to
+  // undo that.
   if (to === undefined && latest !== undefined && latest.id !== settled) {
     const further = settled === COMPILED ? "" : `; to undo ${settled} as well, name the version to return to`;
     return problemResponse(problem("nothing-to-roll-back", `the latest, ${latest.id}, is not used any more${further}`));
@@ -224,17 +225,17 @@ function commandFor(
   const next = checked(ports, settings);
   if (next.kind === "problem") return next;
   const before = configOfVersion(ports.config, replaces.id, replaces);
-  // Without the rules of the version before, nothing that is stored may be kept.
+  // Without the rules of the version before, nothing that is stored may be reused.
   const kept = before.kind === "valid" ? keptRoutes(before.config, next.value) : {};
   const neverCached = before.kind === "valid" ? neverCachedRoutes(before.config, next.value) : [];
   return { kind: "value", value: { v: 1, settings, kept, neverCached, replaces: replaces.id, ...written } };
 }
 
-/** The whole configuration with these settings, or the problem `invalid-body` with each fault's place. */
+/** The whole configuration with these settings, or the problem `invalid-body` with each error's place. */
 function checked(ports: ControlPorts, settings: string): Result<Config> {
   const result = withSettings(ports.config, settings);
   if (result.kind === "invalid") return invalidBody(result.errors.map(pointed));
-  // Faults of the compiled configuration are excused, so that a return to it is always possible.
+  // Errors in the compiled configuration are excused, so that a return to it is always possible.
   const excused = new Set(ports.platformFaults?.(ports.config).map((fault) => JSON.stringify(fault)));
   const faults = ports.platformFaults?.(result.config).filter((fault) => !excused.has(JSON.stringify(fault))) ?? [];
   if (faults.length > 0) return invalidBody(faults.map(pointed));
@@ -252,7 +253,7 @@ const pointed = ({ path, detail }: ConfigError) => ({
   detail: detail,
 });
 
-/** The region with the fewest requests of late that still has enough to judge a version; the busiest if none has. */
+/** The region with the fewest requests of late that still has enough to evaluate a version; the busiest if none has. */
 async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
   const answers = await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
   const busy = answers.map((answer) => ({

@@ -1,5 +1,5 @@
-// Schemas of what the API takes and answers about versions of the configuration. The settings themselves are described
-// by the configuration's own schema (docs/reference/settings.md), and checked by it.
+// Schemas of the API's requests and responses about versions of the configuration. The settings themselves are
+// described by the configuration's own schema (docs/reference/settings.md), and checked by it.
 
 import * as z from "zod";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";

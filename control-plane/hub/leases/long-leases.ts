@@ -52,7 +52,7 @@ export class LongLeases {
     this.#permits = known?.permits ?? permitsIn(noted, now());
   }
 
-  /** The longest lease that the region's routes ask for; undefined if none has a long one. */
+  /** The longest lease that the region's routes need; undefined if none has a long one. */
   get wanted(): Millis | undefined {
     return this.#context.wanted();
   }
@@ -77,7 +77,7 @@ export class LongLeases {
     return last;
   }
 
-  /** A shard gets a lease with the events of `vector`, and may grant leases of `length`. Must precede the answer. */
+  /** A shard gets a lease with the events of `vector`, and may grant leases of `length`. Must precede the response. */
   permit(vector: Vector, length: Millis): void {
     const now = this.#context.ports.now();
     const until = addMillis(now, longExpireAfter(length));

@@ -1,5 +1,5 @@
 // A hub's log in the SQLite of its Durable Object. Writes are synchronous; the platform's output gate holds back
-// everything that the object sends until they are durable, so no answer precedes the write. An append is one
+// everything that the object sends until they are durable, so no response precedes the write. An append is one
 // transaction, and so is a compaction: after a crash the disk has either the old events or the base. Frequently read
 // values (vector, identity, size) are cached in memory, and updated only after the tables. What is too long for a row
 // is stored in parts (parts.worker.ts).
@@ -28,7 +28,7 @@ export const AUDIT_ENTRIES = 10_000;
 const GROUP_CHARACTERS = 256 * KiB;
 /** The number of the text with all of a base or a checkpoint except its records. */
 const HEAD = 0;
-/** Names of texts in parts. The second is also that of a fact, the `LogCounts` at the checkpoint. */
+/** Names of texts in parts. The second is also that of a remembered value, the `LogCounts` at the checkpoint. */
 const [BASE, CHECKPOINT] = ["base", "checkpoint"];
 /** The name of the texts that summarize a hub's large purges. */
 const summariesOf = (hub: HubId): string => `summaries ${hub}`;
@@ -219,7 +219,7 @@ export class SqlLog implements EventLog {
   }
 
   newestPurges(limit: number, { at, dot }: LogPosition | typeof END = END): readonly PurgeSummary[] {
-    // The index alone answers this query.
+    // The index alone covers this query.
     const query = `SELECT hub, counter FROM events WHERE kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${NEWEST_FIRST} LIMIT ?`;
     const dots = this.#sql.exec<{ hub: HubId; counter: number }>(query, at, dot.hub, dot.counter, limit).toArray();
     return dots.map((listed) => {

@@ -26,7 +26,7 @@ export const HEARTBEAT_FOR = millis(86_400_000);
 /** The last visit is logged so often in that time, so the heartbeat ends up to ten minutes early. */
 const LOGGED_VISITS = 144;
 
-/** How many other hubs one beat asks, if all answer. One or two regions need no heartbeat. */
+/** How many other hubs one beat queries, if all respond. One or two regions need no heartbeat. */
 export const hubsPerBeat = (regions: number): number => quorumOf(regions) - 1;
 
 /** A region with more shards than the default is not quiet. */

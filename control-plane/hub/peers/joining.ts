@@ -2,7 +2,7 @@
 // join.
 // 1. One with a new log. It may lack purges that are complete, because an earlier log of its region is lost. It joins
 //    once it has heard so many joined hubs that one of them has each such purge: one more than can lack a purge that a
-//    majority has. Each of them logs the new hub's identity before it answers, so no hub counts the lost log any more
+//    majority has. Each of them logs the new hub's identity before it responds, so no hub counts the lost log any more
 //    (quorum.ts). If a majority has new logs, nobody may have those purges. Then the hub purges everything, and joins.
 //    That also happens when all regions start for the first time, and their caches are empty.
 // 2. One that was configured with other regions before. Hubs rely only on hubs with the same regions as their own,
@@ -35,7 +35,7 @@ export class Joining {
   readonly #regions: RegionSet;
   readonly #claims: Claims;
   readonly #now: () => EpochMillis;
-  /** The states of hubs with the same regions that have answered since this hub started or began its log. */
+  /** The states of hubs with the same regions that have responded since this hub started or began its log. */
   readonly #answers = new Map<RegionId, JoiningWith | "joined">();
   /** The latest end of earlier leases of which these hubs know. */
   #earlierLeasesUntil = epochMillis(0);
@@ -73,8 +73,8 @@ export class Joining {
   }
 
   /**
-   * A hub with the same regions answered a query that was sent since this log began. This hub has all events that the
-   * answer named.
+   * A hub with the same regions responded to a query that was sent since this log began. This hub has all events that
+   * the response named.
    */
   answered({ region, vector, joining, earlierLeasesFor = millis(0) }: ExchangeResponse): void {
     if (this.isDone || !covers(vector, { hub: this.#ledger.hub, counter: 1 })) return;

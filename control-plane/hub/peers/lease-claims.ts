@@ -35,7 +35,7 @@ interface LeaseClaimsParts {
 
 export class LeaseClaims {
   readonly #parts: LeaseClaimsParts;
-  /** The claims in each region's last answer. */
+  /** The claims in each region's last response. */
   readonly #returned = new Map<RegionId, { readonly hub: HubId; readonly claims: Vector }>();
   #askedAt: EpochMillis | undefined;
 
@@ -65,7 +65,7 @@ export class LeaseClaims {
     this.#store(claims);
   }
 
-  /** Another hub has answered. If it lacks this hub's claim, it may have been replaced by an earlier release. */
+  /** Another hub has responded. If it lacks this hub's claim, it may have been replaced by an earlier release. */
   answered({ region, hub, claims = {} }: ExchangeResponse): void {
     const { log } = this.#parts.ports;
     this.#returned.set(region, { hub, claims });
@@ -81,7 +81,7 @@ export class LeaseClaims {
     // mutant: long-leases-unannounced
     const isKnown = this.#lacking().length === 0;
     if (!isOpen(counter) || !isKnown) return false;
-    // From now on it does not matter whether they answer: a new log gets the claim when it joins.
+    // From now on it does not matter whether the other hubs respond: a new log gets the claim when it joins.
     log.remember("claimed", claim);
     return true;
   }

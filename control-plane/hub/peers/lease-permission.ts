@@ -1,7 +1,7 @@
 // Decides whether a hub, which keeps a region's log of purges, may grant leases. A lease lets the region's caches serve
 // for a short time, so a hub that may have missed a complete purge must not grant one.
 //
-// The hub must have joined the others (joining.ts). It must also have recent answers, called hearings, from so many
+// The hub must have joined the others (joining.ts). It must also have recent responses, called hearings, from so many
 // hubs that they and itself overlap every majority (membership/majority.ts). A purge is complete only once a majority
 // has it. So this hub has the purge too, or its earlier leases have expired. Traffic renews a hearing in the background
 // once half its time has passed.
@@ -61,7 +61,7 @@ export class LeasePermission {
     this.#logged = new LoggedHearing(log, this.#regions);
   }
 
-  /** A hub answered a query sent at `askedAt`, and this hub has all events that the answer named. */
+  /** A hub responded to a query sent at `askedAt`, and this hub has all events that the response named. */
   heard(response: ExchangeResponse, askedAt: EpochMillis): void {
     // mutant: other-regions-are-heard
     if (response.regions !== this.#regions) return;
@@ -71,7 +71,7 @@ export class LeasePermission {
     // mutant: hearing-from-the-answer, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, askedAt);
     const since = this.#hearing.since(this.#needed);
-    // Until enough answers to this round of queries have arrived, `since` belongs to an earlier round.
+    // Until enough responses to this round of queries have arrived, `since` belongs to an earlier round.
     if (since !== undefined && askedAt - since < HEARING / 2) this.#logged.note(since);
   }
 
@@ -81,14 +81,14 @@ export class LeasePermission {
     this.#logged.forget();
   }
 
-  /** Since when a region's hub has not answered this one (peer-link.ts). */
+  /** Since when a region's hub has not responded to this one (peer-link.ts). */
   unansweredSince(region: RegionId): EpochMillis | undefined {
     return unansweredSince(this.#exchange.link(region), this.#exchange.now());
   }
 
   /**
    * Queries the hubs that were not queried recently, for monitoring: without traffic, nothing else would notice a lost
-   * link. Resolves when all have answered or failed.
+   * link. Resolves when all have responded or failed.
    */
   async probePeers(): Promise<void> {
     const now = this.#exchange.now();
@@ -107,7 +107,7 @@ export class LeasePermission {
   }
 
   /**
-   * The answer for a cache that does not want to wait while other hubs are queried. `provisional`: it gets a
+   * The result for a cache that does not want to wait while other hubs are queried. `provisional`: it gets a
    * provisional lease. `hearing`: it gets none yet. `decided`: the caller should use `mayLease`, either because that
    * need not wait, or because this hub has not joined, so its purges are of no use yet.
    */
@@ -121,7 +121,7 @@ export class LeasePermission {
   }
 
   /**
-   * Whether a majority, this hub included, answers a query sent now. This hub then has all their events. Waits with
+   * Whether a majority, this hub included, responds to a query sent now. This hub then has all their events. Waits with
    * `until`, which bounds the wait.
    */
   async hearMajority(until: (holds: () => boolean) => Promise<unknown>): Promise<boolean> {
@@ -138,7 +138,7 @@ export class LeasePermission {
     return this.#logged.at;
   }
 
-  /** Renews the logged hearing with the fewest queries. It asks `regions` in order, one more for each that fails. */
+  /** Renews the logged hearing with the fewest queries. It tries `regions` in order, one more for each that fails. */
   async hearFrom(regions: readonly RegionId[]): Promise<void> {
     const askedAt = this.#exchange.now();
     const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(askedAt, this.#exchange.now()));
@@ -150,7 +150,7 @@ export class LeasePermission {
     }
   }
 
-  /** Queries all hubs, except those that are being queried or have just failed to answer. */
+  /** Queries all hubs, except those that are being queried or have just failed to respond. */
   query(): void {
     const now = this.#exchange.now();
     for (const region of this.#others) {
@@ -168,7 +168,7 @@ export class LeasePermission {
     if (!this.#joining.isDone || !this.#hasHeardEnough(millis(HEARING / 2))) this.query();
   }
 
-  /** Whether waiting would change nothing. Hubs that have just failed to answer are not waited for. */
+  /** Whether waiting would change nothing. Hubs that have just failed to respond are not waited for. */
   #isDecided(): boolean {
     const mayAnswer = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
     return this.#isLive() || !this.#isQuorum((region) => this.#isHeard(region) || mayAnswer(region));
@@ -207,14 +207,14 @@ export class LeasePermission {
 }
 
 // Records which hubs this hub has heard, and when (control-plane/purge/README.md, rule 4). Another hub is heard if it
-// has joined and answered a query, and this hub has stored all events that the answer named. The hearing is dated to
-// the sending of the query, so every purge that the other hub had by then is known here. An incoming message alone
+// has joined and responded to a query, and this hub has stored all events that the response named. The hearing is dated
+// to the sending of the query, so every purge that the other hub had by then is known here. An incoming message alone
 // proves nothing, since it may be old.
 
 class Hearing {
   readonly #askedAt = new Map<RegionId, EpochMillis>();
 
-  /** `region`'s hub answered a query sent at `askedAt`, and this hub has all events that the answer named. */
+  /** `region`'s hub responded to a query sent at `askedAt`, and this hub has all events that the response named. */
   heard(region: RegionId, askedAt: EpochMillis): void {
     const before = this.#askedAt.get(region);
     if (before === undefined || askedAt > before) this.#askedAt.set(region, askedAt);
@@ -243,7 +243,7 @@ function isWithin(askedAt: EpochMillis | undefined, now: EpochMillis, within: Mi
 }
 
 // Records in the log when enough hubs were last heard, because Cloudflare evicts a hub from memory after ten idle
-// seconds. The record is written after the events that the answers named, and can only be lost together with them. So
+// seconds. The record is written after the events that the responses named, and can only be lost together with them. So
 // every later instance of the hub can rely on it, in any isolate. At most one row is written in half a hearing's time,
 // and only while leases are requested, or for a heartbeat.
 
@@ -266,7 +266,7 @@ class LoggedHearing {
     this.earlierAt = epochMillis(logged.at - HUB_LIMITS.restartSkewMillis);
   }
 
-  /** Asks for the next hearing to be written to the log. */
+  /** Requests that the next hearing be written to the log. */
   want(): void {
     this.#isWanted = true;
   }

@@ -1,6 +1,6 @@
 // The state of a hub's exchange with one other region's hub: messages in flight, since when it has been silent, and
 // whether to send new events now. The first event goes at once. Those that follow within a short interval are batched
-// at its end, so that hundreds of purges a second are few messages and none waits for an answer.
+// at its end, so that hundreds of purges a second are few messages and none waits for a response.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -26,7 +26,7 @@ export interface PeerLink {
   failedAt?: EpochMillis;
   /** The same, but nothing clears it. */
   lastFailedAt?: EpochMillis;
-  /** When the peer last answered a query. */
+  /** When the peer last responded to a query. */
   answeredAt?: EpochMillis;
   /** When the first query of the current run of failures was sent. */
   unansweredSince?: EpochMillis;
@@ -35,7 +35,7 @@ export interface PeerLink {
 /** A link to a hub that is known to have `held`. */
 export const newLink = (held: Vector): PeerLink => ({ sent: held, inFlight: 0, isPausing: false });
 
-/** The other hub answered at `now`. */
+/** The other hub responded at `now`. */
 export function noteAnswer(link: PeerLink, now: EpochMillis): void {
   link.failedAt = undefined;
   link.unansweredSince = undefined;
@@ -74,13 +74,13 @@ export function isFailing({ unansweredSince: since, lastFailedAt }: PeerLink, no
 }
 
 /**
- * Since when queries over this link have failed; undefined if the last one was answered, or if none was sent within a
+ * Since when queries over this link have failed; undefined if the last one got a response, or if none was sent within a
  * hearing, since an old failure says nothing about the link now.
  */
 export const unansweredSince = (link: PeerLink, now: EpochMillis): EpochMillis | undefined =>
   isFailing(link, now) ? link.unansweredSince : undefined;
 
-/** Whether the link's state is too old for monitoring. A failure expires sooner than an answer. */
+/** Whether the link's state is too old for monitoring. A failure expires sooner than a response. */
 export function isUntried({ inFlight, answeredAt, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
   const isWithin = (at: EpochMillis | undefined, duration: number): boolean =>
     at !== undefined && now >= at && now - at < duration;

@@ -1,14 +1,14 @@
-// Waits for something that only other hubs can bring about, such as a second copy of a purge. In a deployment, a timeout
-// ends the wait. A local run lifts its timeouts (config/runtime/time/waits.ts), and would wait ten minutes for a hub whose
-// process is gone. So there the wait ends once each other hub has answered or refused one more exchange. A hub that is
-// merely slow is still waited for.
+// Waits for something that only other hubs can bring about, such as a second copy of a purge. In a deployment, a
+// timeout ends the wait. A local run lifts its timeouts (config/runtime/time/waits.ts), and would wait ten minutes for
+// a hub whose process is gone. So there the wait ends once each other hub has completed or refused one more exchange. A
+// hub that is merely slow is still waited for.
 
 import { ENDLESS_MILLIS } from "../../../config/runtime/time/waits.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { Condition } from "../wait-until.ts";
 import type { Peers } from "./peers.ts";
 
-/** The time before that exchange: as long as a deployment waits at most, so a short fault has the same outcome. */
+/** The time before that exchange: as long as a deployment waits at most, so a short outage has the same outcome. */
 const LAST_EXCHANGE_AFTER_MILLIS = 2_500;
 
 interface WaitingHub {

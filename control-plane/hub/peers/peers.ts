@@ -1,4 +1,4 @@
-// Replicates events with the other regions' hubs: pushes new ones at once, answers pushes, and repairs losses by
+// Replicates events with the other regions' hubs: pushes new ones at once, responds to pushes, and repairs losses by
 // comparing vectors. Work is pending while a hub may lack events of this one; then an alarm is set, with growing
 // pauses. An idle hub sends only its heartbeat. The ledger stores events; `gossip/` chooses targets and content.
 
@@ -92,7 +92,7 @@ export class Peers {
     return this.#held.get(region);
   }
 
-  /** Whether the last message to a region went unanswered. */
+  /** Whether the last message to a region got no response. */
   isSilent(region: RegionId): boolean {
     return this.#link(region).failedAt !== undefined;
   }
@@ -108,7 +108,7 @@ export class Peers {
     return this.others.length === 0 || this.others.some((region) => this.holds(region, dot));
   }
 
-  /** Sends new events to other hubs at once, without waiting for answers. */
+  /** Sends new events to other hubs at once, without waiting for responses. */
   push(): void {
     for (const region of chooseTargets(this.others, this.#ports.random)) this.#pushTo(region);
     this.plan("soon");
@@ -116,7 +116,7 @@ export class Peers {
 
   /**
    * Exchanges events with one region's hub: until it has this hub's new events, or until both have all that either had
-   * at the start. Returns whether it answered.
+   * at the start. Returns whether that hub responded.
    */
   async exchangeWith(region: RegionId, scope: ExchangeScope = "all"): Promise<boolean> {
     const link = this.#link(region);
@@ -131,7 +131,7 @@ export class Peers {
         const request = this.#request(link, scope);
         const response = await this.#ports.peers.exchange(region, request);
         this.#processAnswer(response, link);
-        // An answer to a query from before an abandoned log proves nothing about the new one.
+        // A response to a query from before an abandoned log proves nothing about the new one.
         if (this.#ledger.hub === hub) this.#hear(response, askedAt);
         this.#events.changed();
         // An abandoned log needs no more messages; the new one has its own links.
@@ -155,7 +155,7 @@ export class Peers {
     }
   }
 
-  /** Another hub sends its vector and events that this one may lack. They are durable before the answer is sent. */
+  /** Another hub sends its vector and events that this one may lack. They are durable before the response is sent. */
   receive(request: ExchangeRequest): ExchangeResponse {
     if (isOldCopy(this.#ledger, this.#region, request)) this.#restart();
     const stored = this.#store(request);
@@ -163,11 +163,11 @@ export class Peers {
     // mutant: one-way-hearing, with $ this.leasePermission.heard(request, this.#ports.now());
     this.#link(request.region).failedAt = undefined;
     this.#events.changed();
-    // Among many hubs, each hub forwards news; among few, the hub that accepted an event sends it to all.
+    // Among many hubs, each hub forwards new events; among few, the hub that accepted an event sends it to all.
     if (stored.fresh.length > 0 && !areFew(this.others.length)) this.push();
     this.plan(stored.fresh.length > 0 ? "soon" : "as-before");
     const { hub, vector, settled } = this.#ledger;
-    // The sender gets other hubs' new events from them, so the answer has only those that it must have missed.
+    // The sender gets other hubs' new events from them, so the response has only those that it must have missed.
     const upTo = request.news === true ? settled : vector;
     const { base, ...batch } = newsFor(this.#ledger, this.#ports.log, upTo, request.vector);
     const state = { base, ...this.#holdings() };
@@ -177,12 +177,12 @@ export class Peers {
     return stored.conflicting.has(request.from) ? { ...answer, restored: true } : answer;
   }
 
-  /** Another hub has reported its vector in an answer about purges. */
+  /** Another hub has reported its vector in a response about purges. */
   reported({ region, regions, hub, vector }: AwaitResponse): void {
     this.#recordPeer({ region, regions, hub, vector });
   }
 
-  /** Exchanges all events with these regions' hubs, in parallel. Resolves when all have answered or failed. */
+  /** Exchanges all events with these regions' hubs, in parallel. Resolves when all have responded or failed. */
   async consult(regions: readonly RegionId[]): Promise<void> {
     const others = regions.filter((region) => this.others.includes(region));
     await Promise.all(others.map((region) => this.exchangeWith(region)));
@@ -242,7 +242,7 @@ export class Peers {
     });
   }
 
-  /** A hub answered a query sent at `askedAt`. */
+  /** A hub responded to a query sent at `askedAt`. */
   #hear(response: ExchangeResponse, askedAt: EpochMillis): void {
     const before = this.#ledger.vector;
     if (!coversAll(before, response.vector)) return;
@@ -252,8 +252,8 @@ export class Peers {
   }
 
   /**
-   * Usually the accepting hub has sent a purge to all others and knows that they have it. Asking that hub alone then
-   * suffices; if each hub asked every other, the cost would be quadratic.
+   * Usually the accepting hub has sent a purge to all others and knows that they have it. Querying that hub alone then
+   * suffices; if each hub queried every other, the cost would be quadratic.
    */
   async #askUpToDateHub(): Promise<void> {
     const behind = this.#held.behind(this.others, this.#ledger.vector);
@@ -285,7 +285,7 @@ export class Peers {
     this.claims.answered(response);
     const peer = this.#recordPeer(response, reportedVectors(response));
     this.plan();
-    // While other messages are in flight, their events may still arrive. The last answer shows which were lost.
+    // While other messages are in flight, their events may still arrive. The last response shows which were lost.
     link.sent = link.inFlight === 1 ? peer.vector : join(link.sent, peer.vector);
   }
 

@@ -27,7 +27,7 @@ export class Quorum {
   readonly #regions: RegionSet;
   readonly #others: readonly RegionId[];
   readonly #now: () => EpochMillis;
-  /** What is known of the hubs' identities; computed when it is needed after news. */
+  /** What is known of the hubs' identities; computed when it is needed after new events. */
   #identities: Identities | undefined;
   /**
    * Of recently queried events, since when a majority has had them. That stays true, because a new log begins with

@@ -1,7 +1,7 @@
 // Remembers which purges are complete in every region, so that the state which a user is shown never goes back. Every
 // region's hub stores this in its log of purges. Otherwise a complete purge would be `partial` again as soon as a
-// region that had confirmed it is lost. A purge's id is its dot: a hub's name and a counter, like `weur.7`.
-// The first hub tells the others while it answers its client. That saves a round trip, but leaves two exceptions
+// region that had confirmed it is lost. A purge's id is its dot: a hub's name and a counter, like `weur.7`. The first
+// hub tells the others while it responds to its client. That saves a round trip, but leaves two exceptions
 // (docs/reference/consistency.md#why-it-stays-complete).
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -13,7 +13,7 @@ import type { EventLog } from "../log/log.ts";
 
 export class Completions {
   readonly #log: EventLog;
-  /** A cache of the log's answers for recently queried purges. The latest query comes last. */
+  /** A cache of the log's results for recently queried purges. The latest query comes last. */
   readonly #known = new Map<string, EpochMillis | undefined>();
 
   constructor(log: EventLog) {
@@ -39,7 +39,7 @@ export class Completions {
   note(dot: Dot, at: EpochMillis): boolean {
     if (this.at(dot) !== undefined) return false;
     this.#log.markComplete(dot, at);
-    // The log records nothing for a purge that it has already dropped, but waiting requests still need the answer.
+    // The log records nothing for a purge that it has already dropped, but waiting requests still need the result.
     this.#remember(formatDot(dot), this.#log.completeAt(dot) ?? at);
     return true;
   }

@@ -4,10 +4,10 @@
 // its lease has expired. An acknowledgement counts only for the isolate that it names: a shard may have moved to
 // another one, while the old isolate still releases responses under its lease. It counts once the responses are over
 // that the isolate sent to edges before it knew the purge. A shard without a lease may release what it has just
-// fetched, so one that does not acknowledge is waited for as if it had synced when the purge was logged.
-// The list is in memory. So a restarted hub first waits until all earlier leases have expired, unless its log says that
-// there were neither leases nor purges lately. **Decided: acknowledgements only end the wait early.** Without leases,
-// they would be wrong as soon as a node restarts or does not answer.
+// fetched, so one that does not acknowledge is waited for as if it had synced when the purge was logged. The list is in
+// memory. So a restarted hub first waits until all earlier leases have expired, unless its log says that there were
+// neither leases nor purges lately. **Decided: acknowledgements only end the wait early.** Without leases, they would
+// be wrong as soon as a node restarts or does not respond.
 
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
@@ -95,13 +95,14 @@ export class LeaseHolders {
   }
 
   /**
-   * A shard syncs; the answer will contain all purges that it lacks. Must precede the answer, which may grant a lease.
+   * A shard syncs; the response will contain all purges that it lacks. Must precede the response, which may grant a
+   * lease.
    */
   hold(request: Pick<SyncRequest, "shard" | "isolate" | "vector" | "appliesIn">): void {
     const { shard, isolate } = request;
     const syncedAt = this.#context.now();
     const before = this.#live().get(isolate);
-    // A new holder cannot use stored responses without this answer. One that renews its lease can, with the purges it
+    // A new holder cannot use stored responses without this response. One that renews its lease can, with the purges it
     // had before.
     if (before === undefined) {
       const { vector } = this.#context.purges();
@@ -204,7 +205,7 @@ export class LeaseHolders {
   }
 
   /**
-   * Holders are kept in memory, so a restarted hub waits until its predecessor's leases have expired. That takes no
+   * Holders are held in memory, so a restarted hub waits until its predecessor's leases have expired. That takes no
    * time if the hub was idle before. The platform evicts a hub after ten idle seconds, and its isolate remembers when
    * the last lease expired. In another isolate, the log has an instant after which there were none. A new log gets one,
    * too, for regions that no client uses.

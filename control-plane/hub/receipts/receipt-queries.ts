@@ -14,13 +14,13 @@ import type { Completions } from "./completions.ts";
 /** Queries for purges' states that are held open at once, one per region: enough for nine regions. */
 const AWAIT_CONCURRENCY = 8;
 
-/** Called with a region's answer to a query for `dots`. */
+/** Called with a region's response to a query for `dots`. */
 export type OnAnswer = (answer: AwaitResponse, dots: readonly Dot[]) => void;
 
 /** The content of the next query to a region. */
 interface QueryBatch {
   readonly dots: Map<string, Dot>;
-  /** How long the region may delay its answer. */
+  /** How long the region may delay its response. */
   within: Millis;
   readonly answered: Promise<boolean>;
   readonly settle: (answered: boolean) => void;
@@ -48,8 +48,8 @@ export class ReceiptQueries {
   }
 
   /**
-   * Queries a region for these purges. It answers once they are applied there, or when `within` is over. Resolves after
-   * `onAnswer` was called for all, with whether the region answered.
+   * Queries a region for these purges. The region responds once they are applied there, or when `within` is over.
+   * Resolves after `onAnswer` was called for all, with whether the region responded.
    */
   ask(region: RegionId, dots: readonly Dot[], within: Millis): Promise<boolean> {
     const queue = this.#queueOf(region, within > 0 ? "held" : "at-once");

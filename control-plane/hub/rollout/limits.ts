@@ -1,12 +1,12 @@
-// Limits of a rollout's trial, in which one region uses a new version before all others do.
+// Limits of a rollout's canary, in which one region uses a new version before all others do.
 
 export const ROLLOUT_LIMITS = {
   /** How long a region tries a version by default. In a deployment, counts arrive half a minute late. */
   trialSeconds: { min: 5, default: 60, max: 3_600 },
-  /** A trial with fewer requests than this proves nothing. */
+  /** A canary with fewer requests than this proves nothing. */
   trialRequests: 20,
   /**
-   * Without enough requests, a trial ends after this many times its duration, and the region returns to the earlier
+   * Without enough requests, a canary ends after this many times its duration, and the region returns to the earlier
    * version.
    */
   trialExtensions: 3,

@@ -1,5 +1,5 @@
-// The control API's commands to a hub about versions of the configuration, and its answers. Any hub takes any command.
-// The API has validated the settings; a hub checks only whether its own release can use them.
+// The control API's commands to a hub about versions of the configuration, and its responses. Any hub takes any
+// command. The API has validated the settings; a hub checks only whether its own release can use them.
 //
 //   GET  /rollout                          -> RolloutState
 //   GET  /versions/{id}                    -> KnownVersion, or 404
@@ -15,7 +15,7 @@ import type { RequestCounts } from "./trial.ts";
 /** Writes a version, and has regions use it. */
 export type VersionCommand = Message<"versions">;
 
-/** Ends a trial: every region returns to the version before. */
+/** Ends a canary: every region returns to the version before. */
 export type EndTrialCommand = Message<"rollout/end">;
 
 export interface VersionSummary {
@@ -39,7 +39,7 @@ export interface ActivationSummary {
   readonly isTrial?: true;
 }
 
-/** A trial under way, as the region's own hub sees it. */
+/** A canary under way, as the region's own hub sees it. */
 export interface TrialState {
   readonly region: RegionId;
   readonly version: VersionId;
@@ -59,13 +59,13 @@ export interface OwnVersion {
   readonly inForceAt?: EpochMillis;
   /** Whether that is so now. */
   readonly isInForce: boolean;
-  /** Why the region has kept this version although another one was decided. */
+  /** Why the region remains on this version although another one was decided. */
   readonly problem?: string;
 }
 
 export interface RolloutState {
   readonly v: 1;
-  /** The region whose hub answers. */
+  /** The region whose hub responds. */
   readonly region: RegionId;
   readonly own: OwnVersion;
   /** The version that was decided for each region. */

@@ -28,9 +28,9 @@ export interface DecidedVersions {
 }
 
 /**
- * What was decided for `regions`. The latest decision for all of them is in effect in each one, except where a trial
- * came later. So regions that did not reach each other agree as soon as they do, and one that was added since then
- * uses the same version. A decision from before a deployment with other compiled settings is void.
+ * What was decided for `regions`. The latest decision for all of them is in effect in each one, except where a canary
+ * came later. So regions that did not reach each other agree as soon as they do, and one that was added since then uses
+ * the same version. A decision from before a deployment with other compiled settings is void.
  */
 export function decidedVersions(
   membership: MembershipState,
@@ -76,7 +76,7 @@ export class OwnVersionKeeper {
   readonly #context: OwnVersionContext;
   /** Validation delays leases, so each version in use is validated once. */
   #checked: Pick<OwnVersion, "version" | "problem"> | undefined;
-  /** The same for a decided version that the region cannot use, which every lease asks about. */
+  /** The same for a decided version that the region cannot use, which is looked up for every lease. */
   #refused: Pick<OwnVersion, "version" | "problem"> | undefined;
 
   constructor(context: OwnVersionContext) {

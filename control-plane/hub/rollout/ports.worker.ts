@@ -16,7 +16,7 @@ import { type CountsByRegion, countsIn, type RequestCounts } from "./trial.ts";
 
 /**
  * How late the regions' counts may be, in a deployment and in the local run: until then, they may be of requests from
- * before the trial.
+ * before the canary.
  */
 const COUNTS_LATE_MILLIS = 30_000;
 const COUNTS_LATE_LOCAL_MILLIS = 5_000;
@@ -35,7 +35,7 @@ export const usableBy = (env: Environment): Usable => ({
 export const countsLateIn = (env: Environment): Millis =>
   millis(ownRegion(env) === undefined ? COUNTS_LATE_MILLIS : COUNTS_LATE_LOCAL_MILLIS);
 
-/** What each region's meter has counted. A meter that does not answer in time is left out. */
+/** What each region's meter has counted. A meter that does not respond in time is left out. */
 export async function readCounts(env: Environment, after: After): Promise<CountsByRegion> {
   const read = async (region: RegionId): Promise<readonly (readonly [RegionId, RequestCounts])[]> => {
     try {

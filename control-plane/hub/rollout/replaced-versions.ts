@@ -51,7 +51,7 @@ export function endReplacedVersions(
   return ends;
 }
 
-/** The decisions for an applied version that no later one overrides: one for all regions, and a trial in each. */
+/** The decisions for an applied version that no later one overrides: one for all regions, and a canary in each. */
 function standingDecisions(membership: MembershipState): readonly ActivationEvent[] {
   const trials = [...activationsOf(membership).values()].filter(({ trialSeconds }) => trialSeconds !== undefined);
   const forAll = activationForAll(membership);

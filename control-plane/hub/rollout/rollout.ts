@@ -1,6 +1,6 @@
 // A hub's part in versions of the configuration: it logs them, tells its region's shards which version each region
-// uses, and judges the trial if its own region tries one. It looks at the meters only while requests or the control API
-// ask it for something, so an idle hub does nothing: without requests there is nothing to judge.
+// uses, and evaluates the canary if its own region runs one. It looks at the meters only while requests or the control
+// API call it, so an idle hub does nothing: without requests there is nothing to evaluate.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -51,7 +51,7 @@ import {
   type TrialVerdict,
 } from "./trial.ts";
 
-/** How long after a trial's latest end any hub ends it, if its region is silent: enough for a hub to restart. */
+/** How long after a canary's latest end any hub ends it, if its region is silent: enough for a hub to restart. */
 const TRIAL_LOST_MILLIS = 30_000;
 /** The pause between two looks at the regions' counts. */
 const TRIAL_LOOK_MILLIS = 1_000;
@@ -65,7 +65,7 @@ export interface RolloutContext {
   readonly longLeases: Pick<LongLeases, "until">;
   /** Sends logged events to the other hubs, and waits until one has stored them. */
   logged(events: readonly ControlEvent[]): Promise<unknown>;
-  /** Asks the other hubs for events. Returns whether this one now has all that a majority had. */
+  /** Queries the other hubs for events. Returns whether this one now has all that a majority had. */
   isCurrent(): Promise<boolean>;
 }
 
@@ -180,9 +180,9 @@ export class Rollout {
   }
 
   /**
-   * Ends a trial by command. The trial may have passed without this hub's knowledge, so the hub asks the others first.
-   * Then there is none to end, and the version is in use everywhere. A hub that is cut off ends the trial nevertheless,
-   * which has no effect if it has passed.
+   * Ends a canary by command. The canary may have passed without this hub's knowledge, so the hub queries the others
+   * first. Then there is none to end, and the version is in use everywhere. A hub that is cut off ends the canary
+   * nevertheless, which has no effect if it has passed.
    */
   async endTrial(how: Omit<EndTrialCommand, "v">): Promise<void> {
     await this.#context.isCurrent();
@@ -234,7 +234,7 @@ export class Rollout {
     const { trial, versions } = this.#read();
     if (trial === undefined) return;
     const by = trial.by;
-    // The region may be lost, perhaps because of the version. Any hub may end its trial. They take turns, to log that
+    // The region may be lost, perhaps because of the version. Any hub may end its canary. They take turns, to log that
     // once.
     const turn = 2 * TRIAL_LOOK_MILLIS * setup.regions.indexOf(setup.region);
     if (between(trial.at, ports.now()) > longestTrial(trial.seconds) + turn)
@@ -246,7 +246,7 @@ export class Rollout {
     // The first look comes before the shards use the version, so that its errors do not count as usual.
     const verdict = await this.#watch.judge(trial);
     if (verdict === undefined || verdict.kind === "continues") return;
-    // Others may have ended the trial while this region did not reach them. That must not bring the version back.
+    // Others may have ended the canary while this region did not reach them. That must not bring the version back.
     if (verdict.kind === "passed" && !(await this.#context.isCurrent())) return;
     if (this.#read().trial?.dot !== trial.dot) return;
     if (verdict.kind === "failed") return this.#returnToSettled({ by, reason: verdict.reason });
@@ -276,16 +276,16 @@ const activationOf = ({ at, region, version, by, reason, trialSeconds }: Activat
   isTrial: trialSeconds === undefined ? undefined : true,
 });
 
-// Watches a trial: remembers what the meters had counted when it began, which survives a restart of the hub, and looks
+// Watches a canary: remembers what the meters had counted when it began, which survives a restart of the hub, and looks
 // at them again while the hub is in use.
 
-/** When a trial began to count, and what had been counted until then. */
+/** When a canary began to count, and what had been counted until then. */
 interface TrialBeginning {
   readonly activation: string;
   readonly at: EpochMillis;
   readonly counts: CountsByRegion;
   /**
-   * What had been counted when no request from before the trial could be missing any more. Only later ones prove the
+   * What had been counted when no request from before the canary could be missing any more. Only later ones prove the
    * version.
    */
   readonly settled?: CountsByRegion;
@@ -300,12 +300,12 @@ class TrialWatch {
     this.#ports = ports;
   }
 
-  /** What was counted since a trial began; undefined if this instance has not looked yet. */
+  /** What was counted since a canary began; undefined if this instance has not looked yet. */
   countsOf({ dot }: Trial): TrialCounts | undefined {
     return this.#latest?.activation === formatDot(dot) ? this.#latest.counts : undefined;
   }
 
-  /** Looks at the meters, at most once a second. Undefined if there is nothing to judge yet. */
+  /** Looks at the meters, at most once a second. Undefined if there is nothing to evaluate yet. */
   async judge({ dot, region, seconds }: Trial): Promise<TrialVerdict | undefined> {
     const { log, now, counts, countsLate = 0 } = this.#ports;
     if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < TRIAL_LOOK_MILLIS) return undefined;

@@ -1,5 +1,5 @@
 // Whether a region that tries a new version fares worse than before and than the other regions. Errors are responses to
-// clients with a status of 400 or more: a wrong route often answers 404. Errors of origins are counted in all regions,
+// clients with a status of 400 or more: a wrong route often returns 404. Errors of origins are counted in all regions,
 // because the region that tries the version reaches most origins through a shield elsewhere.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -9,7 +9,7 @@ import type { VersionId } from "../../../config/runtime/version.ts";
 import type { Dot } from "../../purge/vector.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 
-/** The fewest errors that can end a trial: a few always occur. */
+/** The fewest errors that can end a canary: a few always occur. */
 export const TRIAL_ERRORS = 5;
 /** How much the share of errors may rise: to twice the usual share, plus this. */
 const TRIAL_ERROR_SHARE = 0.02;
@@ -32,7 +32,7 @@ export interface RequestCounts {
   readonly originErrors: number;
 }
 
-/** What each region's meter has counted; regions that do not answer are absent. */
+/** What each region's meter has counted; regions that do not respond are absent. */
 export type CountsByRegion = Readonly<Partial<Record<RegionId, RequestCounts>>>;
 
 /** The counts of the region that tries the version, and the sum of all others. */
@@ -90,8 +90,8 @@ export function countsOfTrial(region: RegionId, now: CountsByRegion, before?: Co
 }
 
 /**
- * Judges a trial of `duration` that has lasted for `elapsed`. `before` was counted until it began, and `counts` since.
- * Errors end it as soon as there are enough of them. `proven`: the requests that certainly came after it began.
+ * Evaluates a canary of `duration` that has lasted for `elapsed`. `before` was counted until it began, and `counts`
+ * since. Errors end it as soon as there are enough of them. `proven`: the requests that certainly came after it began.
  */
 export function judgeTrial(
   before: TrialCounts,
