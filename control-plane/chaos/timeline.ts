@@ -59,7 +59,7 @@ export const countReceived = (samples: readonly ChaosSample[]): Record<Received,
 
 /**
  * The phases in order, each with the requests from its beginning until the next one: the recovery belongs to the fault.
- * A request that was sent without a fault, and was not answered when the next one began, belongs to the next one.
+ * A request that was sent without a fault, and had no response when the next one began, belongs to the next one.
  */
 export function reportOn(samples: readonly ChaosSample[], phases: readonly Phase[]): PhaseReport[] {
   const phaseOf = ({ at, took }: ChaosSample): Phase | undefined => {

@@ -10,7 +10,7 @@ export const EXIT = {
   partial: 3,
   /** `latency --fail-if`: slower than allowed. */
   slower: 4,
-  /** `latency`: the address does not answer, its TLS or its certificate fails, or it only redirects. */
+  /** `latency`: the address does not respond, its TLS or its certificate fails, or it only redirects. */
   unreachable: 5,
   tls: 6,
   certificate: 7,

@@ -166,8 +166,8 @@ export class MeridianClient {
   }
 
   /**
-   * Which region, shard, cache key and rules would serve a request, and why. `live` also asks every region what it has
-   * stored.
+   * Which region, shard, cache key and rules would serve a request, and why. `live` also queries every region for what
+   * it has stored.
    */
   async explain(request: Omit<ExplainRequest, "live"> & { readonly live?: boolean }): Promise<Explanation> {
     return this.#read<Explanation>(await send(this.#options, { path: PATHS.explain, query: request }), "rules");
@@ -183,19 +183,19 @@ export class MeridianClient {
 const randomKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/** An answer of success, or one of its lines. */
+/** A successful response, or one of its lines. */
 interface ReadAnswer {
   readonly status: number;
   readonly json: unknown;
 }
 
-/** Whether a JSON value is an object with this member, as every answer of its type is. */
+/** Whether a JSON value is an object with this member, as every response of its type is. */
 const hasMember = <Value>(json: unknown, member: string & keyof Value): json is Value =>
   typeof json === "object" && json !== null && member in json;
 
 /**
- * Sends a call until it is answered. Throws `MeridianError` after the last attempt, or if another one would not help.
- * `isWhole` says whether an answer has arrived in full, if its end can be recognized.
+ * Sends a call until it gets a response. Throws `MeridianError` after the last attempt, or if another one would not
+ * help. `isWhole` says whether a response has arrived in full, if its end can be recognized.
  */
 async function send(
   options: MeridianOptions,
@@ -238,7 +238,7 @@ function errorOf(api: string, failure: CallFailure): MeridianError {
   return new MeridianError(diversion.code, `${diversion.summary} ${diversion.advice}`);
 }
 
-/** The error for an answer that is not the API's. */
+/** The error for a response that is not the API's. */
 const notTheApi = (api: string, status: number): MeridianError =>
   new MeridianError("not-the-api", `${api} answered with status ${status}, but it is not Meridian's control API`);
 

@@ -1,7 +1,7 @@
 // How programs pass Cloudflare Access in front of the control API, for the command line and the published client: the
-// fields of a service token, and what to say about an answer that comes from Access or the zone instead of the API
-// (Cloudflare's documentation, "Service tokens" and "Browser Integrity Check"). No text from here contains a secret,
-// or the query of a redirect.
+// headers of a service token, and what to say about a response that comes from Access or the zone instead of the API
+// (Cloudflare's documentation, "Service tokens" and "Browser Integrity Check"). No text from here contains a secret, or
+// the query of a redirect.
 
 import { limitOfResponse, PLAN_LIMITS, type PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { challengeAdvice, isChallenge, isOnWorkersDev, WORKERS_DEV_CHALLENGE_ADVICE } from "./cloudflare-challenge.ts";
@@ -32,24 +32,24 @@ export function faultOfServiceToken(token: ServiceToken | undefined, names: Serv
   return undefined;
 }
 
-/** The request fields for a service token without a fault; none if it is empty. */
+/** The request headers for a valid service token; none if the token is empty. */
 export function serviceTokenFields(token: Partial<ServiceToken> | undefined): Readonly<Record<string, string>> {
   const [id, secret] = [token?.clientId?.trim(), token?.clientSecret?.trim()];
   return id && secret ? { "cf-access-client-id": id, "cf-access-client-secret": secret } : {};
 }
 
-/** An answer that is neither a success nor one of the API's problems. */
+/** A response that is neither a success nor one of the API's problems. */
 export interface ForeignAnswer {
   readonly api: string;
   readonly status: number;
-  /** A response field, by its name in lower case. */
+  /** A response header, by its name in lower case. */
   readonly field: (name: string) => string | undefined;
   readonly body: string;
 }
 
 /** Why a call did not reach the API, and what to do. */
 export interface Diversion {
-  /** `access-refused` only if the answer is certainly that of Access. */
+  /** `access-refused` only if the response certainly comes from Access. */
   readonly code: "access-refused" | "not-the-api";
   readonly summary: string;
   readonly advice: string;
@@ -61,8 +61,8 @@ export interface Diversion {
 const ERROR_1010 = /^error code: 1010\b|"error_code": *1010\b|class="cf-error-code"[^>]*>1010</;
 
 /**
- * Explains a redirect or a refusal; undefined for other answers. Access redirects to its login page, or answers 401 or
- * 403. Its documents name no field that marks a refusal, so one without the usual mark gets the same advice.
+ * Explains a redirect or a refusal; undefined for other responses. Access redirects to its login page, or returns a 401
+ * or 403 status. Its documents name no header that marks a refusal, so one without the usual mark gets the same advice.
  */
 export function diversionOf(
   { api, status, field, body }: ForeignAnswer,

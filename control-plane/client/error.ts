@@ -4,18 +4,18 @@ import type { Problem, Receipt } from "./messages.ts";
 
 /** What a failed call knows. */
 export interface ErrorFacts {
-  /** The API's answer (RFC 9457), if it gave one. `errors` locates the faults of a request. */
+  /** The API's response (RFC 9457), if it sent one. `errors` locates the errors in a request. */
   readonly problem?: Problem | undefined;
   /** With the code `not-reached`: the purge as it was then. It continues. */
   readonly receipt?: Receipt | undefined;
-  /** Why there was no answer. */
+  /** Why there was no response. */
   readonly cause?: unknown;
 }
 
 /**
  * Every failure of a call. `code` is that of the API's problem, or
- * - `unreachable`: no answer came, after all attempts, or the API's address is none;
- * - `not-the-api`: something else answers at this address;
+ * - `unreachable`: no response arrived, after all attempts, or the API's address is none;
+ * - `not-the-api`: something else responds at this address;
  * - `access-refused`: Cloudflare Access did not let the call through, or the service token is malformed;
  * - `not-reached`: a purge was accepted, but is not in the requested state yet.
  */
@@ -33,7 +33,7 @@ export class MeridianError extends Error {
   }
 }
 
-/** A line for each fault that the problem's detail does not name, with its location. */
+/** A line for each error that the problem's detail does not name, with its location. */
 export const furtherFaults = (problem: Problem): string[] =>
   (problem.errors ?? [])
     .filter(({ detail }) => !problem.detail.includes(detail))

@@ -11,7 +11,7 @@ export const CLIENT_LIMITS = {
   clientLongestRetryAfterMillis: 60_000,
   /** The longest `Retry-After` that a call waits for. Beyond it, the caller decides. */
   clientRetryAfterMillis: 30_000,
-  /** Timeout for an answer, in addition to the time for which the call itself asks the API to wait. */
+  /** Timeout for a response, in addition to the time for which the call itself tells the API to wait. */
   clientAnswerMillis: 15_000,
   /** The same for a prefetch, which the API ends after four minutes. */
   clientPrefetchMillis: 300_000,
@@ -25,6 +25,6 @@ export const CLIENT_LIMITS = {
   sitePurgeRetryMillis: 15_000,
   /** Characters of a tag of Next.js, as many as the API accepts. A longer tag is cut, and so covers more. */
   nextTagCharacters: 1_024,
-  /** Characters of a page's tags: nginx accepts 4 KiB of fields. Every revalidation purges a page with more. */
+  /** Characters of a page's tags: nginx accepts 4 KiB of headers. Every revalidation purges a page with more. */
   nextTagFieldCharacters: 2_048,
 } as const;

@@ -80,7 +80,7 @@ export function nextCacheHandler<Handler extends new (context: never) => object>
     }
 
     override async revalidateTag(tags: string | string[], durations?: NextDurations): Promise<void> {
-      // With `durations`, Next would answer Meridian's refresh with the old page.
+      // With `durations`, Next would respond to Meridian's refresh with the old page.
       await super.revalidateTag(tags);
       if (tags.length > 0) await purges?.purge(purgeOfTags(site, [tags].flat(), durations));
     }
@@ -111,12 +111,12 @@ function purgesOf({ cdn, site, purgeOnStart = true }: NextHandlerOptions): SiteP
   return purges;
 }
 
-/** Changes the value in place, because Next answers with the same object that it passes to `set`. */
+/** Changes the value in place, because Next responds with the same object that it passes to `set`. */
 function addTags(value: NextValue | null | undefined): void {
   if (value?.headers) value.headers = withTags(value.headers);
 }
 
-/** Whether `res.revalidate()` made this request. Any client can send the field, but not with the build's secret. */
+/** Whether `res.revalidate()` made this request. Any client can send the header, but not with the build's secret. */
 function isOnDemand(context: NextContext | undefined): boolean {
   const cache = runtime.__incrementalCache;
   const secret = (cache?.previewProps ?? cache?.prerenderManifest?.preview)?.previewModeId;

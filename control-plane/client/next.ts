@@ -14,7 +14,9 @@ const TAG_FIELD = "edge-cache-tag";
 /** The tag of responses that cannot name their own tags. Every revalidation purges it. */
 const ANY_TAG = "next-any";
 
-/** A rule for `headers()` in Next's configuration. Next answers a link's prefetch without the fields of its page. */
+/**
+ * A rule for `headers()` in Next's configuration. Next responds to a link's prefetch without the headers of its page.
+ */
 export const nextPrefetchHeaders = {
   source: "/:path*",
   has: [{ type: "header" as const, key: "next-router-segment-prefetch" }],
@@ -71,7 +73,9 @@ export function purgeOfPage(site: string, key: string): Omit<PurgeRequest, "dryR
   return { prefixes: [...new Set([path, withoutLocale, "/_next/data"])].map((each) => urlAt(site, each)) };
 }
 
-/** The fields of an entry in Next's cache, with its tags in a field that Next sends and Meridian reads. Idempotent. */
+/**
+ * The headers of an entry in Next's cache, with its tags in a header that Next sends and Meridian reads. Idempotent.
+ */
 export function withTags(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const list = fields["x-next-cache-tags"];
   if (typeof list !== "string") return fields;

@@ -4,10 +4,10 @@
 import { isDaily, type PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { CLIENT_LIMITS } from "./limits.ts";
 
-/** The statuses of faults that pass: a rate limit, and nodes that cannot be reached. */
+/** The statuses of transient errors: a rate limit, and nodes that cannot be reached. */
 const PASSING: readonly number[] = [429, 502, 503, 504];
 
-/** An attempt that has failed. It has no status if no answer came. */
+/** An attempt that has failed. It has no status if no response arrived. */
 export interface FailedAttempt {
   readonly status?: number | undefined;
   readonly retryAfterMillis?: number | undefined;

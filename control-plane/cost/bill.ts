@@ -49,7 +49,7 @@ export interface Bill {
 
 /** What the tiers do in a month. */
 export interface TierUsage {
-  /** Client requests by where they are answered. A miss goes on to the shield or the origin. */
+  /** Client requests by where they are served. A miss goes on to the shield or the origin. */
   readonly answered: Readonly<Record<"edge" | "shard" | "miss", number>>;
   /** Requests to Durable Objects by their purpose. */
   readonly objectRequests: Readonly<

@@ -1,6 +1,7 @@
-// How many shards a region needs for its traffic. `init` and `cost` ask before there is any traffic, and `status` asks
-// with what a region gets. A shard is bounded by its processor, and by the platform's connections
-// (docs/reference/origins.md#six-connections). The size of a site is not considered: `shelfMiB` gives a shard more disk.
+// How many shards a region needs for its traffic. `init` and `cost` need this number before there is any traffic, and
+// `status` computes it from the traffic that a region gets. A shard is bounded by its processor, and by the platform's
+// connections (docs/reference/origins.md#six-connections). The size of a site is not considered: `shelfMiB` gives a
+// shard more disk.
 
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { MONTH_SECONDS, type Traffic } from "./bill.ts";

@@ -5,11 +5,11 @@
 export interface Ratios {
   /** Responses from copies in the client's data centre, which cost no request to an object. */
   readonly edgeHits: number;
-  /** Requests to objects: by the edge, by shards that ask a shield, and those for leases, counts and alarms. */
+  /** Requests to objects: by the edge, by shards that fetch from a shield, and those for leases, counts and alarms. */
   readonly shard: number;
   /** Those of `shard` that only confirm a copy. */
   readonly confirmations: number;
-  /** Renewals of an edge's lease, while its copies answer. */
+  /** Renewals of an edge's lease, while its copies serve requests. */
   readonly lease: number;
   readonly shield: number;
   readonly hub: number;

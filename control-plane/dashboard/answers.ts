@@ -1,4 +1,4 @@
-// The answers that the page reads, by name. The page imports only their types; the build turns the schemas into the
+// The responses that the page reads, by name. The page imports only their types; the build turns the schemas into the
 // shapes that `check.ts` validates against.
 
 import * as z from "zod";

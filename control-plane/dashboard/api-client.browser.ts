@@ -1,6 +1,6 @@
-// The control API's client: every outcome is a value, a valid answer or a problem. It never throws, and repeats only
-// the live tail; `app.browser.ts` decides when to repeat other requests. The token is sent in the `Authorization` field
-// only. Without a token, the browser's cookie of Cloudflare Access authenticates the person.
+// The control API's client: every outcome is a value, a valid response or a problem. It never throws, and repeats only
+// the live tail; `app.browser.ts` decides when to repeat other requests. The token is sent in the `Authorization`
+// header only. Without a token, the browser's cookie of Cloudflare Access authenticates the person.
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
@@ -14,7 +14,7 @@ import type { TailFilters } from "./tail.ts";
 declare const SHAPES: Shapes;
 
 export interface ControlApi {
-  /** Requests `/v1/` and `path`, with a POST if there is a body. The answer must be one of this name. */
+  /** Requests `/v1/` and `path`, with a POST if there is a body. The response must match the schema of this name. */
   ask<Name extends AnswerName>(
     name: Name,
     path: string,
@@ -103,7 +103,7 @@ async function followTail(
   return undefined;
 }
 
-/** Reads one answer, and returns why there is no more of it. Silence counts as a broken connection. */
+/** Reads one response, and returns why there is no more of it. Silence counts as a broken connection. */
 async function readTail(
   endpoint: ApiEndpoint,
   query: Readonly<Record<string, string>>,

@@ -1,7 +1,7 @@
 // Builds the dashboard: one HTML file with its script, style, icon and map, so that it loads with one request and needs
 // no other host. Its policy (CSP) allows exactly these two inline blocks, by hash, and no request to another origin;
 // Trusted Types prevent turning a string into markup. What a `<meta>` cannot set (frame-ancestors) is in the API's
-// header field.
+// header.
 
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -69,7 +69,7 @@ const LEFT_OUT = new Set(
 );
 
 /**
- * The schemas of all answers that the page reads, generated from the API's own. It keeps the keywords that `check.ts`
+ * The schemas of all responses that the page reads, generated from the API's own. It keeps the keywords that `check.ts`
  * implements, and throws on an unknown one, so that no rule is dropped by oversight.
  */
 export function answerShapes(): Shapes {

@@ -1,8 +1,8 @@
-// Validates answers at the boundary against JSON Schemas that the build generates from the API's own
-// (`build.node.ts`), so that no answer is described twice. The page shows the first fault with its location: an
-// invalid answer never becomes a blank page or a wrong number. Decided: the page and the API are deployed together, so
-// a value outside the schema (another region, another state) is a fault whose message says to reload the page. Unknown
-// fields are accepted, since an older page may meet a newer API.
+// Validates responses at the boundary against JSON Schemas that the build generates from the API's own
+// (`build.node.ts`), so that no response is described twice. The page shows the first error with its location: an
+// invalid response never becomes a blank page or a wrong number. Decided: the page and the API are deployed together,
+// so a value outside the schema (another region, another state) is an error whose message says to reload the page.
+// Unknown fields are accepted, since an older page may meet a newer API.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import type { AnswerName } from "./answers.ts";
@@ -23,14 +23,14 @@ export interface Shape {
   readonly items?: Shape;
 }
 
-/** The schema of each answer; `$defs` has those referred to as `#/$defs/NAME`. */
+/** The schema of each response; `$defs` has those referred to as `#/$defs/NAME`. */
 export interface Shapes {
   readonly $defs: Readonly<Record<string, Shape>>;
   readonly answers: Readonly<Record<AnswerName, Shape>>;
 }
 
 /**
- * The first fault of `value` as the answer `name`, with its location, such as `regions[2].status`; undefined if it is
+ * The first error in `value` as the response `name`, with its location, such as `regions[2].status`; undefined if it is
  * valid.
  */
 export const faultIn = (value: unknown, name: AnswerName, shapes: Shapes): string | undefined =>

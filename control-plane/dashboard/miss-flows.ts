@@ -1,6 +1,7 @@
 // Where misses go at present: the configured paths, without the regions and links that have failed. A drained region
 // has no visitors, but is still a shield. A lost shield, or one behind a cut link, is replaced by the next one, and the
-// last by the region itself. An unreachable shield may or may not answer other regions, so nothing is claimed about it.
+// last by the region itself. An unreachable shield may or may not respond to other regions, so nothing is claimed about
+// it.
 
 import type { MissPath } from "../api/observe/miss-paths-schema.ts";
 import type { CutLink, PageHealth } from "./model.ts";

@@ -1,6 +1,6 @@
-// The page's data: the control API's answers, with the types of the API's own schemas. Only types are imported, so the
-// page contains no schema library; `check.ts` validates answers against the same schemas. Values derived from an answer
-// are here too. Instants in answers are from the answering region's clock, in ISO 8601.
+// The page's data: the control API's responses, with the types of the API's own schemas. Only types are imported, so
+// the page contains no schema library; `check.ts` validates responses against the same schemas. Values derived from a
+// response are here too. Instants in responses are from the responding region's clock, in ISO 8601.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -28,7 +28,9 @@ export type PageExplanation = Answers["explanation"];
 export type PageTailEvent = Answers["tailLine"];
 export type ConfigVersions = Answers["config"];
 
-/** `drained`: serves no clients, by command. `unreachable`: did not answer. `lost`: answers no other region either. */
+/**
+ * `drained`: serves no clients, by command. `unreachable`: did not respond. `lost`: responds to no other region either.
+ */
 export const HEALTHS = ["live", "drained", "unreachable", "lost"] as const;
 export type PageHealth = (typeof HEALTHS)[number];
 
@@ -39,10 +41,10 @@ export function healthOf({ id, status, drained }: Region, lost: readonly LostReg
   return drained ? "drained" : "live";
 }
 
-/** An instant of an answer. */
+/** An instant in a response. */
 export const instantOf = (text: string): EpochMillis => epochMillis(Date.parse(text));
 
-/** The report of region `id`; undefined if it did not answer. */
+/** The report of region `id`; undefined if it did not respond. */
 export const reportOf = (sample: Sample | undefined, id: string): RegionReport | undefined =>
   sample?.regions.find(({ region, reachable }) => region === id && reachable);
 
@@ -62,23 +64,23 @@ export function scopesOf({ scopes }: Purge): readonly { readonly kind: string; r
 export const furtherScopesOf = (purge: Purge): number =>
   Object.values(purge.omittedScopes ?? {}).reduce((sum, count) => sum + count, scopesOf(purge).length - 1);
 
-/** A failed request, as an RFC 9457 problem. `status` 0: no answer came. */
+/** A failed request, as an RFC 9457 problem. `status` 0: no response arrived. */
 export interface PageProblem {
   readonly status: number;
-  /** Absent if something other than the API has answered, such as a firewall. */
+  /** Absent if something other than the API has responded, such as a firewall. */
   readonly code?: string;
   readonly title: string;
   readonly detail?: string;
-  /** Faults of single fields, by JSON pointer into the request body. */
+  /** Errors in single fields, by JSON pointer into the request body. */
   readonly errors: readonly { readonly pointer: string; readonly detail: string }[];
 }
 
-/** The outcome of a request: a valid answer, or why there is none. */
+/** The outcome of a request: a valid response, or why there is none. */
 export type PageAnswer<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "problem"; readonly problem: PageProblem };
 
-/** The answers whose problem is shown in their own panel. Each is absent until it has arrived. */
+/** The responses whose problem is shown in their own panel. Each is absent until it has arrived. */
 export type ViewAnswers = {
   readonly [Name in "traffic" | "top" | "config" | "audit" | "tokens"]?: PageAnswer<Answers[Name]>;
 };

@@ -31,8 +31,8 @@ export interface PurgeForm {
   readonly refill: boolean;
   readonly reason: string;
   /**
-   * Identifies the attempt, so that pressing the button again after a lost answer repeats the same purge.
-   * Absent until first sent, and after any edit.
+   * Identifies the attempt, so that pressing the button again after a lost response repeats the same purge. Absent
+   * until first sent, and after any edit.
    */
   readonly idempotencyKey?: string;
   readonly submission: FormSubmission;

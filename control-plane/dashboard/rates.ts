@@ -39,7 +39,7 @@ export function increments(previous: RateTotals, next: RateTotals): RateTotals {
 
 /**
  * The samples to keep after `sample`: those of the last ten seconds, and one before them for comparison. A sample that
- * is not later than the last is ignored (another region may have answered, with a clock behind).
+ * is not later than the last is ignored (another region may have responded, with a clock behind).
  */
 export function addSample(recent: Recent, sample: Sample): Recent {
   const latest = recent.at(-1);

@@ -22,13 +22,13 @@ export interface TailState {
   readonly stream:
     | { readonly kind: "paused" | "suspended" | "connecting" | "listening" }
     | { readonly kind: "failed"; readonly problem: PageProblem };
-  /** Regions that do not answer the stream at the moment. */
+  /** Regions that do not respond to the stream at the moment. */
   readonly silent: readonly RegionId[];
   /** Newest first. */
   readonly requests: readonly PageTailRequest[];
   /** Matching requests that are not shown because there were too many. */
   readonly omitted: number;
-  /** The list has a gap that the user did not ask for, and may not have seen in a hidden tab. */
+  /** The list has a gap that the user did not request, and may not have seen in a hidden tab. */
   readonly wasSuspended: boolean;
 }
 

@@ -21,7 +21,7 @@ export interface PageVerdict {
   readonly others: readonly AlertNow[];
 }
 
-/** Judges `state`. `silence` says what to do about a control API that does not answer. */
+/** Evaluates `state`. `silence` says what to do about a control API that does not respond. */
 export function verdictOf(state: PageState, silence: string): PageVerdict {
   const { regions, connection } = state;
   const alerts = alertsIn(state);
@@ -55,7 +55,7 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
   };
 }
 
-/** Without an alert, a site is said to answer only if it has answered somebody lately. */
+/** Without an alert, a site is reported as up only if it has recently served a request. */
 function siteVerdictOf(state: PageState): Pick<PageVerdict, "tone" | "sentence"> {
   const traffic = trafficIn(state);
   if (traffic === undefined) return { tone: "unknown", sentence: "Your site's state is not known yet" };

@@ -2,7 +2,7 @@
 // `#purges?receipt=…` with a URL or a receipt that is open above the view. So all can be linked, and the browser's
 // back button works.
 
-/** Each with the answers that only it shows, by the last part of their paths. */
+/** Each with the responses that only it shows, by the last part of their paths. */
 export const VIEWS = {
   site: { title: "Site", asks: [] },
   caching: { title: "Caching", asks: ["top"] },

@@ -1,10 +1,10 @@
-// A Worker's name on workers.dev, for `undeploy`. That name leads to the site without any route. Cloudflare is asked
-// whether it is on, because wrangler's file may have changed since the deployment.
+// A Worker's name on workers.dev, for `undeploy`. That name leads to the site without any route. Its state is read from
+// Cloudflare, because wrangler's file may have changed since the deployment.
 
 import * as z from "zod";
 import type { Account, PlatformAnswer } from "./account/account.node.ts";
 
-/** Whether the name answers, or why Cloudflare did not say. */
+/** Whether the name is enabled, or why Cloudflare did not say. */
 export type WorkersDevName =
   | { readonly kind: "on"; readonly host: string }
   | { readonly kind: "off" }

@@ -1,5 +1,5 @@
-// The result of a check of `meridian doctor`. A check is a pure function from facts to results; another file gathers
-// the facts.
+// The result of a check of `meridian doctor`. A check is a pure function from observations to results; another file
+// gathers the observations.
 
 /** `problem`: something does not work. `warning`: it works, but not as well as it could. */
 export type CheckSeverity = "ok" | "warning" | "problem";
@@ -11,7 +11,7 @@ export interface CheckResult {
   readonly detail: string;
   /** Advice for the user. Only `ok` has none. */
   readonly advice?: string;
-  /** The check did not run, or had nothing to judge. Its severity is `ok`, because scripts know only three. */
+  /** The check did not run, or had nothing to evaluate. Its severity is `ok`, because scripts know only three. */
   readonly skipped?: true;
 }
 

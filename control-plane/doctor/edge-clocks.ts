@@ -1,5 +1,5 @@
-// Judges whether the clocks of a data centre differ by less than shared long leases assume. Each reading was taken
-// between its request and its answer, so this machine's own clock only has to run steadily.
+// Checks whether the clocks of a data centre differ by less than shared long leases assume. Each reading was taken
+// between its request and its response, so this machine's own clock only has to run steadily.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { EdgeClock } from "../api/observe/diagnosis.ts";

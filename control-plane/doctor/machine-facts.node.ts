@@ -1,4 +1,4 @@
-// Gathers the facts about this machine.
+// Gathers information about this machine.
 
 import { exec, execFile } from "node:child_process";
 import { promisify } from "node:util";

@@ -11,10 +11,10 @@ import { pathAndQuery, type SeenResponse } from "../site/response.ts";
 import { zoneSignsOf } from "../site/zone-signs.ts";
 import type { OriginFacts } from "./origin-checks.ts";
 
-/** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
+/** Linked pages that `doctor` and `deploy` request from each origin, to see in which headers it sends tags. */
 export const ORIGIN_PAGES = 6;
 
-/** The facts of all origins except the example, which runs only with the CDN. */
+/** Information about all origins except the example, which runs only with the CDN. */
 export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> =>
   Promise.all(
     Object.entries(origins)

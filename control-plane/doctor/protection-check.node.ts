@@ -5,7 +5,7 @@ import type { ApiClient } from "../operations/client.node.ts";
 import { type CdnKind, findUndeployed, undeployedLines } from "../operations/protection/undeployed-protection.node.ts";
 import { type CheckResult, warning } from "./check-result.ts";
 
-/** The warning of `doctor` about the version in use. Its other checks report hubs that do not answer. */
+/** The warning of `doctor` about the version in use. Its other checks report hubs that do not respond. */
 export async function checkProtection(client: ApiClient, cdn: CdnKind): Promise<CheckResult[]> {
   const state = await client.ask(ROUTES.config, {});
   const found = state.kind === "answer" ? await findUndeployed(client, state.value.version) : undefined;

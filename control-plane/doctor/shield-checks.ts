@@ -1,4 +1,4 @@
-// Judges whether another region is clearly nearer to an origin than its shield, from the times that a deployment has
+// Checks whether another region is clearly nearer to an origin than its shield, from the times that a deployment has
 // measured (edge/serve/origin-times.worker.ts). Every time includes the origin's own, so only differences count. The
 // result is `ok` only if every region was timed, and never worse than a warning.
 
@@ -9,7 +9,7 @@ import { CLEARLY_NEARER } from "../../config/schema/places.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
 import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
 
-/** The answer of the control API, or why there is none. */
+/** The control API's response, or why there is none. */
 export type ShieldFacts =
   | { readonly kind: "failed"; readonly failure: CommandFailure }
   | { readonly kind: "answer"; readonly value: { readonly origins: readonly OriginTimes[] } };
@@ -42,7 +42,7 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
   const check = `shield of ${origin}`;
   const own = regions.find(({ region }) => region === shield) ?? { fault: "no result" };
   if ("fault" in own) return unsettled(check, `${shield} could not time the origin: ${own.fault}`, AGAIN);
-  // A firewall that refuses one region, or a cache that serves one, answers sooner than the origin would.
+  // A firewall that refuses one region, or a cache that serves one, responds sooner than the origin would.
   const timed = regions.filter((times): times is Timed => "status" in times && answerOf(times) === answerOf(own));
   const ranked = timed.toSorted((a, b) => min(a) - min(b));
   const listed = ranked.map((times) => `${times.region} ${Math.round(min(times))}`).join(", ");

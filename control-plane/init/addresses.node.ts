@@ -1,5 +1,5 @@
-// Looks up the addresses of a site's name, and their countries in the address database that comes with the package.
-// No service but the machine's resolver is asked.
+// Looks up the addresses of a site's name, and their countries in the address database that comes with the package. No
+// service but the machine's resolver is queried.
 
 import { lookup } from "node:dns/promises";
 import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";

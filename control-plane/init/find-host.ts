@@ -1,4 +1,4 @@
-// Finds the `Host` with which a server serves its site, by trying. Meridian rewrites fields but not bodies, so the
+// Finds the `Host` with which a server serves its site, by trying. Meridian rewrites headers but not bodies, so the
 // right one gives a page whose links do not lead past the CDN. The server's own name is preferred: it needs no setting,
 // and can always be deployed. Other names come from the server's redirects and from WordPress's link to its API.
 
@@ -66,7 +66,7 @@ function suggestedHost({ host, page }: FirstPage, start: URL): string | undefine
 
 /**
  * Whether the visit `next`, with a suggested host, is to the site of `last`. A redirect to another path at another host
- * may lead to another site, such as a login service, and a server may answer for any name. The same site repeats the
+ * may lead to another site, such as a login service, and a server may respond for any name. The same site repeats the
  * redirect under its own name, which is one of this machine or appears in its page.
  */
 function isSameSite(last: FirstPage, next: FirstPage, { protocol }: URL): boolean {

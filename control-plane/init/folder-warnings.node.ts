@@ -33,11 +33,11 @@ export async function servedState(ask: AskSite, survey: SiteSurvey, folder: stri
 
 async function isServed(ask: AskSite, { origin, host }: SiteSurvey, file: string, base?: string): Promise<boolean> {
   if (!isLoopback(new URL(origin).hostname) || !existsSync(file)) return false;
-  // Vite also serves files by their whole path, even if a framework answers for the root.
+  // Vite also serves files by their whole path, even if a framework serves the root.
   const paths = [`/${HARMLESS}`, ...(base === undefined ? [] : [`${base}@fs${pathToFileURL(file).pathname}`])];
   for (const path of paths) {
     const answer = await ask(path, { host, accept: "*/*" }).catch(() => undefined);
-    // An application may answer every path with its page.
+    // An application may respond to every path with its page.
     if (answer?.status === 200 && Number(answer.fields["content-length"]) === statSync(file).size) return true;
   }
   return false;

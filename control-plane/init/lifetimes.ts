@@ -32,7 +32,10 @@ export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUse
   return { ...lifetime, isUsedUp: age > 0 && age >= lifetime.freshFor };
 }
 
-/** The seconds for which the origin lets Meridian answer without asking; undefined if it says nothing. */
+/**
+ * The seconds for which the origin lets Meridian serve the response without revalidation; undefined if the origin says
+ * nothing.
+ */
 export function ownSeconds(one: Seen): number | undefined {
   if (forbidsHits(one)) return 0;
   const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);

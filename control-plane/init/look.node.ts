@@ -11,7 +11,10 @@ const LOOK_BODY_MILLIS = 5_000;
 
 const NAVIGATION = { "user-agent": "meridian-init", accept: "text/html,*/*;q=0.8", "sec-fetch-dest": "document" };
 
-/** Asks the server at `origin` until `signal` aborts. `bodyMillis` is the most that the rest of a response may take. */
+/**
+ * Sends requests to the server at `origin` until `signal` aborts. `bodyMillis` is the most that the rest of a response
+ * may take.
+ */
 export const askerOf =
   (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): AskSite =>
   async (path, sent = {}): Promise<Seen> => {

@@ -50,7 +50,7 @@ export async function fixedLoginHost(ask: AskSite, host: string, door: string): 
   return found === host && host !== door && (await loginHostOf(askServer, door)) === door ? undefined : found;
 }
 
-/** The naming of the site at `origin`, which gave `seen` for `host`, when its clients ask for the host `door`. */
+/** The naming of the site at `origin`, which gave `seen` for `host`, when its clients request the host `door`. */
 export async function namingOf(
   ask: AskSite,
   { origin, host, door }: { readonly origin: string; readonly host: string; readonly door: string },

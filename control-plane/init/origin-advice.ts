@@ -1,8 +1,9 @@
-// The settings of a site's origin: the name under which it is asked. Meridian does not rewrite bodies, so the site must
-// make its own addresses with the visitor's name. Programs compare a form's `Origin` with `Host`, with
+// The settings of a site's origin: the name under which it is contacted. Meridian does not rewrite bodies, so the site
+// must make its own addresses with the visitor's name. Programs compare a form's `Origin` with `Host`, with
 // `X-Forwarded-Host` or with their base URL, and no GET shows which. So a local server gets the visitor's `Host` if it
-// can: then all of them agree, and nothing is rewritten. Otherwise a warning says what to change in the site, and `init`
-// has to succeed again after that change. Invariant: only evidence makes a setting replace the public name in `Origin`.
+// can: then all of them agree, and nothing is rewritten. Otherwise a warning says what to change in the site, and
+// `init` has to succeed again after that change. Invariant: only evidence makes a setting replace the public name in
+// `Origin`.
 
 import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";

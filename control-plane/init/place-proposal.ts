@@ -19,7 +19,7 @@ export interface RegisteredAddress {
   readonly country: string | undefined;
 }
 
-/** Fields by which a CDN, or a host with the same address in many places, shows itself. */
+/** Headers by which a CDN, or a host with the same address in many places, shows itself. */
 const NETWORKS: readonly (readonly [name: string, field: string, value?: RegExp])[] = [
   ["Vercel", "x-vercel-id"],
   ["Netlify", "x-nf-request-id"],

@@ -13,7 +13,9 @@ export interface Seen extends SeenResponse {
   readonly returning?: { readonly cookie: string; readonly response: SeenResponse };
 }
 
-/** Requests a path from the site's server, with further fields such as `host`. Rejects with a `NoResponse` as cause. */
+/**
+ * Requests a path from the site's server, with further headers such as `host`. Rejects with a `NoResponse` as cause.
+ */
 export type AskSite = (path: string, fields?: Readonly<Record<string, string>>) => Promise<Seen>;
 
 /** Where a response of `site` (scheme and host) redirects to; undefined if it does not. */

@@ -1,7 +1,7 @@
 // The routes on which WordPress's editors save. Guests' plugins, shops and the heartbeat write to the same two
-// addresses as Quick Edit and the block editor, and name their action in the body. So the routes tell them apart by what
-// browsers send: `Referer` shows a page of the back office, and the heartbeat asks for JSON. Every route here bypasses the
-// cache, so a forged header can only cause a purge, as a forged cookie can.
+// addresses as Quick Edit and the block editor, and name their action in the body. So the routes tell them apart by
+// what browsers send: `Referer` shows a page of the back office, and the heartbeat requests JSON. Every route here
+// bypasses the cache, so a forged header can only cause a purge, as a forged cookie can.
 
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { elementsOf } from "../site/html.ts";

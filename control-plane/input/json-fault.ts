@@ -1,4 +1,4 @@
-// Finds the first fault of a JSON text (RFC 8259), with its place. `JSON.parse` names none for many faults, and of two
+// Finds the first error in a JSON text (RFC 8259), with its place. `JSON.parse` names none for many errors, and of two
 // members with one name it keeps the last without a word, which would drop a rule.
 
 export interface JsonFault {
@@ -21,7 +21,7 @@ export function jsonFault(text: string): JsonFault | undefined {
   return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1, detail };
 }
 
-/** Its methods return the fault at `at`, if they meet one. */
+/** The scanner's methods return the error at `at`, if they find one. */
 class Scanner {
   at = 0;
   readonly #text: string;

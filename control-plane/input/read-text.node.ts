@@ -60,7 +60,7 @@ export const readBytes = (path: string): Uint8Array => readFileSync(path);
 
 /**
  * The text of a file in which damage must not hide the rest: one that is only searched for an ASCII word, or whose
- * reader judges each part and reports damage itself. Throws the system's error.
+ * reader checks each part and reports damage itself. Throws the system's error.
  */
 export const readTextLeniently = (path: string): string => decodeLeniently(readFileSync(path));
 

@@ -11,7 +11,7 @@ type ComparedKind = keyof typeof SUBJECTS;
 
 const formatTime = (time: number): string => `${formatMillis(millis(time))} ms`;
 
-/** The report's result in sentences; none if no request of the compared series was answered. */
+/** The report's result in sentences; none if no request of the compared series succeeded. */
 export function headlineOf(report: LatencyReport): string[] {
   const kind = report.places.some(({ series }) => series.first) ? "first" : "warm";
   const answered = report.places.filter(({ series }) => series[kind]?.timeToFirstByte);

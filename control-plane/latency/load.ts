@@ -1,8 +1,8 @@
-// Sends requests at a fixed rate, whatever their answers take (an open loop), and lends connections to them.
+// Sends requests at a fixed rate, however long their responses take (an open loop), and lends connections to them.
 //
-// A client that waits for one answer before it sends the next request stops asking while a server stalls, so a stall of
-// ten seconds becomes a single slow time: coordinated omission. Here each request has a time at which it is due, which
-// no answer moves, and its latency counts from then, including any wait for a free connection.
+// A client that waits for one response before it sends the next request stops sending while a server stalls, so a stall
+// of ten seconds becomes a single slow time: coordinated omission. Here each request has a time at which it is due,
+// which no response moves, and its latency counts from then, including any wait for a free connection.
 
 import { type Millis, millis } from "../../config/runtime/units.ts";
 
@@ -41,7 +41,7 @@ export class ConnectionPool<Connection> {
     this.#idle = [...connections];
   }
 
-  /** Resolves with the result of `use`. Requests get a connection in the order in which they ask. */
+  /** Resolves with the result of `use`. Requests get a connection in the order in which they call this method. */
   async lend<Result>(use: (connection: Connection) => Promise<Result>): Promise<Result> {
     const connection = this.#idle.shift() ?? (await new Promise<Connection>((resolve) => this.#waiting.push(resolve)));
     try {

@@ -1,6 +1,6 @@
-// The report's map as SVG: the land, the regions that answered, the places that were measured from, and an arc from each place to the
-// region that answered it, coloured by how fast its warm responses were. Colours are CSS classes `speed-0` to
-// `speed-4`, so that light and dark pages define their own. It uses only the report's data.
+// The report's map as SVG: the land, the regions that responded, the places that were measured from, and an arc from
+// each place to the region that served it, coloured by how fast its warm responses were. Colours are CSS classes
+// `speed-0` to `speed-4`, so that light and dark pages define their own. It uses only the report's data.
 
 import { geoInterpolate } from "d3-geo";
 import { type Coordinates, REGION_IDS, REGIONS } from "../../config/runtime/geo/regions.ts";

@@ -1,6 +1,6 @@
-// Executes a plan of probes: several at a time, each after the answer to another one, or at a fixed rate (`load.ts`).
+// Executes a plan of probes: several at a time, each after the response to another one, or at a fixed rate (`load.ts`).
 // If edges have copies, visits follow: only a pause shows what a request costs without a lease.
-// It decides neither the order (`plan.ts`) nor what the answers mean (`observation.ts`, `summary.ts`, `notes.ts`).
+// It decides neither the order (`plan.ts`) nor what the responses mean (`observation.ts`, `summary.ts`, `notes.ts`).
 
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
@@ -21,7 +21,7 @@ import { Collector } from "./summary.ts";
 /** The pause before each round of visits: longer than an edge's default lease. */
 const VISIT_PAUSE_MILLIS = 1_100;
 /**
- * For a fixed rate there are as many connections as requests in this time, so that an answer may take as long before
+ * For a fixed rate there are as many connections as requests in this time, so that a response may take as long before
  * it holds up another request, and so that servers do not close them as idle.
  */
 const LATENCY_CONNECTION_SECONDS = 2;
@@ -44,8 +44,8 @@ export interface MeasureOptions {
   /** Concurrent probes. More finish sooner but distort the measurement. Ignored with `perSecond`. */
   readonly concurrency: number;
   /**
-   * Requests a second over all places and kinds, whatever their answers take, instead of the next one after each
-   * answer.
+   * Requests a second over all places and kinds, however long their responses take, instead of the next one after each
+   * response.
    */
   readonly perSecond?: number;
   /** For the fixed rate and for the pauses between visits; the process's by default. */
@@ -80,7 +80,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
     const { target, headers } = requestOf(probe, run, options);
     const result = await (probe.kind === "direct" ? direct : cdn).lend(async (connection) => {
-      // Otherwise the pace of the rounds would decide whether the edge still has a lease. Another connection may reach
+      // Otherwise the speed of the rounds would decide whether the edge still has a lease. Another connection may reach
       // another isolate, which has its own.
       if (probe.kind === "warm" && perSecond === undefined) await connection.probe(target, headers);
       return connection.probe(target, headers, dueAt);
@@ -165,7 +165,7 @@ async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Prob
 
 /**
  * The result returns the share of this machine's processor time that any process has used since this call: 0 to 1. A
- * local run shares the processors with the prober, and a busy machine makes every answer late, so a comparison must
+ * local run shares the processors with the prober, and a busy machine makes every response late, so a comparison must
  * know it.
  */
 function watchProcessors(): () => number {

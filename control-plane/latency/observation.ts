@@ -1,5 +1,5 @@
-// Reads a response's fields: the serving region, each cache's result (`Cache-Status`, RFC 9211) and each tier's time
-// (`Server-Timing`). An absent or malformed field yields "unknown", since another proxy may remove any of them.
+// Reads a response's headers: the serving region, each cache's result (`Cache-Status`, RFC 9211) and each tier's time
+// (`Server-Timing`). An absent or malformed header yields "unknown", since another proxy may remove any of them.
 
 import { parseList, Token } from "structured-headers";
 
@@ -12,7 +12,7 @@ export type CacheOutcome =
   | { readonly kind: "bypass" }
   | { readonly kind: "unknown" };
 
-/** Response fields by lower-case name, as in Node's HTTP clients. */
+/** Response headers by lower-case name, as in Node's HTTP clients. */
 export type ResponseFields = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 export interface Observation {
@@ -46,7 +46,7 @@ export function cacheOutcome(value: string | undefined): CacheOutcome {
   try {
     members = parseList(value);
   } catch (problem) {
-    // The parser throws for a malformed field, which may come from another party.
+    // The parser throws for a malformed header, which may come from another party.
     if (problem instanceof Error) return { kind: "unknown" };
     throw problem;
   }

@@ -19,27 +19,30 @@ export interface LatencyDistribution {
 
 /** All counted probes of one kind from one place. */
 export interface Series {
-  /** Answered probes, without errors. */
+  /** Successful probes; errors are not counted. */
   readonly count: number;
   readonly errors: number;
   /** Errors by message, most frequent first; at most five. */
   readonly errorKinds: Readonly<Record<string, number>>;
-  /** Absent if no probe was answered. */
+  /** Absent if no probe succeeded. */
   readonly timeToFirstByte?: LatencyDistribution;
   /** The median time until the whole body has arrived; absent if no body was read whole. */
   readonly timeToLastByteP50?: Millis;
   /**
-   * Every counted time to first byte, in the order of the answers, so that a later run can be compared with this one.
+   * Every counted time to first byte, in the order of the responses, so that a later run can be compared with this one.
    */
   readonly times: readonly Millis[];
-  /** Answers by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
+  /** Responses by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
   readonly outcomes: Readonly<Record<string, number>>;
-  /** Its hits by where they were answered. Absent if there were none. */
+  /** Its hits by where they were served. Absent if there were none. */
   readonly hitsFrom?: Readonly<Record<HitSource, number>>;
-  /** Answers by serving region, if they named one. */
+  /** Responses by serving region, if they named one. */
   readonly regions: Readonly<Record<string, number>>;
   readonly statuses: Readonly<Record<string, number>>;
-  /** The median of each tier's part in `Server-Timing`, in milliseconds. `shard` is 0 if edges answered alone. */
+  /**
+   * The median of each tier's part in `Server-Timing`, in milliseconds. `shard` is 0 if edges served the requests
+   * alone.
+   */
   readonly serverTimingP50: Readonly<Record<string, Millis>>;
 }
 
@@ -60,7 +63,7 @@ export interface ConnectionPhases {
 }
 
 export interface PlaceReport extends ProbePlace {
-  /** The region that answered most of its probes through the CDN. */
+  /** The region that served most of its probes through the CDN. */
   readonly region?: string;
   /** `direct` is absent if the origin was not measured; `first` at a fixed rate, or if no edge had a copy. */
   readonly series: Readonly<Partial<Record<ProbeKind, Series>>>;

@@ -1,5 +1,6 @@
 // The path that probes and the clients of `meridian chaos` request. They write it into the request as it is, so it is
-// escaped here: the runtime answers 400 to characters such as `<`, which browsers and `fetch` never send unescaped.
+// escaped here: the runtime responds with 400 to characters such as `<`, which browsers and `fetch` never send
+// unescaped.
 
 import { isPlain } from "../../config/runtime/text/printable.ts";
 

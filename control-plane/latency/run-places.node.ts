@@ -23,7 +23,7 @@ export interface ExplainedPlace {
   readonly served?: ApiExplanation;
 }
 
-/** Asks `explain` about each place. Without an answer a country has no coordinates, and the map omits it. */
+/** Calls `explain` for each place. Without a response a country has no coordinates, and the map omits it. */
 export async function explainPlaces(
   places: readonly ProbePlace[],
   url: string,

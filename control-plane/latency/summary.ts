@@ -24,7 +24,8 @@ export type ProbeResult =
   | ProbeFailure;
 
 /**
- * Only a response with a 2xx status is an answer: the time of an error page or a redirect says nothing about the site.
+ * Only a response with a 2xx status counts as a success: the time of an error page or a redirect says nothing about the
+ * site.
  */
 export interface ProbeFailure {
   readonly kind: "failed";
@@ -41,7 +42,7 @@ export interface ProbeFailure {
 
 interface LatencyTally {
   errors: number;
-  /** In milliseconds, in the order of the answers. */
+  /** In milliseconds, in the order of the responses. */
   readonly times: Millis[];
   readonly lastByte: Millis[];
   readonly timings: Map<string, Millis[]>;

@@ -1,5 +1,5 @@
-// Looks at a target before it is measured: whether it answers at all, and whether it accepts a place from the client. A
-// target that does not answer usefully is reported with its reason, instead of a table without times.
+// Looks at a target before it is measured: whether it responds at all, and whether it accepts a place from the client.
+// A target that does not respond usefully is reported with its reason, instead of a table without times.
 
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
@@ -23,7 +23,7 @@ export type MeasurementTarget =
 const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 
 /**
- * Probes `path` from three places and from `places`. If they are answered from different regions, or only some are
+ * Probes `path` from three places and from `places`. If they are served from different regions, or only some are
  * refused, the deployment accepts places. Otherwise one with a single region counts as `here`.
  */
 export async function inspectTarget(

@@ -27,11 +27,11 @@ export function formatHits(kind: ProbeKind, series: Series): string {
   return share === undefined ? "?" : `${Math.round(share * 100)} %`;
 }
 
-/** Where a series' hits were answered: `edge 28, region 2`. */
+/** Where a series' hits were served: `edge 28, region 2`. */
 export const formatSources = ({ hitsFrom }: Series): string =>
   HIT_SOURCES.flatMap((source) => (hitsFrom?.[source] ? [`${source} ${hitsFrom[source]}`] : [])).join(", ");
 
-/** The p50 of the median place; undefined if no place has answers of this kind. */
+/** The p50 of the median place; undefined if no place has responses of this kind. */
 export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | undefined =>
   median(places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
 

@@ -74,7 +74,7 @@ export function withoutForeignHosts(
   const refused = errors.map(({ pointer }) => scopeAt(batch, pointer));
   if (code !== "host-not-allowed" || refused.length === 0 || !refused.every(mayBeForeign)) return undefined;
   const sites = new Set(refused.map(({ value }) => siteOf(value)));
-  // The API names only its first errors. Asking again for each further host would take too long.
+  // The API names only its first errors. Calling it again for each further host would take too long.
   const hasAll = errors.length < LIMITS.problemErrors || sites.size < FOREIGN_SITES;
   const isForeign = (scope: Listed): boolean => mayBeForeign(scope) && (!hasAll || sites.has(siteOf(scope.value)));
   const warnings = leftOut(scopes.filter(isForeign), "it is not purged, because the token is not for its host");

@@ -1,5 +1,5 @@
 // Takes a value that something has delimited as one item: an argument, a cell or a JSON string. Invariant: a value that
-// begins as a URL is kept whole, and no part of it becomes a tag, a host or a prefix.
+// begins as a URL is taken whole, and no part of it becomes a tag, a host or a prefix.
 
 import { BEGINNING, type Item, type ItemKind, isScope, isUnclear, partsOf, withoutGitQuotes } from "./items.ts";
 import { siteOf } from "./scopes.ts";

@@ -30,7 +30,7 @@ export interface RegionStatus {
   readonly cut: readonly string[];
 }
 
-/** The endpoint's answer to every request that it does not refuse: the run as it is now. */
+/** The endpoint's response to every request that it does not refuse: the run as it is now. */
 export interface LauncherAnswer {
   readonly regions: readonly RegionStatus[];
   /** As `FROM>TO`, where TO is a region or `origin:NAME`. */

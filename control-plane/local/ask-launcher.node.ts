@@ -17,7 +17,7 @@ export interface LauncherAddress {
 
 /**
  * Sends a request to a launcher. Rejects with the launcher's own words if it refuses, and with advice if there is no
- * answer. Changes may take as long as the start of a region.
+ * response. Changes may take as long as the start of a region.
  */
 export async function askLauncher(
   { admin, token = "" }: LauncherAddress,

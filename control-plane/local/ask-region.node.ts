@@ -14,7 +14,7 @@ const macOf = (clusterKey: string, command: string): string =>
   createHmac("sha256", clusterKey).update(command).digest("base64url");
 
 /**
- * Whether the region behind a control port is healthy: its API answers, and its hub accepts purges. Otherwise the
+ * Whether the region behind a control port is healthy: its API responds, and its hub accepts purges. Otherwise the
  * reason.
  */
 export async function askHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
@@ -25,7 +25,7 @@ export async function askHealth(controlPort: number): Promise<"well" | { readonl
     const { status, detail } = JSON.parse(said) as { readonly status?: string; readonly detail?: string };
     return status === "degraded" ? { lacks: detail ?? "its hub accepts no purges" } : "well";
   } catch (error) {
-    // No answer, or not the API's: the caller retries.
+    // No response, or not the API's: the caller retries.
     return { lacks: `its control API does not answer (${(error as Error).message})` };
   }
 }
@@ -50,14 +50,14 @@ async function askRegions(port: number, token: string): Promise<readonly ListedR
   }
 }
 
-/** The drained regions according to the control API behind `port`; undefined if it does not answer. */
+/** The drained regions according to the control API behind `port`; undefined if it does not respond. */
 export async function askDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
   const regions = await askRegions(port, token);
   const ids = regions?.flatMap(({ id, drained }) => (drained === true && id !== undefined ? [id] : []));
   return ids && new Set(ids.filter(isRegionId));
 }
 
-/** The regions whose hubs lack an event that another hub has. A hub that does not answer is not among them. */
+/** The regions whose hubs lack an event that another hub has. A hub that does not respond is not among them. */
 export async function askBehind(port: number, token: string): Promise<readonly string[]> {
   const regions = (await askRegions(port, token)) ?? [];
   const lacks = (own: Vector): boolean => regions.some(({ hub }) => hub !== undefined && !coversAll(own, hub.vector));
@@ -82,7 +82,7 @@ export async function sendWaits(controlPort: number, clusterKey: string, waits: 
   await answer.body?.cancel();
 }
 
-/** Sends a command of config/rpc/reload.ts, and returns the answer; undefined if the region is down. */
+/** Sends a command of config/rpc/reload.ts, and returns the response; undefined if the region is down. */
 export async function sendReload(
   controlPort: number,
   clusterKey: string,
@@ -94,7 +94,7 @@ export async function sendReload(
   return answer.then((response) => response.text()).catch(() => undefined);
 }
 
-/** Has the hub behind `controlPort` create a token, and returns its refusal, if any. Rejects if it gives no answer. */
+/** Has the hub behind `controlPort` create a token, and returns its refusal, if any. Rejects if it does not respond. */
 export async function sendToken(
   controlPort: number,
   clusterKey: string,

@@ -158,7 +158,7 @@ export class Cluster implements Controls {
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
   }
 
-  /** Stops all regions and their links, so that others can be added. Their state on disk is kept. */
+  /** Stops all regions and their links, so that others can be added. Their state on disk is preserved. */
   async removeRegions(): Promise<void> {
     const members = [...this.#regions.values()];
     await Promise.all(members.map(({ supervised }) => supervised.stop()));
@@ -172,7 +172,7 @@ export class Cluster implements Controls {
     await this.#disconnect();
   }
 
-  /** The regions whose processes can answer. */
+  /** The regions whose processes can respond. */
   listening(): LocalRegion[] {
     return [...this.#regions.values()].filter(isListening).map(({ process }) => process);
   }
@@ -192,7 +192,7 @@ export class Cluster implements Controls {
     }));
   }
 
-  /** Stops a region at once, like a power failure, until it is started again. Its state is kept. */
+  /** Stops a region at once, like a power failure, until it is started again. Its state is preserved. */
   stopRegion(region: RegionId): Promise<boolean> {
     this.#regions.get(region)?.faults.clear();
     return this.#change(region, (supervised) => supervised.stop());
@@ -371,7 +371,7 @@ export class Cluster implements Controls {
     return true;
   }
 
-  /** Reads the drained regions from the control API; keeps the previous ones if no region answers. */
+  /** Reads the drained regions from the control API; keeps the previous ones if no region responds. */
   async #learnDrained(): Promise<void> {
     for (const { process } of this.#regions.values()) {
       if (process.pid === undefined) continue;

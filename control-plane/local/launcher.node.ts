@@ -141,7 +141,7 @@ export interface Launched {
   recheck?: ReturnType<typeof recheckOrigins>;
 }
 
-/** Starts a run. Rejects with `CannotLaunch` for faults that the user can fix, after stopping what was started. */
+/** Starts a run. Rejects with `CannotLaunch` for errors that the user can fix, after stopping what was started. */
 export const launch = async (options: LaunchOptions): Promise<Cluster> => (await launchRun(options)).cluster;
 
 /** Like `launch`, for a caller that changes the run later. */
@@ -167,7 +167,7 @@ async function start(plan: Plan): Promise<Launched> {
   for (const text of shrinkDiskCaches(plan.regions.map(plan.folder.regionState), plan.config.shelfMiB)) {
     plan.onEvent({ kind: "notice", text });
   }
-  // Read before the long part of a start, so that faults show at once.
+  // Read before the long part of a start, so that errors show at once.
   const [token] = await Promise.all([plan.folder.token(), plan.folder.clusterKey()]);
   const unreachable = checkOrigins(othersOrigins(plan));
   const findAddress = await openGeoDatabase(plan.geoDatabase).catch((error: Error) => {

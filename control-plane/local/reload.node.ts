@@ -41,7 +41,7 @@ export function fixedChanges(before: Plan, after: Plan): string[] {
   return Object.keys({ ...one, ...other }).filter((name) => !isDeepStrictEqual(one[name], other[name]));
 }
 
-/** A start tolerates two faults that a version must not have. */
+/** A start tolerates two errors that a version must not have. */
 const canBeVersion = (plan: Plan): boolean =>
   bindingsOf(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
 
@@ -82,7 +82,7 @@ async function linkOrigins(cluster: Cluster, config: Config): Promise<"prepared"
 const send = ({ options }: LocalRegion, path: string, value?: string): Promise<string | undefined> =>
   sendReload(options.ports.control, options.bindings.CLUSTER_KEY ?? "", path, value);
 
-/** Has the edges of all regions ask for the version until they use this one. */
+/** Has the edges of all regions poll for the version until they use this one. */
 export async function takeOver(cluster: Cluster, version: VersionId): Promise<void> {
   const deadline = performance.now() + TAKE_OVER_MILLIS;
   const ask = async (region: LocalRegion): Promise<void> => {
@@ -104,7 +104,7 @@ export async function restart(
   // Under the same name, the version in use stays valid, and so do the cache keys of its routes.
   const plan = canBeVersion(next.plan) ? { ...next.plan, settingsName: run.plan.settingsName } : next.plan;
   await startExample(cluster, plan);
-  // In this order, because an origin may purge before it answers.
+  // In this order, because an origin may purge before it responds.
   await barriers.front.close(FINISH_MILLIS);
   await barriers.control.close(FINISH_MILLIS);
   try {

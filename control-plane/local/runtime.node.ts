@@ -234,13 +234,15 @@ const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./wor
 
 type ModuleRequest = Pick<Request, "url" | "method" | "json">;
 
-/** How the runtime asks for the script, and the name that it expects back. The flag `new_module_registry` changes both. */
+/**
+ * How the runtime requests the script, and the name that it expects back. The flag `new_module_registry` changes both.
+ */
 const SCRIPT_NAMES: ReadonlyMap<unknown, string> = new Map([
   ["/worker.js", "worker.js"],
   ["file:///bundle/worker.js", "file:///bundle/worker.js"],
 ]);
 
-/** Answers the runtime's request for a module that its configuration lacks. The new registry sends it as a POST. */
+/** Responds to the runtime's request for a module that its configuration lacks. The new registry sends it as a POST. */
 async function moduleAt(request: ModuleRequest, script: string): Promise<Response> {
   const specifier =
     request.method === "POST"

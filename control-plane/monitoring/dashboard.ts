@@ -1,4 +1,4 @@
-// The Grafana dashboard: its panels, in the order in which somebody with a fault looks at them.
+// The Grafana dashboard: its panels, in the order in which somebody who investigates a failure looks at them.
 // `write-dashboard.node.ts` writes it to grafana-dashboard.json. So queries share their parts here, and users import
 // the file without building anything. A test runs every query in a real Prometheus.
 

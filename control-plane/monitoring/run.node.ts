@@ -13,7 +13,7 @@ import { packageFile } from "../package/locations.node.ts";
 import { grafanaProvisioning, prometheusConfiguration, type ScrapedApi } from "./configuration.ts";
 import { type findGrafana, webAssetsOf } from "./programs.node.ts";
 
-/** How long a program may take from its start until it answers. Grafana prepares a database first. */
+/** How long a program may take from its start until it responds. Grafana prepares a database first. */
 const READY_MILLIS = 60_000;
 /** How long a program may take to stop before it is killed. */
 const STOPPING_MILLIS = 5_000;
@@ -34,7 +34,7 @@ interface MonitorProgram {
   readonly command: readonly [string, ...string[]];
   readonly environment?: Readonly<Record<string, string>>;
   readonly port: number;
-  /** Answers with 200 once the program is ready. */
+  /** Responds with 200 once the program is ready. */
   readonly readyPath: string;
   readonly folder: string;
 }

@@ -1,5 +1,5 @@
 // The control API's client: turns every response into a checked value or a named failure. It never prints, and never
-// throws for a network or server fault. It calls routes by their declarations, so that requests and responses have the
+// throws for a network or server error. It calls routes by their declarations, so that requests and responses have the
 // routes' types, and responses are checked by the routes' schemas. Unknown fields are accepted, since a newer
 // deployment may add them (nothing is renamed or removed within /v1).
 
@@ -29,7 +29,7 @@ import { OPERATION_LIMITS } from "./limits.ts";
 /** Timeout for connecting to the control API. */
 const CLI_CONNECT_MILLIS = 5_000;
 
-/** The outcome of a request: the answer and its status, or the reason that there is none. */
+/** The outcome of a request: the response and its status, or the reason that there is none. */
 export type ApiAnswer<Value> =
   | { readonly kind: "answer"; readonly value: Value; readonly status: number }
   | FailedAnswer;
@@ -39,9 +39,9 @@ export interface FailedAnswer {
 }
 
 export interface AskOptions<Value> {
-  /** Narrows the route's answers to the one that this call expects. By default all are accepted. */
+  /** Narrows the route's responses to the one that this call expects. By default all are accepted. */
   readonly as?: z.ZodType<Value>;
-  /** Timeout for the answer; `OPERATION_LIMITS.answerMillis` by default. */
+  /** Timeout for the response; `OPERATION_LIMITS.answerMillis` by default. */
   readonly timeoutMillis?: number;
 }
 
@@ -79,8 +79,8 @@ export class ApiClient {
   readonly #proxy: URL | undefined;
 
   /**
-   * `api` is scheme, host and port. Without a token or a service token, only public routes answer. Without a dispatcher,
-   * it uses the environment's proxy, and throws if that is no URL.
+   * `api` is scheme, host and port. Without a token or a service token, only public routes can be called. Without a
+   * dispatcher, it uses the environment's proxy, and throws if that is no URL.
    */
   constructor(api: string, token: string | undefined, access?: ServiceToken, dispatcher?: Dispatcher) {
     this.#proxy = dispatcher === undefined ? proxyFor(api) : undefined;
@@ -89,7 +89,7 @@ export class ApiClient {
     this.#endpoint = { api, token, access: { ...access, names: ACCESS_VARIABLES }, fetch: this.#fetch };
   }
 
-  /** The address, the credentials and the connections, for a caller that reads the answers itself. */
+  /** The address, the credentials and the connections, for a caller that reads the responses itself. */
   get endpoint(): ApiEndpoint {
     return this.#endpoint;
   }
@@ -133,7 +133,7 @@ export class ApiClient {
   /** Closes the connections, so that the process can end. */
   close = (): Promise<void> => this.#dispatcher.close();
 
-  /** Not Node's `fetch`, which refuses some ports, adds a browser's fields, and hides the codes of faults. */
+  /** Not Node's `fetch`, which refuses some ports, adds a browser's headers, and hides error codes. */
   #fetch = async (url: string, { redirect: _never, ...sent }: SentRequest): Promise<ReceivedResponse> => {
     const { statusCode, headers, body } = await request(url, {
       ...sent,
@@ -141,7 +141,7 @@ export class ApiClient {
       headers: { ...sent.headers, "accept-encoding": "identity" },
       dispatcher: this.#dispatcher,
     });
-    // Leaving before the end aborts the answer, which the stream reports as an error although nothing went wrong.
+    // Leaving before the end aborts the response, which the stream reports as an error although nothing went wrong.
     body.on("error", () => undefined);
     return {
       status: statusCode,
@@ -182,7 +182,7 @@ export function readAs<Schema extends z.ZodType>(
 ): { data: z.output<Schema> } | undefined {
   const parsed = readShape(schema, json);
   if (parsed.success) return { data: parsed.data };
-  // The schemas are strict about today's fields. A field added later is no reason to refuse an answer.
+  // The schemas are strict about today's fields. A field added later is no reason to refuse a response.
   const onlyMore = parsed.error.issues.every((issue) => issue.code === "unrecognized_keys");
   return onlyMore ? { data: json as z.output<Schema> } : undefined;
 }

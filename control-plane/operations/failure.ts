@@ -8,7 +8,7 @@ import { furtherFaults } from "../client/error.ts";
 import { connectionFault } from "../site/connection-faults.ts";
 
 export type CommandFailure =
-  /** No answer came. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
+  /** No response arrived. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
   | {
       readonly kind: "unreachable";
       readonly api: string;
@@ -17,7 +17,7 @@ export type CommandFailure =
       /** The host and port of the proxy that was used. */
       readonly proxy?: string;
     }
-  /** The API answered with a problem. */
+  /** The API responded with a problem. */
   | {
       readonly kind: "problem";
       readonly problem: z.output<typeof problemSchema>;
@@ -121,8 +121,8 @@ function faultsOfInput(problem: z.output<typeof problemSchema>, options: object)
 }
 
 /**
- * The faults of a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
- * unless each fault is in a member that has the name of a given option.
+ * The errors in a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
+ * unless each error is in a member that has the name of a given option.
  */
 function faultsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
   const [, parameter, fault = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];

@@ -1,7 +1,7 @@
 // Limits of calls to the control API.
 
 export const OPERATION_LIMITS = {
-  /** Timeout for the control API's answer; longer where the request itself asks to wait. */
+  /** Timeout for the control API's response; longer where the request itself tells the API to wait. */
   answerMillis: 15_000,
   /** Timeout for a diagnosis. The nodes of a region are queried one after another, and may have to start. */
   diagnosisMillis: 60_000,

@@ -9,7 +9,7 @@ import { covers, parseDot } from "../purge/vector.ts";
 /** One region: whether its hub has the purge, and the receipt's state for its shards. */
 export interface RegionProof {
   readonly region: string;
-  /** `silent`: the hub did not answer. */
+  /** `silent`: the hub did not respond. */
   readonly hub: "has it" | "lacks it" | "silent";
   readonly receipt: string;
 }
@@ -26,7 +26,9 @@ export interface PurgeProof {
   readonly notProven: readonly string[];
 }
 
-/** The key that a signature was checked with, and its source: kept apart (`file`) or fetched from the same API. */
+/**
+ * The key that a signature was checked with, and its source: stored separately (`file`) or fetched from the same API.
+ */
 export interface CheckedWith {
   readonly kid: string;
   readonly from: "file" | "api";

@@ -1,4 +1,4 @@
-// The steps of `config apply` around the API's call: whether a version needs a trial, and the wait for its rollout.
+// The steps of `config apply` around the API's call: whether a version needs a canary, and the wait for its rollout.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { SAVED_COMMENT } from "../../config/runtime/version.ts";
@@ -22,7 +22,7 @@ export async function hasSettings(client: ApiClient, id: string, settings: Writt
   );
 }
 
-/** Whether the present version has actions beside its routes. False if the API does not answer. */
+/** Whether the present version has actions beside its routes. False if the API does not respond. */
 export async function hasSiteActions(client: ApiClient): Promise<boolean> {
   const state = await client.ask(ROUTES.config, {});
   if (state.kind === "failed") return false;
@@ -31,8 +31,8 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
 }
 
 /**
- * Why these settings need no trial; undefined if they do, or if the API does not answer. A trial without visitors waits
- * for three minutes and fails.
+ * Why these settings need no canary; undefined if they do, or if the API does not respond. A canary without visitors
+ * waits for three minutes and fails.
  */
 export async function whyNoTrial(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
   const [state, health] = await Promise.all([client.ask(ROUTES.config, {}), client.ask(ROUTES.health, {})]);

@@ -15,7 +15,7 @@ export const RELAY_BACKLOG_PURGES = 100_000;
 const BACKLOG_CHARACTERS = 32 * MiB;
 /** Room beyond that for widened purges, of which each host has one. */
 const WIDENED_PURGES = 1_000;
-/** Purges that the API has refused. They are kept for the next start, which may have a better token. */
+/** Purges that the API has refused. They are retained for the next start, which may have a better token. */
 export const RELAY_REFUSED_PURGES = 10_000;
 /** Scopes of a batch, and their characters. The API takes twice as much: a scope may stand for two, and JSON escapes. */
 const BATCH_PURGES = 2_500;
@@ -92,7 +92,7 @@ export class Backlog {
     return this.#count - this.#refused.size;
   }
 
-  /** How many refused purges are kept for the next run. */
+  /** How many refused purges are retained for the next run. */
   get refusedCount(): number {
     return this.#refused.size;
   }
@@ -120,7 +120,7 @@ export class Backlog {
     return { kind: fits ? "added" : "widened", purges };
   }
 
-  /** The batch to send now, if any. The caller reports its outcome, or leaves it, before it asks for another. */
+  /** The batch to send now, if any. The caller reports its outcome, or leaves it, before it requests another. */
   next(now: EpochMillis): Batch | undefined {
     const due = [...this.#formed].filter(([, { dueAt }]) => dueAt <= now).map(([batch]) => batch);
     const wide = (): Batch | undefined => due.find(isWideBatch) ?? this.#form(this.#wide, now);

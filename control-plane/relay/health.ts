@@ -1,12 +1,12 @@
-// The relay's health check. Its answer has only numbers, because it needs no token. Its status is 200 even while the API
-// is unavailable: a supervisor that then restarted the relay, or sent it no requests, would only lose purges.
+// The relay's health check. Its response has only numbers, because it needs no token. Its status is 200 even while the
+// API is unavailable: a supervisor that then restarted the relay, or sent it no requests, would only lose purges.
 
 import type { RequestHead } from "./request-head.ts";
 
 /** Not `/` or `/health`, which may be pages: FOSHttpCache refreshes a page with a GET, and that must fail visibly. */
 export const HEALTH_PATH = "/healthz";
 
-/** The answer to a health check. */
+/** The response to a health check. */
 export interface Health {
   /** Purges that wait to be sent, or for their receipt. */
   readonly unsent: number;

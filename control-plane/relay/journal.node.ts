@@ -1,8 +1,8 @@
-// The relay's unsent purges on disk: a file with one line for each. New lines are appended, and synchronized before
-// their requests are answered. Sent lines stay until they are half of the file, which is then replaced in one step. So
-// a crash loses nothing that was answered, and at worst repeats some purges. All calls are synchronous, so no purge can
-// arrive while the file is being replaced. The file's modification time is set to the arrival of its oldest unsent purge:
-// a time in the lines would be damage to earlier releases.
+// The relay's unsent purges on disk: a file with one line for each. New lines are appended, and synchronized before the
+// relay responds to their requests. Sent lines stay until they are half of the file, which is then replaced in one
+// step. So a crash loses nothing that was acknowledged, and at worst repeats some purges. All calls are synchronous, so
+// no purge can arrive while the file is being replaced. The file's modification time is set to the arrival of its
+// oldest unsent purge: a time in the lines would be damage to earlier releases.
 
 import {
   closeSync,
@@ -34,7 +34,7 @@ const PARSERS: ReadonlyMap<string, (text: string) => ParsedScope> = new Map([
 
 /** The purges in a journal, and the number of lines that are none. Throws if an existing file cannot be read. */
 export function readJournal(file: string): { readonly purges: readonly Purge[]; readonly damaged: number } {
-  // A last line without an end was being written during a crash, so its request was not answered.
+  // A last line without an end was being written during a crash, so its request got no response.
   const lines = existsSync(file) ? readTextLeniently(file).split("\n").slice(0, -1) : [];
   const purges = lines.flatMap((line): Purge[] => {
     const [, severity, kind = "", value = ""] = /^(hard|soft) (\w+)(?: (\S+))?$/.exec(line) ?? [];

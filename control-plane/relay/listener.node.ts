@@ -1,5 +1,5 @@
-// The relay's socket: it passes each request on as soon as it has arrived, and writes the answers in order. A request
-// counts even if its client has already left, because most programs do not care about the answer.
+// The relay's socket: it passes each request on as soon as it has arrived, and writes the responses in order. A request
+// counts even if its client has already left, because most programs do not care about the response.
 
 import { once } from "node:events";
 import { STATUS_CODES } from "node:http";
@@ -68,14 +68,14 @@ function serve(socket: Socket, handle: Handler): void {
     const connection = request.kind === "head" ? request.head.connection : "close";
     answered = Promise.all([handle(request), answered]).then(([answer]) => {
       const isHead = request.kind === "head" && request.head.method === "HEAD";
-      // A client that reads no answers must not fill the memory with them.
+      // A client that reads no responses must not fill the memory with them.
       if (socket.writable && !socket.write(responseOf(answer, connection, isHead ? "head" : "whole"))) socket.pause();
     });
     if (connection === "close") end();
   };
   socket.setEncoding("latin1").setTimeout(IDLE_MILLIS, () => socket.destroy());
   socket.on("drain", () => socket.resume()).on("end", end);
-  // Only an answer is lost when a client resets its connection.
+  // Only a response is lost when a client resets its connection.
   socket.on("error", () => socket.destroy());
   socket.on("data", (text: string) => {
     if (received !== undefined) received += text;

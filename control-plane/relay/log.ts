@@ -1,5 +1,5 @@
-// The relay's log. Programs ignore the relay's answers, so the log is the only place where a failure shows. Lines quote
-// requests, so they are cut and made printable.
+// The relay's log. Programs ignore the relay's responses, so the log is the only place where a failure shows. Lines
+// quote requests, so they are cut and made printable.
 
 import { printable } from "../../config/runtime/text/printable.ts";
 import { someOf } from "../../config/runtime/text/wording.ts";

@@ -1,13 +1,13 @@
-// Decides what an answer of the control API means for a batch. A purge is given up only if the API itself refuses it.
-// Failures that concern every batch are waited out. Any other failure may be caused by one purge, such as a URL that a
-// firewall dislikes, so the batch is split until that purge is alone.
+// Decides what a response from the control API means for a batch. A purge is given up only if the API itself refuses
+// it. Failures that concern every batch are waited out. Any other failure may be caused by one purge, such as a URL
+// that a firewall dislikes, so the batch is split until that purge is alone.
 
 import type { Diversion } from "../client/cloudflare-access.ts";
 import type { Problem, Receipt } from "../client/messages.ts";
 import type { Batch } from "./backlog.ts";
 import type { Purge } from "./purge-forms.ts";
 
-/** An answer as far as it is read here. `diversion` explains one that is not the API's. */
+/** A response as far as it is read here. `diversion` explains one that is not the API's. */
 export interface ApiReply {
   readonly status: number;
   readonly json: unknown;
@@ -28,7 +28,7 @@ export const has = <Value = Record<string, unknown>>(
   ...members: readonly (string & keyof Value)[]
 ): json is Value => typeof json === "object" && json !== null && members.every((member) => member in json);
 
-/** Explains an answer that is not the API's. */
+/** Explains a response that is not the API's. */
 export const foreignDetailOf = ({ status, diversion }: ApiReply): string =>
   diversion ? `${diversion.summary} ${diversion.advice}` : `the answer (${status}) is not the control API's`;
 
@@ -36,7 +36,7 @@ export const foreignDetailOf = ({ status, diversion }: ApiReply): string =>
 export const detailOf = ({ detail, errors }: Problem): string =>
   [detail, ...(Array.isArray(errors) ? errors : []).slice(0, 1).map((error) => error?.detail)].join(": ");
 
-/** What to do with a batch after this answer. */
+/** What to do with a batch after this response. */
 export function outcomeOf(batch: Batch, reply: ApiReply): Outcome {
   const { status, json, diversion } = reply;
   if (status < 300 && has<Receipt>(json, "id", "state", "signature")) return { kind: "delivered", receipt: json };

@@ -44,7 +44,7 @@ const hard = (scopes: readonly Scope[]): Translation => ({
   ignored: [],
 });
 
-/** The purges that a request asks for, or why it is refused. */
+/** The purges that a request calls for, or why it is refused. */
 export function translate(head: RequestHead, sites: Sites): Translation {
   const { method, fields } = head;
   // Browsers add `Origin` to all of these methods, even if a page's own host name resolves to this machine.

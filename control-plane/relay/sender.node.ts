@@ -61,7 +61,7 @@ export class Sender {
 
   async #deliver(batch: Batch): Promise<void> {
     const { backlog, log, now, pause, signal } = this.#ports;
-    // A repetition with the same key is the same purge, in case that only the answer was lost.
+    // A repetition with the same key is the same purge, in case only the response was lost.
     const body = { ...bodyOf(batch), idempotencyKey: randomUUID() };
     const room = takeFrom(this.#bucket, RATE, now(), batch.length);
     if (room.kind === "refused") await pause(secondsUntil(room.bucket, RATE, batch.length) * 1000);
@@ -135,7 +135,7 @@ function bodyOf(batch: Batch): PurgeRequest {
   return { ...scopes, soft: severity === "soft", reason: "meridian relay" };
 }
 
-/** Says why an API has not answered. */
+/** Says why an API has not responded. */
 export function silenceOf(api: string, cause: unknown): string {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
   const fault = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;

@@ -21,13 +21,13 @@ export const probeOf = (sites: readonly string[]): PurgeRequest => ({
   ...(sites.length > 0 && { prefixes: sites.map(wholeSite) }),
 });
 
-/** The verdict if the API has not answered, for this reason. */
+/** The verdict if the API has not responded, for this reason. */
 export const unchecked = (reason: string): TokenVerdict => ({
   kind: "unchecked",
   text: `The token could not be checked. The relay keeps purges until the API accepts them. Reason: ${reason}`,
 });
 
-/** What the answer to `probeOf(sites)` says about the token. */
+/** What the response to `probeOf(sites)` says about the token. */
 export function verdictOf(sites: readonly string[], reply: ApiReply): TokenVerdict {
   const { status, json } = reply;
   if (status < 300 && has(json, "dryRun")) return { kind: "accepted" };

@@ -1,4 +1,4 @@
-// The two browsers as which `init` and `doctor` ask a site, to find out whether phones get other pages.
+// The two browsers that `init` and `doctor` imitate when they visit a site, to find out whether phones get other pages.
 // Both name the tool at their end, so that the site's owner can tell its requests in a log.
 
 const agentOf = (system: string, product: string): string =>

@@ -1,7 +1,7 @@
-// Describes connection faults by the code of the system, TLS or the HTTP client, and says whether anything may have
+// Describes connection errors by the code of the system, TLS or the HTTP client, and says whether anything may have
 // been sent. Used by commands and by the check of origins.
 
-/** A fault in words. `sent` is `nothing` if the connection failed or the request was never written. */
+/** An error in words. `sent` is `nothing` if the connection failed or the request was never written. */
 export interface ConnectionFault {
   /** A clause about the server: `its certificate is self-signed`. */
   readonly clause: string;
@@ -76,10 +76,11 @@ const FAULTS: ReadonlyMap<string, ConnectionFault> = new Map([
 ]);
 
 /**
- * The fault for a code (`CERT_HAS_EXPIRED`). An unknown code keeps the error's message, and may have sent something.
+ * The description of a code (`CERT_HAS_EXPIRED`). An unknown code keeps the error's message, and may have sent
+ * something.
  */
 export function connectionFault(code: string, detail: string): ConnectionFault {
-  // The client's own parser has no code for the answers of servers that speak another protocol.
+  // The client's own parser has no code for the responses of servers that speak another protocol.
   const known = FAULTS.get(code === "" && /expected HTTP\//i.test(detail) ? "HPE_INVALID_CONSTANT" : code);
   if (known !== undefined) return known;
   // OpenSSL's own codes, which all occur before a byte of the request is written.

@@ -27,7 +27,7 @@ export function parseSetCookie(line: string): ParsedCookie {
 export class CookieJar {
   readonly #cookies = new Map<string, { readonly value: string; readonly path: string; leftMillis: number }>();
 
-  /** Applies the `Set-Cookie` fields of a response to a request for `requestPath`. */
+  /** Applies the `Set-Cookie` headers of a response to a request for `requestPath`. */
   receive(lines: readonly string[], requestPath: string, now: EpochMillis): void {
     for (const { name, value, attributes } of lines.map(parseSetCookie)) {
       const maxAge = attributes.get("max-age");

@@ -1,5 +1,5 @@
 // Turns a page into a list of its elements with parse5, which follows the HTML standard as browsers do. So markup in a
-// comment, a script or a text area is no element. A page beyond the limits is judged by its beginning.
+// comment, a script or a text area is no element. A page beyond the limits is evaluated by its beginning.
 
 import { defaultTreeAdapter, parse, type DefaultTreeAdapterTypes as Tree } from "parse5";
 import { memoizedFor } from "../../config/runtime/memoized.ts";
@@ -8,7 +8,7 @@ import { htmlOf, type SeenResponse } from "./response.ts";
 /** Elements of a page that are read, and how deeply they may nest: the parser's time grows with their product. */
 const PAGE_ELEMENTS = 50_000;
 const PAGE_DEPTH = 512;
-/** How much of a link's or title's text is kept: enough for a label, and not the whole teaser of an article. */
+/** How much of a link's or title's text is retained: enough for a label, and not the whole teaser of an article. */
 const LABEL_CHARACTERS = 80;
 
 /** An element. Names are in lower case, and character references are decoded. */

@@ -1,5 +1,5 @@
-// Asks better-auth for which addresses it accepts logins. That library refuses every `Origin` but its base URL, and no
-// page shows that URL. The link of a password reset does: with a made-up token it changes nothing, and redirects to
+// Finds out from which addresses better-auth accepts logins. That library refuses every `Origin` but its base URL, and
+// no page shows that URL. The link of a password reset does: with a made-up token it changes nothing, and redirects to
 // the given address if that is trusted. A site without the library gets one GET.
 
 /** A GET without cookies to the site's server, with this `Host`. Undefined if there is no response. */
@@ -11,7 +11,7 @@ export type AskServer = (
 const resetLink = (target: string): string =>
   `/api/auth/reset-password/meridian?callbackURL=${encodeURIComponent(target)}`;
 
-/** The host of better-auth's base URL when it is asked for `host`. Undefined if the site has no better-auth. */
+/** The host of better-auth's base URL in requests for `host`. Undefined if the site has no better-auth. */
 export async function loginHostOf(ask: AskServer, host: string): Promise<string | undefined> {
   const alive = await ask("/api/auth/ok", host);
   if (alive?.status !== 200 || !/json/.test(alive.fields["content-type"] ?? "")) return undefined;
@@ -20,6 +20,6 @@ export async function loginHostOf(ask: AskServer, host: string): Promise<string 
   return target?.searchParams.get("error") === "INVALID_TOKEN" ? target.host : undefined;
 }
 
-/** Whether a site with better-auth refuses logins from `origin`, a scheme and a host, when it is asked for `host`. */
+/** Whether a site with better-auth refuses logins from `origin`, a scheme and a host, in requests for `host`. */
 export const refusesLoginsFrom = async (ask: AskServer, host: string, origin: string): Promise<boolean> =>
   (await ask(resetLink(origin), host))?.status === 403;

@@ -1,6 +1,6 @@
-// Finds what an origin does that is harmless without a CDN, and costs bandwidth, hits or right answers behind one.
-// `init` and `doctor` repeat a few of their requests with one header changed. Only a positive sign is a finding: an error,
-// a bot wall or a page that changes by itself is none. A timeout or a rate limit ends the search.
+// Finds what an origin does that is harmless without a CDN, and costs bandwidth, hits or correct responses behind one.
+// `init` and `doctor` repeat a few of their requests with one header changed. Only a positive sign is a finding: an
+// error, a bot wall or a page that changes by itself is none. A timeout or a rate limit ends the search.
 
 import { KiB } from "../../config/runtime/units.ts";
 import { via } from "../../edge/http/forwardable.ts";
@@ -96,7 +96,7 @@ async function offersMarkdown<Sample>(page: Sample, ask: Repeat<Sample>): Promis
   if (response === undefined) return false;
   const isText = response.status === 200 && /^text\/(?:(?:x-)?markdown|plain)$/.test(mediaTypeOf(response));
   const leadsToText = /\.mdx?$/.test(pathOnly(response.fields.location ?? ""));
-  // A bot wall may have begun to answer every request with a plain text.
+  // A bot wall may have begun to respond to every request with a plain text.
   return (isText || leadsToText) && isPage(await ask(page, {}));
 }
 

@@ -45,7 +45,7 @@ export const sentAt = ({ fields }: SeenResponse): EpochMillis => parseHttpDate(f
 export const cookieNamesOf = (response: SeenResponse): readonly string[] =>
   cookiesSetBy(fieldsOf(response), sentAt(response));
 
-/** The request headers in `Vary`, in lower case; `*` if the response answers no other request. */
+/** The request headers in `Vary`, in lower case; `*` if the response can serve no other request. */
 export function variesBy(response: SeenResponse): readonly string[] {
   const vary = varyOf(fieldsOf(response));
   return vary.kind === "fields" ? vary.names : ["*"];
@@ -76,7 +76,7 @@ export function redirectTarget(response: SeenResponse | undefined, base: URL): U
 export const hostsIn = (text: string): string[] =>
   [...text.matchAll(/\/\\?\/((?:[\w.-]*\w|\[[\d:a-f]+\])(?::\d+)?)/gi)].map(([, host = ""]) => host.toLowerCase());
 
-/** Whether a rate limit or a waiting room has answered, which says nothing about the page. */
+/** Whether a rate limit or a waiting room has responded, which says nothing about the page. */
 export const isThrottled = ({ status, fields }: SeenResponse): boolean =>
   status === 429 || (status === 503 && /http_request_denied/.test(fields["proxy-status"] ?? ""));
 

@@ -17,7 +17,7 @@ export const isThroughCloudflare = ({ fields }: Head): boolean => fields["cf-ray
 export const isFromZoneCache = ({ fields }: Head): boolean =>
   /^(?:hit|miss|expired|stale|updating|revalidated)$/i.test(fields["cf-cache-status"] ?? "");
 
-/** Whether Cloudflare has answered with a challenge, instead of the server. */
+/** Whether Cloudflare has responded with a challenge, instead of the server. */
 export const isChallenged = ({ fields }: Head): boolean => isChallenge((name) => fields[name]);
 
 /** The default Browser Cache TTL. It replaces a shorter lifetime, or none. Other values look like a server's own. */

@@ -54,7 +54,7 @@ async function setClock(cluster: Cluster, region: RegionId, to: string, quietUnt
     if (state === "restarting") continue;
     const query = new URLSearchParams({ to, when: performance.now() < quietUntil ? "quiet" : "now", mac });
     const url = `http://127.0.0.1:${ports.control}${ADVANCE_PATH}?${query}`;
-    // Without an answer the process has just ended, and its state is about to show that.
+    // Without a response the process has just ended, and its state is about to show that.
     const answer = await fetch(url, { method: "POST" }).catch(() => undefined);
     await answer?.body?.cancel();
     if (answer === undefined || answer.status === 409) continue;

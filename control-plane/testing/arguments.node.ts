@@ -1,7 +1,7 @@
 // Checks what a test gives to the methods of `meridian/test`, but for a purge (test-purge.ts) and the values of options
-// that the launcher judges. Tests are often plain JavaScript, so no type is trusted. Each error names the method, the
-// value and a right one. An option that is unknown, and no misspelling, only warns: like `fetch`, the methods may be given
-// an object that has more members, such as a row of a table of cases.
+// that the launcher checks. Tests are often plain JavaScript, so no type is trusted. Each error names the method, the
+// value and a right one. An option that is unknown, and no misspelling, only warns: like `fetch`, the methods may be
+// given an object that has more members, such as a row of a table of cases.
 
 import { inspect } from "node:util";
 import { isSlip } from "../../config/runtime/text/slip.ts";

@@ -17,9 +17,9 @@ export interface CacheReport {
   /** For how long the cached response is still fresh. */
   readonly ttlSeconds: number | undefined;
   readonly region: string | undefined;
-  /** The origin that answered, if it is not the route's own or that has replicas. */
+  /** The origin that responded, if it is not the route's own or that has replicas. */
   readonly origin?: string;
-  /** Why the primary answered and no replica, such as `purged`. */
+  /** Why the primary responded instead of a replica, such as `purged`. */
   readonly whyPrimary?: string;
 }
 

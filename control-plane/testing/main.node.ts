@@ -24,7 +24,7 @@ interface Run extends TestRun {
 }
 let run: Run | undefined;
 
-/** The calls of the test's stubs that it has not answered yet. */
+/** The calls of the test's stubs that the test has not responded to yet. */
 const stubCalls = new Map<number, (outcome: StubReply["outcome"]) => void>();
 let lastCall = 0;
 

@@ -38,7 +38,7 @@ export async function purgeWithout(
   const isDone = ({ region, state }: RegionReceipt): boolean =>
     lost.includes(region) || state === "applied" || state === "complete";
   await awaitRegions(cluster, id, isDone, purge.timeoutSeconds);
-  // The same key makes no second purge. The answer has the present receipt, with its warnings and its refill.
+  // The same key makes no second purge. The response has the present receipt, with its warnings and its refill.
   return clientOf(cluster).purge({ ...request, ...(refill !== undefined && { refill }), wait: "accepted" });
 }
 

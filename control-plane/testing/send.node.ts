@@ -31,7 +31,7 @@ export async function send(door: string, request: Request): Promise<Response> {
   const body = request.body === null ? undefined : Buffer.from(await request.arrayBuffer());
   const headers = {
     ...BROWSER_HEADERS,
-    // Browsers ask for ranges without an encoding (Fetch Standard, "HTTP-network-or-cache fetch").
+    // Browsers request ranges without an encoding (Fetch Standard, "HTTP-network-or-cache fetch").
     ...(request.headers.has("range") && { "accept-encoding": "identity" }),
     ...(body !== undefined && { "content-length": body.byteLength }),
     // The door's own address has no https, so a route must not redirect it there.

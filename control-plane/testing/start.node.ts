@@ -1,4 +1,4 @@
-// Starts a local run for a team's tests: on free ports, without distances, and with endless patience
+// Starts a local run for a team's tests: on free ports, without distances, and without timeouts
 // (config/runtime/time/waits.ts). Options that cannot be used are refused before anything starts.
 
 import { existsSync } from "node:fs";
@@ -127,7 +127,7 @@ const defaultsFor = (origin: string): ConfigInput => ({
   routes: [{ name: "all", origin: "site" }],
 });
 
-/** What `meridian up` would say besides its steps, such as that the origin does not answer. */
+/** What `meridian up` would say besides its steps, such as that the origin does not respond. */
 function report(event: LaunchEvent): void {
   if (event.kind !== "step") process.stderr.write(`meridian: ${printable(event.text)}\n`);
 }

@@ -1,5 +1,5 @@
-// Turns what a test gives to `cdn.purge` into a request for the control API. Tests are often plain JavaScript, so no type
-// is trusted. The API judges the values themselves, and its errors name their places.
+// Turns what a test gives to `cdn.purge` into a request for the control API. Tests are often plain JavaScript, so no
+// type is trusted. The API checks the values themselves, and its errors name their places.
 
 import type { PurgeRequest } from "../client/messages.ts";
 

@@ -238,7 +238,7 @@ async function follow(
   first: ConfigState,
   settings?: WrittenSettings,
 ): Promise<CommandResult | FailedAnswer> {
-  // The end of a trial writes no version. The region that tried one may still report that trial.
+  // Ending a canary writes no version. The canary's region may still report the canary.
   const wanted = first.written ?? first.version;
   let said = "";
   const answer = await awaitRollout(client, first, (changing) => {

@@ -1,6 +1,6 @@
 // `meridian explain URL`: whether a URL is cached, and why not. `--live` adds what each region has stored, and
 // `--verbose` the request's way and the route's rules. Instead of a URL it takes the id of a recent request, and shows
-// how that was answered. It calls the API, which asks no origin and stores nothing for it.
+// how that request was served. It calls the API, which contacts no origin and stores nothing for it.
 
 import type { Command } from "commander";
 import { ASK_THE_ADVISOR } from "../../../config/runtime/explain/causes.ts";
@@ -115,8 +115,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
 const COLUMNS = ["REGION", "ROLE", "STATUS", "OUTCOME", right("AGE"), "TIME PER TIER", "MISS CAUSE"] as const;
 
 /**
- * Formats how a recent request was answered: a row for each tier that took part, and what to do if the cache was
- * missed.
+ * Formats how a recent request was served: a row for each tier that took part, and what to do if the cache was missed.
  */
 function tracedText({ method, url, route, responses, advice }: TracedRequest, terminal: Terminal): string {
   const { colours } = terminal;

@@ -26,7 +26,7 @@ interface RegionCommandOptions {
   readonly json?: boolean;
 }
 
-/** A call to the launcher, and where its answer is printed. */
+/** A call to the launcher, and where its response is printed. */
 type LocalCommand = RegionCommandOptions & { readonly terminal: Terminal };
 
 /** Changes of one region of the local run, by the last part of their path at the launcher's endpoint. */

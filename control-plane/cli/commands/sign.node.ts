@@ -1,7 +1,7 @@
 // `meridian sign URL`: signs a URL, or a whole folder, for a route with `signed` (format:
-// config/runtime/url/signed-url.ts). It asks no server and reads no configuration: the secret comes from the environment,
-// under the name that the configuration uses, so that it does not appear in the shell's history. It prints the URL, or
-// with --cookie the cookie's value.
+// config/runtime/url/signed-url.ts). It contacts no server and reads no configuration: the secret comes from the
+// environment, under the name that the configuration uses, so that it does not appear in the shell's history. It prints
+// the URL, or with --cookie the cookie's value.
 
 import { createHmac } from "node:crypto";
 import { type Command, InvalidArgumentError } from "commander";

@@ -1,5 +1,6 @@
 // `meridian token`: creates, lists, rotates and revokes API tokens at run time, here or deployed, through the control
-// API. With `--print-record`, `create` makes a record for the deployment's secret API_TOKENS instead, and asks nobody.
+// API. With `--print-record`, `create` makes a record for the deployment's secret API_TOKENS instead, and sends no
+// request.
 
 import { createHash } from "node:crypto";
 import { type Command, Option } from "commander";

@@ -33,7 +33,10 @@ export function differencesText(version: string, found: readonly Difference[], {
   return [...lines, ...(more > 0 ? [`${more} more differences: --json lists all.`] : [])].join("\n");
 }
 
-/** A line for each kind of setting that a file has, and that no version changes. `redeploy`: a trial's command. */
+/**
+ * A line for each kind of setting that a file has, and that no version changes. `redeploy`: the command that deploys a
+ * trial again.
+ */
 export function unappliedText({ needsDeployment, notCompared }: Unapplied, redeploy?: string): string[] {
   const remedy = redeploy === undefined ? "a deployment, or a restart of the local run." : `a new trial:  ${redeploy}`;
   return [

@@ -5,7 +5,7 @@ import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import type { regionSchema } from "../../api/schemas.ts";
 
-/** A region in an answer of the control API. */
+/** A region in a response of the control API. */
 export type AnsweredRegion = z.output<typeof regionSchema>;
 
 export const weightsIn = ({ ring, shards }: AnsweredRegion): readonly number[] => ring?.weights ?? weightsOf(shards);

@@ -15,7 +15,7 @@ export interface TargetFault {
   readonly exit: ExitCode;
 }
 
-/** The fault of `url`, from the first probe that failed. */
+/** Describes why `url` failed, from the first probe that failed. */
 export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFault {
   const { status, location, fault, limit } = failure;
   if (limit !== undefined)

@@ -111,7 +111,7 @@ function deliver(array $scopes, string $wait): void {
     wp_schedule_single_event(time() + MINUTE_IN_SECONDS, $retry);
 }
 
-/** The purge is hard: WordPress would answer 304 for a feed that still has a withdrawn post. */
+/** The purge is hard: WordPress would return 304 for a feed that still has a withdrawn post. */
 function send(array $scopes, string $wait) {
     $access = defined('MERIDIAN_ACCESS_CLIENT_ID') && defined('MERIDIAN_ACCESS_CLIENT_SECRET')
         ? ['CF-Access-Client-Id' => MERIDIAN_ACCESS_CLIENT_ID, 'CF-Access-Client-Secret' => MERIDIAN_ACCESS_CLIENT_SECRET]

@@ -37,7 +37,8 @@ export function questionDialog({ question }: PageState, controls: PageControls):
   if (question === undefined) return false;
   const { title, text, yes } = wordingOf(question);
   const agree = (close: () => void): void => {
-    // Close first: the browser returns the focus to the button that opened it, which the answer then relabels.
+    // Close the dialog first: the browser returns the focus to the button that opened it, which the action then
+    // relabels.
     close();
     if (question.kind === "purge-everything") controls.purge();
     else controls.setDrained(question.region, question.kind === "drain");

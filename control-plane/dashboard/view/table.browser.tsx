@@ -81,7 +81,7 @@ export const withDot = (text: string, remark?: string): JSX.Element => (
   </>
 );
 
-/** What to show for an answer: its value, why there is none, or that it is awaited. */
+/** What to show for a response: its value, why there is none, or that it is awaited. */
 export function answered<Value>(
   answer: PageAnswer<Value> | undefined,
   show: (value: Value) => JSX.Element,

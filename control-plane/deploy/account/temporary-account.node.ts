@@ -1,6 +1,7 @@
 // wrangler's temporary account, which needs no login and which Cloudflare deletes after an hour. Only wrangler creates
-// one, because that accepts Cloudflare's terms. It has no command that prints the account's token, so this reads the file
-// in which it keeps the account. The account may have the user's other Workers, and a trial must look before it uploads.
+// one, because that accepts Cloudflare's terms. It has no command that prints the account's token, so this reads the
+// file in which it stores the account. The account may have the user's other Workers, and a trial must look before it
+// uploads.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +30,10 @@ export function keptTemporaryAccount(): TemporaryAccount | undefined {
   return { id: kept.account.id, call, claimUrl: kept.claim.url };
 }
 
-/** Lets wrangler ask for the terms, and create or reuse an account. Returns it, or the lines that say why there is none. */
+/**
+ * Lets wrangler ask the user to accept the terms, and create or reuse an account. Returns the account, or the lines
+ * that say why there is none.
+ */
 export async function openTemporaryAccount(): Promise<TemporaryAccount | readonly string[]> {
   // Any command that needs an account creates it. This one changes nothing, and prints least.
   const words = ["kv", "namespace", "list", "--temporary", "--env", ""];

@@ -1,5 +1,5 @@
-// Checks several hosts at once, and reports each result. arrival.ts judges a host. The first host that is wrong
-// ends the check, because its visitors must not wait for the others' two minutes.
+// Checks several hosts at once, and reports each result. arrival.ts evaluates a host. The first host that is wrong ends
+// the check, because its visitors must not wait for the others' two minutes.
 
 import { type ArrivalPorts, type HostTarget, type SoughtDeployment, verdictOn } from "./arrival.ts";
 
@@ -14,7 +14,7 @@ export interface Arrivals {
   readonly reached: readonly HostTarget[];
 }
 
-/** The fault of a run that has got a signal. */
+/** The error of a run that has received a signal. */
 export const INTERRUPTED = "The command was interrupted.";
 
 /** Checks these targets until `interrupt`. `portsFor` gives ports that end with a signal. */

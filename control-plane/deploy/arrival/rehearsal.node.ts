@@ -1,6 +1,7 @@
-// What `deploy` asks of the control API before it takes a site's traffic: a purge of what Meridian has cached for those
-// hosts earlier, and their first pages, fetched as for a visitor. The run has a token of its own for that, which is never
-// shown or stored, so any machine that may deploy can do it. The token can only purge and prefetch, for an hour.
+// What `deploy` requests from the control API before it takes a site's traffic: a purge of what Meridian has cached for
+// those hosts earlier, and their first pages, fetched as for a visitor. The run has a token of its own for that, which
+// is never shown or stored, so any machine that may deploy can do it. The token can only purge and prefetch, for an
+// hour.
 
 import { RUN_TOKEN_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";

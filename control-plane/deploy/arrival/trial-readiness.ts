@@ -73,7 +73,7 @@ async function steadyFinding(trial: SoughtTrial, ports: TrialPorts): Promise<Fin
   return first;
 }
 
-/** One round: asks both hosts for their version, and then the site for its first page. */
+/** One round: queries both hosts for their version, and then requests the site's first page. */
 async function checkOnce({ site, control, version }: SoughtTrial, ask: AskHost): Promise<Finding | undefined> {
   for (const url of [site, control]) {
     const response = await ask(`${url}/`, { [DEPLOYMENT_FIELD]: version });
@@ -86,12 +86,12 @@ async function checkOnce({ site, control, version }: SoughtTrial, ask: AskHost):
   return cause === undefined ? undefined : { kind: "broken", cause: `${site}: ${cause}` };
 }
 
-/** Reports a hit, unless Cloudflare has answered one of the requests in the trial's place. */
+/** Reports a hit, unless Cloudflare has responded to one of the requests in the trial's place. */
 async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (TrialReadiness & { kind: "ready" })> {
   let finding: Finding | undefined;
   const visit: HitPorts["visit"] = async (url, headers) => {
     const response = await ports.visit(url, headers);
-    // Cloudflare always answers this path itself, and the report explains a limit or a slow file.
+    // Cloudflare always serves this path itself, and the report explains a limit or a slow file.
     if (url.pathname.startsWith("/cdn-cgi/")) return response;
     if (!("status" in response)) {
       if (response.sent === "nothing") finding = findingIn(site, { code: response.code, fault: response });

@@ -107,13 +107,13 @@ function checkControlHost(settings: PlatformSettings, { routes, controlHost, wor
     const detail = `is not set: ${settings.environment} has no control API, so nothing can be purged there; give it a host of its own, and a route for that`;
     return [warning(variable, detail)];
   }
-  // Without a file, or with routes that are kept in the dashboard, there is nothing to compare.
+  // Without a file, or with routes that are managed in the dashboard, there is nothing to compare.
   if (routes.length === 0 && (settings.name === undefined || settings.workers_dev === false)) return [];
   const detail = `${controlHost} has no route, so nothing could be purged: add { pattern = "${controlHost}", custom_domain = true } to routes in ${fileOf(settings)}`;
   return [(routes.length === 0 ? warning : error)(place, detail)];
 }
 
-/** A host without a route in the configuration would answer every request with 404. */
+/** A host without a route in the configuration would respond to every request with 404. */
 function checkSites(settings: PlatformSettings, config: Config, { routes, controlHost }: Entrances): Finding[] {
   const sites = siteRoutes(routes, controlHost);
   const isServed = (site: PublicRoute): boolean => {
@@ -141,7 +141,7 @@ function checkSites(settings: PlatformSettings, config: Config, { routes, contro
 
 /**
  * The origin whose pages a host gets only because a route is for all hosts. Undefined if the configuration names the
- * host, or the server is asked under that name.
+ * host, or the server is contacted under that name.
  */
 export function borrowedOrigin(host: string, { routes, origins, aliases }: Config): string | undefined {
   const general = routes.findLast(({ match }) => match.hosts === undefined);

@@ -1,6 +1,6 @@
 // Says whether a deployment needs a purge because its `fetchOrigin` differs from the one that filled the cache. Each
-// version with a hook carries its digest in a variable, so the answer is the same on every machine and after a rollback.
-// It cannot see a secret's new value, or the hook of a version that wrangler has uploaded by itself.
+// version with a hook carries its digest in a variable, so the result is the same on every machine and after a
+// rollback. It cannot see a secret's new value, or the hook of a version that wrangler has uploaded by itself.
 
 import * as z from "zod";
 import { HOOK_VARIABLE } from "../../../config/deployment/deployment-check.ts";

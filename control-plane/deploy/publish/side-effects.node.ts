@@ -1,4 +1,4 @@
-// Finds what `wrangler deploy` would change although nobody has asked for it. Without a person to ask, it replaces the
+// Finds what `wrangler deploy` would change although nobody has requested it. Without a person to ask, it replaces the
 // DNS record or another Worker's domain for a custom domain (its `publishCustomDomains`). Without routes, it turns the
 // workers.dev name on (its `getSubdomainValues`). No option prevents either, so `deploy` stops before the upload.
 // Nothing here changes the account.
@@ -17,7 +17,7 @@ const changesShape = z.object({
 });
 
 /**
- * Why custom domains that `hosts` says too little about cannot be set unattended; no lines if they can. It asks for the
+ * Why custom domains that `hosts` says too little about cannot be set unattended; no lines if they can. It requests the
  * preview that wrangler shows to a person, which may need a Worker that exists.
  */
 export async function whyDomainsAreUnsafe(
@@ -52,7 +52,7 @@ export async function whyDomainsAreUnsafe(
 
 const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullish() }) });
 
-/** The refusal if a Worker that is deployed would get a workers.dev name which wrangler.toml does not ask for. */
+/** The refusal if a Worker that is deployed would get a workers.dev name which wrangler.toml does not enable. */
 export async function whyWorkersDevOpens(
   { id, call }: Account,
   settings: PlatformSettings,

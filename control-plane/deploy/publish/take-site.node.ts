@@ -44,7 +44,7 @@ export interface Taking {
   /** Those of the held routes. */
   readonly targets: readonly HostTarget[];
   readonly sought: SoughtDeployment;
-  /** Absent if there is no control API that this machine may ask. */
+  /** Absent if there is no control API that this machine may call. */
   readonly rehearsal: Rehearsal | undefined;
   readonly interrupt: AbortSignal;
 }
@@ -61,7 +61,7 @@ export interface TakingPorts {
   ) => Promise<"set" | "failed">;
 }
 
-/** The check's result. After a fault, `state` says who serves the site now. */
+/** The check's result. After a failure, `state` says who serves the site now. */
 export interface Taken extends Arrivals {
   readonly state: readonly string[];
 }

@@ -43,7 +43,7 @@ export async function upload(
   }
 }
 
-/** The user's CI may have asked wrangler for these records too. */
+/** The user's CI may have requested these records from wrangler too. */
 function passOn(output: string): void {
   const { WRANGLER_OUTPUT_FILE_PATH: path, WRANGLER_OUTPUT_FILE_DIRECTORY: folder } = process.env;
   const file = path || (folder && join(folder, `wrangler-output-${Date.now()}.json`));

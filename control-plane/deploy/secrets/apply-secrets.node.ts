@@ -1,7 +1,8 @@
 // Makes a changed secret reach the regions at once. `wrangler secret` deploys a new version without a strategy for
-// Durable Objects, so busy ones keep the old secrets for 300 seconds (Cloudflare's documents, "Durable Objects code updates").
-// This deploys that version again with `immediate`, by the call of `wrangler versions deploy`. It uploads no local file.
-// **Only a version that has become live meanwhile is deployed**, so an outdated answer cannot restore the old secret.
+// Durable Objects, so busy ones keep the old secrets for 300 seconds (Cloudflare's documents, "Durable Objects code
+// updates"). This deploys that version again with `immediate`, by the call of `wrangler versions deploy`. It uploads no
+// local file. **Only a version that has become live meanwhile is deployed**, so an outdated response cannot restore the
+// old secret.
 
 import * as z from "zod";
 import { environmentOption, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";

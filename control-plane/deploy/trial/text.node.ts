@@ -21,7 +21,7 @@ export function describeTrial(config: Config): string[] {
   ];
 }
 
-/** What `--temporary` adds. wrangler asks for the terms itself only if its output is a terminal. */
+/** What `--temporary` adds. wrangler itself asks the user to accept the terms only if its output is a terminal. */
 export const TEMPORARY_NOTES: readonly string[] = [
   "--temporary is experimental. Cloudflare deletes the account after an hour.",
   "By using it, you accept Cloudflare's terms and privacy policy: https://www.cloudflare.com/terms/",

@@ -1,7 +1,7 @@
 // How a URL's responses through Meridian differ from the origin's own, and which setting mends that. A difference
-// counts only in something that the origin answers alike before and after the visits through Meridian. Changes that the
-// route's actions ask for are no differences. Of status, redirect, type, language and content only the first difference
-// is reported, because the later ones follow from it.
+// counts only in something that the origin returns unchanged before and after the visits through Meridian. Changes that
+// the route's actions make do not count as differences. Of status, redirect, type, language and content only the first
+// difference is reported, because the later ones follow from it.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { isImage } from "../../../edge/request/image-url.ts";
@@ -23,7 +23,7 @@ import {
 
 const VISITORS = [0, 1] as const;
 
-/** Whether both sides have answered all visits, and with the page itself. */
+/** Whether both sides have responded to all visits, and with the page itself. */
 export const isComparable = ({ direct, through, faults }: ObservedUrl): boolean =>
   (faults.direct ?? faults.through) === undefined &&
   direct[0].length > 0 &&

@@ -1,4 +1,4 @@
-// Names the request header by which an origin chooses its response. The evidence is the origin's own answers to
+// Names the request header by which an origin chooses its response. The evidence is the origin's own responses to
 // requests that differ in one header. A header that the origin or the route already declares is never blamed.
 
 import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";

@@ -1,4 +1,4 @@
-// Finds responses that stay in the cache for hours although their URLs can change. No comparison shows this fault
+// Finds responses that stay in the cache for hours although their URLs can change. No comparison shows this problem
 // before it happens: an edit, a deletion or a page that becomes private goes unseen until somebody purges.
 
 import { configSchema } from "../../../config/schema/schema.ts";
@@ -13,7 +13,7 @@ import type { ObservedUrl } from "./observation.ts";
 
 const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
 
-/** The TTL in seconds that the route gives the origin's response; 0 if the origin was not asked. */
+/** The TTL in seconds that the route gives the origin's response; 0 if the origin was not contacted. */
 function givenSeconds({ url, plan, direct }: ObservedUrl): number {
   const last = direct[0].at(-1);
   if (last === undefined) return 0;
@@ -24,7 +24,7 @@ function givenSeconds({ url, plan, direct }: ObservedUrl): number {
   return Math.min(freshFor / 1000, RETENTION_SECONDS);
 }
 
-/** For how many seconds Meridian answers with a response that would stay old for long; otherwise 0. */
+/** For how many seconds Meridian serves a response that would stay old for long; otherwise 0. */
 function lifetimeOf(observed: ObservedUrl): number {
   const { url, plan, through } = observed;
   const last = through[0].at(-1);

@@ -1,6 +1,7 @@
-// Judges what a logged-in user, the first visitor, and a guest got. The origin's own responses show which words belong
-// to one of the two. Through Meridian, the user must get the user's words, and the guest must not. A result never quotes
-// a response, because that may be private. A cookie that changes no page proves nothing, and is reported as such.
+// Checks what a logged-in user, the first visitor, and a guest got. The origin's own responses show which words belong
+// to one of the two. Through Meridian, the user must get the user's words, and the guest must not. A result never
+// quotes a response, because that may be private. A cookie that changes no page proves nothing, and is reported as
+// such.
 
 import { anyOf } from "../../../edge/route/match-route.ts";
 import { mediaTypeOf, pathAndQuery, type SeenResponse } from "../../site/response.ts";

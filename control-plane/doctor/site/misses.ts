@@ -32,7 +32,7 @@ export function missCauseOf(response: SeenResponse): string | undefined {
 function lastCauses({ through }: ObservedUrl): string[] {
   const causes = through.flatMap((visits) => {
     const last = visits.at(-1);
-    // Errors are reported as such, and the edge's own answers are no misses.
+    // Errors are reported as such, and the edge's own responses are not misses.
     if (last === undefined || last.status >= 400 || last.fields["cache-status"] === undefined) return [];
     const cause = missCauseOf(last);
     // A fill may end when its only client stops reading.
@@ -54,7 +54,7 @@ export function isMissingHeader(observed: ObservedUrl): boolean {
   return causes.some((cause) => needsHeader(cause) || (guestsDiffer && isAdvised(cause)));
 }
 
-/** Whether the origin has answered two equal requests with different bodies. */
+/** Whether the origin has returned different bodies for two equal requests. */
 export function changesByItself({ direct }: ObservedUrl): boolean {
   const cookiesOf = (visit: SeenVisit | undefined): string => JSON.stringify([...(visit?.cookies ?? [])]);
   return direct.some((visits) => {

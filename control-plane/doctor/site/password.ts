@@ -1,5 +1,5 @@
 // The password with which the doctor's visitors pass `actions.password`. It comes from an environment variable.
-// Invariant: the configuration file names that variable, so a remote API cannot ask for any other.
+// Invariant: the configuration file names that variable, so a remote API cannot select any other.
 
 import { coversHost } from "../../../config/deployment/public-routes.ts";
 import type { Config } from "../../../config/schema/schema.ts";

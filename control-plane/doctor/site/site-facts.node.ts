@@ -1,6 +1,6 @@
-// Collects the facts that `meridian doctor` checks about a site: it finds the site's address, and requests some pages
-// both through the running CDN and directly from the origin (walk.ts). Routes and origins come from the control API,
-// because the configuration file may differ from what runs. But a remote API must not be able to direct secrets
+// Collects the information that `meridian doctor` checks about a site: it finds the site's address, and requests some
+// pages both through the running CDN and directly from the origin (walk.ts). Routes and origins come from the control
+// API, because the configuration file may differ from what runs. But a remote API must not be able to direct secrets
 // elsewhere. So a secret from an environment variable goes only to an origin for which the file or `meridian up` names
 // it, and a logged-in user's cookie only to an origin that one of them names.
 

@@ -9,7 +9,7 @@ const MAX_FIELDS = 7;
 /** The doctor's guests send these anyway, or they tell an origin nothing. */
 const OF_BROWSERS = /^(?:sec-.*|accept(?:-language)?|user-agent|origin|priority|dnt|upgrade-insecure-requests)$/;
 
-/** The fields for `url`, from the advice of a running CDN. */
+/** The headers for `url`, from the advice of a running CDN. */
 export function visitorFieldsFor(url: URL, advice: readonly Advice[]): Readonly<Record<string, string>> {
   const likely = new Map([
     ["content-type", "application/json"],

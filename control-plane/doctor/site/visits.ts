@@ -87,12 +87,15 @@ const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
   ["User-Agent", FILL_AGENT],
 ];
 
-/** What two guests see. If Meridian differs or cannot share the response, the origin is asked which header it reads. */
+/**
+ * What two guests see. If Meridian differs or cannot share the response, further requests find out which header the
+ * origin reads.
+ */
 export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
   const { observed, play } = visitsTo(step, guests, ports);
   await play(ROUNDS);
   for (let round = 0; round < LEARNING_ROUNDS && isBeingCompared(observed); round++) await play(["through"]);
-  // The origin is asked again last, in case it has changed meanwhile.
+  // The origin is contacted again last, in case it has changed meanwhile.
   await play(["direct"]);
   // Meridian would be compared with itself.
   if (observed.direct.flat().some(({ fields }) => "meridian-request-id" in fields)) {
@@ -104,7 +107,7 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   const usual = requestOf(observed, guests[0], "direct", ports);
   const varied: VariedResponse[] = [];
   const ofVisitors = Object.keys(step.plan.visitorFields ?? {}).map((name) => [name] as const);
-  // An API such as CouchDB's answers browsers and fills alike, and differently only if a client asks for JSON.
+  // An API such as CouchDB's responds alike to browsers and fills, and differently only if a client requests JSON.
   const isData = step.destination === "document" && observed.direct[0].every((visit) => htmlOf(visit) === "");
   const ofScripts = isData && isMissingHeader(observed) ? [["Accept", "application/json"] as const] : [];
   for (const [header, value] of [...VARIATIONS, ...ofScripts, ...ofVisitors]) {

@@ -4,8 +4,8 @@
 //
 // **Decided: parts of a run are compared, not single times.** A busy moment of a machine or network makes many times in
 // a row slow. Tests and bootstraps that treat these as independent take the moment for a change. So a run is divided
-// into at least twelve parts in the order of the answers, and each part's percentile is one value: a busy moment is in
-// one or two of them.
+// into at least twelve parts in the order of the responses, and each part's percentile is one value: a busy moment is
+// in one or two of them.
 
 import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
 import { minIncrease, quantile, type TimePair } from "./quantiles.ts";

@@ -15,7 +15,7 @@ export interface SlowdownLimit {
 
 /**
  * Reads `[KIND:]pNN+N%` or `[KIND:]pNN+Nms`; undefined if it is neither. Without a kind it applies to cold and warm
- * answers.
+ * responses.
  */
 export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
   const match = /^(?:(cold|warm|first|direct):)?p(50|90|99)>?\+(\d{1,4}(?:\.\d{1,3})?)(%|ms)$/.exec(
@@ -44,7 +44,7 @@ export const exceeding = (comparison: RunComparison, limit: SlowdownLimit): Quan
 
 /**
  * Whether a limit was checked in every series of the earlier run that it is for. It was not if this run has other
- * places, no answers or too few. Without this, a build would pass because nothing was compared.
+ * places, no responses or too few. Without this, a build would pass because nothing was compared.
  */
 export function isChecked(comparison: RunComparison, limit: SlowdownLimit): boolean {
   const concerned = concernedBy(comparison, limit);

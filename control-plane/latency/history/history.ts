@@ -30,7 +30,7 @@ const pastRun = z.object({
 /** One run in the history. Times are milliseconds. */
 export type PastRun = z.output<typeof pastRun>;
 
-/** A report's line in the history, without the line's end. Series without an answer are left out. */
+/** A report's line in the history, without the line's end. Series without a successful response are left out. */
 export function historyLine({ v, startedAt, url, perSecond, clients, places }: LatencyReport): string {
   const run: PastRun = {
     v,

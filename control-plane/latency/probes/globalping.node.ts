@@ -14,11 +14,11 @@ import type { ProbePlace } from "../places.ts";
 import type { LatencyReport } from "../report.ts";
 import { Collector, type ProbeResult } from "../summary.ts";
 
-/** How long a measurement may take: probes have up to 30 s, and the API asks for at least 10 s more. */
+/** How long a measurement may take: probes have up to 30 s, and the API requires at least 10 s more. */
 const GLOBALPING_MILLIS = 60_000;
-/** The pause that the API asks for between an answer and the next request for the same measurement. */
+/** The pause that the API requires between a response and the next request for the same measurement. */
 const GLOBALPING_PAUSE_MILLIS = 500;
-/** The largest answer: 50 results with 10 KB of body and their fields, several times over. */
+/** The largest response: 50 results with 10 KB of body and their headers, several times over. */
 const GLOBALPING_BYTES = 8 * MiB;
 
 /** An HTTP measurement. `locations` can be an earlier measurement's id: then the same probes are used. */
@@ -34,10 +34,10 @@ const measurementRequest = (url: URL, locations: string | readonly { country: st
   },
 });
 
-/** The answer to a new measurement (202). */
+/** The response to a new measurement (202). */
 const createdMeasurement = z.object({ id: z.string().regex(/^[\w-]{1,64}$/), probesCount: z.number() });
 
-/** The answer to one that was refused. Only `params` says which fields are invalid, and why. */
+/** The response to a measurement that was refused. Only `params` says which fields are invalid, and why. */
 const measurementProblem = z.object({
   error: z.object({ type: z.string(), message: z.string(), params: z.record(z.string(), z.unknown()).optional() }),
 });
@@ -104,10 +104,10 @@ export interface GlobalpingOptions {
   readonly clock: LoadClock;
 }
 
-/** Why there is no report, in words for the user: the API refuses, does not answer, or takes too long. */
+/** Why there is no report, in words for the user: the API refuses, does not respond, or takes too long. */
 class GlobalpingRefusal extends Error {}
 
-/** Measures, or says why not. Never rejects for a fault of the network or the API. */
+/** Measures, or says why not. Never rejects for a failure of the network or the API. */
 export async function measureByGlobalping(
   options: GlobalpingOptions,
 ): Promise<
@@ -165,7 +165,7 @@ class GlobalpingClient {
     return (await this.#ask("POST", "/v1/measurements", createdMeasurement, body)).id;
   }
 
-  /** Waits for the results. The API asks for half a second between an answer and the next request. */
+  /** Waits for the results. The API requires half a second between a response and the next request. */
   async finish(id: string): Promise<GlobalpingMeasurement> {
     const { clock } = this.#options;
     const giveUpAt = clock.now() + GLOBALPING_MILLIS;

@@ -1,8 +1,8 @@
 // Bundles the script that every region runs: the edge, its Durable Objects and the control API, by path (the local
-// launcher imports nothing of them). Deployments are built here too (`meridian build`), so the local run has the
-// same script, under the same compatibility date and flags. **Decided: wrangler does not bundle.** Its bundle is half
-// as large again, and each isolate has to parse it before it answers. It also wraps every function to keep its name,
-// even those that are made for each request.
+// launcher imports nothing of them). Deployments are built here too (`meridian build`), so the local run has the same
+// script, under the same compatibility date and flags. **Decided: wrangler does not bundle.** Its bundle is half as
+// large again, and each isolate has to parse it before it responds. It also wraps every function to keep its name, even
+// those that are made for each request.
 
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";

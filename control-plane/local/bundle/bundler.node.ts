@@ -5,7 +5,7 @@ import { type BuildFailure, type BuildOptions, build, formatMessages } from "esb
 /** One ES module. */
 export interface Built {
   readonly code: string;
-  /** Its source map in base64, if the options ask for an inline one. */
+  /** Its source map in base64, if the options select an inline one. */
   readonly map?: string | undefined;
 }
 
@@ -26,7 +26,7 @@ export async function runBundler(entry: string, options: BuildOptions): Promise<
       target: "es2024",
       supported: { "import-source": true },
       sourcesContent: false,
-      // Each isolate parses the script before it answers, so it is minified. Names are kept.
+      // Each isolate parses the script before it responds, so it is minified. Names are preserved.
       minifyWhitespace: true,
       minifySyntax: true,
       logLevel: "silent",

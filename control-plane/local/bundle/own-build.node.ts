@@ -76,7 +76,7 @@ export const digestOfHook = async (built: Built): Promise<string | undefined> =>
 export async function hookDigest(ownFile: string, settings?: BuildSettings): Promise<string | undefined> {
   if (!existsSync(ownFile)) return undefined;
   // Building the whole script reports a mistake. If that succeeds, the file has been saved meanwhile.
-  // The digests that earlier releases have recorded are of code without kept names.
+  // The digests that earlier releases have recorded are of code whose names were not preserved.
   return buildOwnCode(ownFile, { ...settings, keepNames: false }).then(digestOfHook, () => randomUUID());
 }
 

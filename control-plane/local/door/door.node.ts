@@ -1,7 +1,7 @@
-// A door: a server on 127.0.0.1 that forwards requests (proxy.node.ts), and answers with a problem (RFC 9457, RFC 9209)
-// if no target accepts one. Each door chooses its targets. Invariants: a faulty exchange fails alone and never stops
-// the process; field bytes pass unchanged, since they are opaque (RFC 9110 section 5.5); connections and heads have
-// limits (../limits.ts), and beyond them the client gets an error.
+// A door: a server on 127.0.0.1 that forwards requests (proxy.node.ts), and responds with a problem (RFC 9457, RFC
+// 9209) if no target accepts one. Each door chooses its targets. Invariants: an error in one exchange affects no other
+// and never stops the process; header bytes pass unchanged, since they are opaque (RFC 9110 section 5.5); connections
+// and heads have limits (../limits.ts), and beyond them the client gets an error.
 //
 // Doors run in the launcher's process, not in a Worker. A Worker takes more processor time for a request, sees no
 // client's address, and gets a target in absolute form with its host replaced by Host.
@@ -23,7 +23,7 @@ import { requestTarget } from "./request-target.ts";
 /** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
 const REFUSED_CONNECTION_MILLIS = 1_000;
 /**
- * A request's line and fields at a door: more than `REQUEST_FIELD_BYTES` and a URL, so that the edge rejects excess
+ * A request's line and headers at a door: more than `REQUEST_FIELD_BYTES` and a URL, so that the edge rejects excess
  * itself, and less than the 128 KiB that workerd reads of a head.
  */
 export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;
@@ -50,7 +50,7 @@ export interface DoorOptions {
 /** Makes a door; `listen` opens it. */
 export function createDoor(options: DoorOptions): Server {
   const { name, barrier, connections = DOOR_CONNECTIONS } = options;
-  /** Connections beyond the limit, which were already answered. */
+  /** Connections beyond the limit, which have already had a response. */
   const refused = new WeakSet<Duplex>();
   const notePurge = (purge: UnseenPurge | undefined): void => {
     const address = server.address() as AddressInfo | null;
@@ -58,7 +58,7 @@ export function createDoor(options: DoorOptions): Server {
   };
   const server: Server = createServer(
     // No timeout, because of uploads and event streams: the far end has its own. Only WebSocket handshakes are
-    // upgrades; other requests that offer one get a plain answer (RFC 9110 section 7.8).
+    // upgrades; other requests that offer one get a plain response (RFC 9110 section 7.8).
     {
       requestTimeout: 0,
       noDelay: true,
@@ -94,11 +94,11 @@ export function createDoor(options: DoorOptions): Server {
       }
     },
   );
-  // Forward every field: by default Node silently drops those beyond 2,000.
+  // Forward every header: by default Node silently drops those beyond 2,000.
   server.maxHeadersCount = 0;
   let open = 0;
   server.on("connection", (socket: Socket) => {
-    // Node writes a head as UTF-8 where it flushes it by itself, which would encode the bytes of fields a second time.
+    // Node writes a head as UTF-8 where it flushes it by itself, which would encode the bytes of headers a second time.
     socket.setDefaultEncoding("latin1");
     open += 1;
     socket.once("close", () => {
@@ -111,12 +111,12 @@ export function createDoor(options: DoorOptions): Server {
     socket.end(wireOf(problemOf(name, 503, detail, "too-many-connections")));
     setTimeout(() => socket.destroy(), REFUSED_CONNECTION_MILLIS).unref();
   });
-  // Beyond this, connections are closed unanswered: each answer takes a file descriptor.
+  // Beyond this, connections are closed without a response: each response takes a file descriptor.
   server.maxConnections = connections + DOOR_CONNECTIONS_REFUSED;
   server.on("clientError", (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
     const purge = error.code === "HPE_INVALID_METHOD" ? purgeIn(error.rawPacket) : undefined;
     notePurge(purge);
-    // Only a fault before the first answer can be answered, and only if the connection is still open.
+    // An error can be reported to the client only before the first response, and only if the connection is still open.
     if (!socket.writable || error.code === "ECONNRESET" || refused.has(socket)) socket.destroy();
     else if (purge === undefined) socket.end(wireOf(faultOf(name, error)));
     else socket.end(wireOf(problemOf(name, 405, PURGE_REFUSAL, PURGE_NOT_HERE), [`Allow: ${METHODS}`]));
@@ -151,8 +151,8 @@ export function createDoor(options: DoorOptions): Server {
 }
 
 /**
- * Like `hand`, once the barrier is open. A request that outlasts the barrier's patience, such as a long poll, loses its region.
- * If it may be repeated, it goes to the restarted ones.
+ * Like `hand`, once the barrier is open. A request that outlasts the barrier's timeout, such as a long poll, loses its
+ * region. If it may be repeated, it goes to the restarted ones.
  */
 async function handThrough(
   request: IncomingMessage,
@@ -258,7 +258,7 @@ function wireOf({ status, fields, body }: DoorProblem, more: readonly string[] =
 }
 
 function refuse(response: ServerResponse, { status, fields, body }: DoorProblem): void {
-  // After the answer has begun, a fault can only be signalled by closing the connection.
+  // After the response has begun, an error can only be signalled by closing the connection.
   if (response.headersSent || response.destroyed) {
     response.destroy();
     return;

@@ -39,7 +39,7 @@ export interface Surroundings {
   readonly barriers?: { readonly front: Barrier; readonly control: Barrier } | undefined;
   /** Whether distances are emulated. */
   readonly distances: "emulated" | "none";
-  /** `claimed`: the front door asserts https for a client that asks for it. Only for tests. */
+  /** `claimed`: the front door asserts https for a client that requests it. Only for tests. */
   readonly schemes?: "claimed" | undefined;
 }
 
@@ -53,7 +53,7 @@ const placeOf = (request: IncomingMessage, surroundings: Surroundings): Coordina
   return placeClient(Array.isArray(from) ? from[0] : from, surroundings.atlas).place;
 };
 
-/** Fields reserved for Meridian's own processes: a door removes them from every client's request. */
+/** Headers reserved for Meridian's own processes: a door removes them from every client's request. */
 const INTERNAL = ["meridian-internal-*"];
 
 /**

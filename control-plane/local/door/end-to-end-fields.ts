@@ -1,10 +1,10 @@
-// Filters the fields that a proxy forwards, keeping order and spelling (RFC 9110 section 7.6.1). Works on Node's raw
+// Filters the headers that a proxy forwards, keeping order and spelling (RFC 9110 section 7.6.1). Works on Node's raw
 // headers: a flat list of name, value, name, value.
 
 import { HOP_BY_HOP } from "../../../config/schema/reserved-fields.ts";
 
 /**
- * The fields of `raw`, except those of the connection, those that `connection` names, and those in `dropped`:
+ * The headers of `raw`, except those of the connection, those that `connection` names, and those in `dropped`:
  * lower-case names, or prefixes that end in `*`.
  */
 export function endToEnd(raw: readonly string[], connection: string | undefined, dropped: readonly string[]): string[] {

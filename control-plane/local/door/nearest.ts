@@ -16,7 +16,8 @@ export interface Door {
 
 /**
  * The regions to try for a client at `place`, nearest first. Drained ones come last, since a drained region still
- * answers when no other does; regions that are down are left out. Equal distances follow the fixed order of regions.
+ * serves clients when no other does; regions that are down are left out. Equal distances follow the fixed order of
+ * regions.
  */
 export function nearestFirst(place: Coordinates, doors: readonly Door[]): Door[] {
   const rank = (door: Door): number => (door.state === "drained" ? 1 : 0);
@@ -47,9 +48,9 @@ export interface ClientPlace {
 }
 
 /**
- * Places a client by its `Meridian-From` field (a country, an address or `lat,long`), else at the launcher's home. It
+ * Places a client by its `Meridian-From` header (a country, an address or `lat,long`), else at the launcher's home. It
  * never refuses a request: for an unreadable or unknown place the client is at home with the kind `unknown`. The edge
- * receives the field too, and may refuse it.
+ * receives the header too, and may refuse it.
  */
 export function placeClient(field: string | undefined, atlas: Atlas): ClientPlace {
   if (field === undefined || field.trim() === "") return { kind: "home", place: atlas.home };

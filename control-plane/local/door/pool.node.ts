@@ -1,5 +1,5 @@
 // The connections that the doors of a local run share, by undici. A connection returns to the pool after a complete
-// answer; if its request is aborted, it is reset, so that the far end stops working on it.
+// response; if its request is aborted, it is reset, so that the far end stops working on it.
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
@@ -41,7 +41,7 @@ function resetsWhenDestroyed<Opened extends Socket>(socket: Opened): Opened {
     const isAbort = (error as NodeJS.ErrnoException | undefined)?.code === "UND_ERR_INFO";
     if (!isAbort || socket.destroyed || socket instanceof TLSSocket) return destroy(error);
     socket.destroy = destroy;
-    // A reset emits no error, and without one undici would treat the answer as complete.
+    // A reset emits no error, and without one undici would treat the response as complete.
     process.nextTick(() => socket.emit("error", error));
     return socket.resetAndDestroy();
   };

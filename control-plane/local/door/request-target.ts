@@ -1,10 +1,10 @@
 // Interprets a request's target and Host (RFC 9112 section 3.2). A target in absolute form determines the host, and the
-// field Host is ignored (section 3.2.2): a server that used Host would answer, and store, for another site. The runtime
-// behind the doors reads only Host, so the door replaces it with the target's host. It is as strict as the RFC allows,
-// since differences in parsing enable request smuggling. Pure; the edge interprets host names.
+// Host header is ignored (section 3.2.2): a server that used Host would serve and store responses for another site. The
+// runtime behind the doors reads only Host, so the door replaces it with the target's host. It is as strict as the RFC
+// allows, since differences in parsing enable request smuggling. Pure; the edge interprets host names.
 
 export type RequestTarget =
-  /** `host` replaces the client's Host field; if undefined, the field stays. */
+  /** `host` replaces the client's Host header; if undefined, the header stays. */
   | { readonly kind: "target"; readonly path: string; readonly host?: string }
   /** `*`: the request is for the server itself, which only OPTIONS allows (RFC 9112 section 3.2.4). */
   | { readonly kind: "server" }
@@ -12,7 +12,7 @@ export type RequestTarget =
 
 /**
  * Reads a request's target and its Host lines at a door on `port`. Invalid are: a scheme other than http, a user name,
- * a missing host, a port that is neither the door's nor 80, and any number of Host fields but one. That includes
+ * a missing host, a port that is neither the door's nor 80, and any number of Host headers but one. That includes
  * HTTP/1.0, since no route would match without a host.
  */
 export function requestTarget(target: string, hosts: readonly string[], port: number): RequestTarget {

@@ -1,4 +1,4 @@
-// Returns an answer to the client: its head and its body, over the emulated distance. Fields are forwarded unchanged,
+// Returns a response to the client: its head and its body, over the emulated distance. Headers are forwarded unchanged,
 // as Latin-1 strings with one character per byte (RFC 9110 section 5.5), in their order and spelling. Decided: only the
 // return path emulates a client's distance, by the whole round trip.
 
@@ -8,13 +8,13 @@ import type { Millis } from "../../../config/runtime/units.ts";
 import { DelayStream } from "../link/delay-stream.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 
-/** Where an answer comes from. */
+/** Where a response comes from. */
 export interface AnswerSource {
   /** The emulated round-trip time between the client and the source. */
   readonly roundTrip: Millis;
 }
 
-/** The way back to a client. Destroying it aborts the answer. */
+/** The way back to a client. Destroying it aborts the response. */
 export function wayBack(client: Writable, { roundTrip }: AnswerSource): Writable {
   if (roundTrip <= 0) return client;
   const way = new DelayStream(roundTrip);
@@ -24,7 +24,7 @@ export function wayBack(client: Writable, { roundTrip }: AnswerSource): Writable
   return way;
 }
 
-/** The head of an answer. */
+/** The head of a response. */
 export interface ResponseHead {
   readonly status: number;
   readonly message: string | undefined;
@@ -33,7 +33,7 @@ export interface ResponseHead {
 }
 
 /**
- * Begins an answer. Returns the stream for its body; destroying that aborts the answer. Throws, before anything is
+ * Begins a response. Returns the stream for its body; destroying that aborts the response. Throws, before anything is
  * sent, if Node cannot write the head.
  */
 export function begin(response: ServerResponse, from: AnswerSource, head: ResponseHead): Writable {
@@ -49,8 +49,8 @@ export function begin(response: ServerResponse, from: AnswerSource, head: Respon
 }
 
 /**
- * Moves `Content-Length` to the end: if `Content-Disposition` follows it, Node decodes that field and then refuses the
- * result. The order of different fields has no meaning (RFC 9110 section 5.3).
+ * Moves `Content-Length` to the end: if `Content-Disposition` follows it, Node decodes that header and then refuses the
+ * result. The order of different headers has no meaning (RFC 9110 section 5.3).
  */
 export function lengthLast(fields: readonly string[]): string[] {
   const others: string[] = [];

@@ -1,5 +1,5 @@
-// Detects a hung target: the kernel accepts connections for a process that hangs. A slow one answers the probe, and the
-// request keeps waiting for it. A busy one may answer a crowd before it gets to the probe, and is then asked again.
+// Detects a hung target: the kernel accepts connections for a process that hangs. A slow one responds to the probe, and
+// the request keeps waiting for it. A busy one may serve a crowd before it gets to the probe, and is then probed again.
 
 import { request as httpRequest } from "node:http";
 import { setImmediate } from "node:timers/promises";
@@ -12,10 +12,10 @@ interface Endpoint {
 
 const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
 
-/** How many requests each target has answered. */
+/** How many requests each target has responded to. */
 const answers = new Map<string, number>();
 
-/** Call it for each answer of a target. */
+/** Call it for each response from a target. */
 export function noteAnswer(target: Endpoint): void {
   const name = nameOf(target);
   answers.set(name, (answers.get(name) ?? 0) + 1);
@@ -37,8 +37,9 @@ export function watch(target: Endpoint, onSilent: () => void): () => void {
 }
 
 /**
- * Resolves once a target has done what it can for the requests that it was sent, or is gone. The runtime answers a probe
- * before the requests that it has read together with it. It reads a second one only when it has nothing else to do.
+ * Resolves once a target has done what it can for the requests that it was sent, or is gone. The runtime responds to a
+ * probe before the requests that it has read together with it. It reads a second one only when it has nothing else to
+ * do.
  */
 export async function untilCaughtUp(target: Endpoint): Promise<void> {
   if (await probe(target)) await probe(target);
@@ -55,12 +56,12 @@ function sharedProbe(target: Endpoint): Promise<boolean> {
   return shared;
 }
 
-/** False if a target answers neither a probe nor any request for `patienceMillis`. */
+/** False if a target responds neither to a probe nor to any request for `patienceMillis`. */
 export async function answersProbe(target: Endpoint, patienceMillis: number): Promise<boolean> {
   for (;;) {
     const before = answers.get(nameOf(target));
     if (await probe(target, AbortSignal.timeout(patienceMillis))) return true;
-    // If this process was busy itself, its timers have come before the answers that it has not read yet.
+    // If this process was busy itself, its timers have come before the responses that it has not read yet.
     await setImmediate();
     if (answers.get(nameOf(target)) === before) return false;
   }

@@ -1,11 +1,11 @@
-// Keeps an answer from being lost that comes before the end of its upload, such as a 413. A server that closes a
-// connection with unread bytes resets it, and a sender that gives up at its first failed write never reads the answer
+// Prevents the loss of a response that arrives before the end of its upload, such as a 413. A server that closes a
+// connection with unread bytes resets it, and a sender that gives up at its first failed write never reads the response
 // (RFC 9112 sections 9.5, 9.6). So senders read on, and servers close in stages.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** How long the rest of an upload is read and discarded after its answer has been sent. */
+/** How long the rest of an upload is read and discarded after its response has been sent. */
 const LINGERING_MILLIS = 30_000;
 
 /** Makes a socket discard what it cannot write. Its reader still gets what has arrived, and then the end or the error. */
@@ -16,7 +16,7 @@ export function readOnAfterFailedWrite(socket: Socket): Socket {
   return socket;
 }
 
-/** Lets a client finish its upload after the answer, for a limited time. Many clients read only when they have. */
+/** Lets a client finish its upload after the response, for a limited time. Many clients read only when they have. */
 export function lingerAfterAnswer(request: IncomingMessage, response: ServerResponse): void {
   const { socket } = request;
   // Node's own listener closes a connection that is not kept alive, so this one has to come first.

@@ -1,7 +1,7 @@
 // A link: the emulated way from one place to another, as a TCP forwarder that delays bytes in both directions. It can
 // be cut, slowed down and healed. It never inspects the bytes. Bounded: connections by count, bytes in flight per
 // direction. A cut is silent (bytes stay in flight, like lost packets that are retransmitted) or resets the
-// connections. A link to an https origin adds TLS, because the runtime cannot connect to one name and ask for another.
+// connections. A link to an https origin adds TLS, because the runtime cannot connect to one name and request another.
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
@@ -33,7 +33,9 @@ export interface Impairment {
 export interface LinkOptions extends OriginAddress {
   /** One-way delay, for connections that do not come by the short way. */
   readonly oneWay: Millis;
-  /** Whether a refused connection is answered with 521, not reset. Failover must know that nothing has arrived. */
+  /**
+   * Whether a refused connection gets a 521 response instead of a reset. Failover must know that nothing has arrived.
+   */
   readonly reportsRefusal?: boolean;
 }
 
@@ -49,14 +51,14 @@ interface Connection {
   readonly homeward: DelayStream;
 }
 
-/** Answers with the status by which the platform reports a failed connection (origin/failure.ts). */
+/** Responds with the status by which the platform reports a failed connection (origin/failure.ts). */
 function reportFailure({ near }: Connection, status: number): void {
   const answer = `HTTP/1.1 ${status} No Connection\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
-  // The runtime takes an answer that precedes its request for a lost connection.
+  // The runtime takes a response that precedes its request for a lost connection.
   near.once("data", () => near.end(answer)).once("end", () => near.end());
 }
 
-/** One direction of requests between two places; answers return over the same connections. */
+/** One direction of requests between two places; responses return over the same connections. */
 export class Link {
   tap: Tap | undefined;
   #options: LinkOptions;
@@ -75,7 +77,7 @@ export class Link {
    */
   async listen(way: "whole" | "short" = "whole"): Promise<number> {
     const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
-    // Half-open ends are kept: what an end has sent before it closed still has to arrive.
+    // Half-open ends stay open: what an end has sent before it closed still has to arrive.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near, oneWay));
     server.maxConnections = LINK_CONNECTIONS;
     this.#servers.push(server);
@@ -186,7 +188,7 @@ export class Link {
 
   #join(connection: Connection, far: Socket): void {
     let isBroken = false;
-    // A reset travels behind the bytes that were sent before it, which may be an early answer to an upload.
+    // A reset travels behind the bytes that were sent before it, which may be an early response to an upload.
     const onBroken = (): void => {
       if (isBroken) return;
       isBroken = true;
@@ -218,7 +220,7 @@ export class Link {
   }
 
   #reset(connection: Connection): void {
-    // A reset, not a plain close: workerd notices only the former while it waits for an answer.
+    // A reset, not a plain close: workerd notices only the former while it waits for a response.
     connection.near.resetAndDestroy();
     connection.far?.resetAndDestroy();
     connection.outward.destroy();

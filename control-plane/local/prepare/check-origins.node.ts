@@ -1,6 +1,6 @@
 // Checks that each origin accepts a connection, with TLS if its URL has https: at a start, and when a client has got an
-// error in place of its answer. It sends no request, since an origin may count or refuse them. A Worker gets little
-// detail about a failure; here the system gives the cause. It never stops a start: an origin may come up later.
+// error in place of the origin's response. It sends no request, since an origin may count or refuse them. A Worker gets
+// little detail about a failure; here the system gives the cause. It never stops a start: an origin may come up later.
 
 import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";

@@ -84,7 +84,10 @@ export function withoutEffect(config: Config, repeated: readonly string[]): read
   return more > 1 ? [...all.slice(0, LIMITS.problemErrors), `${more} more settings have no effect`] : all;
 }
 
-/** The lines for a file's faults. One mistake in a generated list is a fault of each item, so only the first are listed. */
+/**
+ * The lines for a file's errors. One mistake in a generated list is an error in each item, so only the first are
+ * listed.
+ */
 export function invalidFile(file: string, errors: readonly ConfigError[]): Unusable {
   const more = errors.length - LIMITS.problemErrors;
   return unusable(

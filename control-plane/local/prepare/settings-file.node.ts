@@ -27,7 +27,7 @@ export type SettingsFile =
 
 const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes: [{ name: "any", origin: "any" }] };
 
-/** What the control API says about a version besides its settings, so that a saved answer can be applied. */
+/** What the control API says about a version besides its settings, so that a saved response can be applied. */
 const ABOUT_A_VERSION = ["id", "at", "by", "comment", "replaces"];
 
 /**

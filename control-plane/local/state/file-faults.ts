@@ -1,12 +1,12 @@
 // Words file system errors for the user of a local run, with advice, from the system's code and the path.
 
-/** A fault as Node reports it. */
+/** An error as Node reports it. */
 export interface FileFault {
   readonly code?: string;
   readonly path?: string;
 }
 
-/** The fault of `path` in words with advice; undefined if it is not a file system error. */
+/** Describes the error for `path`, with advice; undefined if it is not a file system error. */
 export function describeFileFault({ code, path = "a file of the state folder" }: FileFault): string | undefined {
   switch (code) {
     case "EACCES":

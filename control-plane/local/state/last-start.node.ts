@@ -20,7 +20,7 @@ export type LastStart = z.output<typeof schema>;
 
 const fileIn = (folder: string): string => join(folder, "last-start.json");
 
-/** Undefined at the first start, and after a release that kept no record. */
+/** Undefined at the first start, and after a release that wrote no record. */
 export const readLastStart = (folder: string): LastStart | undefined =>
   existsSync(fileIn(folder)) ? schema.safeParse(parseJson(readTextLeniently(fileIn(folder)))).data : undefined;
 

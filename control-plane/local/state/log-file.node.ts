@@ -22,7 +22,7 @@ export function openLog(path: string, written = 0): OpenLog | undefined {
   try {
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     const isFull = Math.max(size, written) >= LOG_BYTES;
-    // A log that grew without this limit is not kept.
+    // A log that grew without this limit is deleted.
     if (size > 2 * LOG_BYTES) rmSync(path);
     else if (isFull) renameSync(path, path.replace(/(\.log)?$/, ".1$1"));
     return { descriptor: openSync(path, "a", 0o600), size: isFull ? 0 : size };

@@ -9,7 +9,7 @@ import { MiB } from "../../../config/runtime/units.ts";
 
 /** A full disk cache exceeds its size by a part of its last batch, which is no reason to rewrite it at every start. */
 const TOLERATED_BYTES = 2 * MiB;
-/** The part of a disk cache's size that is kept. Rows differ in how well they fill pages. */
+/** The part of a disk cache's size that is retained. Rows differ in how well they fill pages. */
 const KEPT_PART = 0.9;
 
 const USED_BYTES = `

@@ -67,7 +67,7 @@ const damaged = (detail: string) => ({ kind: "damaged", detail }) as const;
 
 /**
  * The format of a secret. Generated ones have 43 characters (256 bits). One that a user wrote must be hard to guess
- * too, and valid in an HTTP field (RFC 6750 section 2.1).
+ * too, and valid in an HTTP header (RFC 6750 section 2.1).
  */
 const SECRET = /^[\w\-.~+/]{16,512}=*$/;
 

@@ -1,5 +1,5 @@
-// Tells the user that an origin relies on a field which a deployment may not get (config/runtime/http/lost-fields.ts). Every
-// region reports that, and again after each restart; the user reads it once for each origin and field.
+// Tells the user that an origin relies on a header which a deployment may not get (config/runtime/http/lost-fields.ts).
+// Every region reports that, and again after each restart; the user reads it once for each origin and header.
 
 import { existsSync } from "node:fs";
 import { type FieldLoss, lossText } from "../../../config/runtime/http/lost-fields.ts";
@@ -23,7 +23,7 @@ export function lossNotices(notify: (text: string) => void, file?: string): (lin
 }
 
 /**
- * Whether a deployment reaches the origin through a binding, which loses no fields. The text is searched, because
+ * Whether a deployment reaches the origin through a binding, which loses no headers. The text is searched, because
  * loading wrangler's parser would stall the front door.
  */
 function isBound(origin: string, file: string): boolean {

@@ -74,11 +74,11 @@ function isZombie(pid: number): boolean {
 
 /**
  * Whether the launcher of a recorded run is still running. Pids are reused, so either the process must have started
- * before the record was written, or, since clocks are adjusted, it must answer with the installation's token.
+ * before the record was written, or, since clocks are adjusted, it must respond with the installation's token.
  */
 export async function isRunning(run: RunRecord, token: string | undefined): Promise<boolean> {
   const processes = await listProcesses();
-  // Without a list, the launcher's answer decides alone.
+  // Without a list, the launcher's response decides alone.
   if (processes.length > 0) {
     const launcher = processes.find((candidate) => candidate.pid === run.launcherPid);
     if (launcher === undefined || launcher.pid === process.pid || !/\bnode\b/.test(launcher.command)) return false;

@@ -9,7 +9,7 @@ export interface WaitsPorts {
   readonly fixed: Waits | undefined;
   /** Whether a region is down, or a fault has been caused in a region or a link. */
   readonly hasFault: () => boolean;
-  /** The regions whose processes can answer. */
+  /** The regions whose processes can respond. */
   readonly listening: () => readonly RegionId[];
   /** Never rejects: a region that is lost meanwhile is informed after its restart. */
   readonly send: (region: RegionId, waits: Waits) => Promise<void>;

@@ -61,7 +61,7 @@ async function differing(client: ApiClient, id: string, settings: WrittenSetting
   );
 }
 
-/** Ends a trial that began before the file was saved. */
+/** Ends a canary that began before the file was saved. */
 async function withoutOlderTrial(client: ApiClient, savedAt: number): Promise<ConfigState> {
   const state = answered(await client.ask(ROUTES.config, {}, PATIENTLY));
   if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;

@@ -22,9 +22,9 @@ export const appliedAfter = (
   versions.find((one) => one.id === id && one.comment !== SAVED_COMMENT && Date.parse(one.at) > savedAt);
 
 /**
- * The version that holds at a start; undefined if the file does. Only a save since the `last` start counts, because that
- * start has dealt with earlier ones. So none counts after a release that kept no record: it promised that a version lasts
- * until the file's routes or origins differ.
+ * The version that holds at a start; undefined if the file does. Only a save since the `last` start counts, because
+ * that start has dealt with earlier ones. So none counts after a release that wrote no record: it promised that a
+ * version lasts until the file's routes or origins differ.
  */
 export function holdingAtStart(
   state: History,

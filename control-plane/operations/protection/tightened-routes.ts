@@ -61,7 +61,7 @@ type Guard = keyof Actions | "origin" | "residency" | "whenCutOff" | "websocket"
 
 const STRICTNESS: Readonly<Record<Route["whenCutOff"], number>> = { serve: 0, revalidate: 1, refuse: 2 };
 
-/** Whether the deployed route is at least as strict. The compiler asks for a decision about each new action. */
+/** Whether the deployed route is at least as strict. The compiler demands a decision about each new action. */
 const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteRules) => boolean>> = {
   access: ({ access: { allow, deny } = {} }, { access: deployed = {} }) =>
     areAmong(deny, deployed.deny) && (!allow || (deployed.allow !== undefined && areAmong(deployed.allow, allow))),

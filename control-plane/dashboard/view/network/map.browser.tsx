@@ -1,6 +1,6 @@
 // The world map: each region is a dot, coloured by health, in a halo whose area is its share of the traffic. A lost
-// region is a cross, and a cut link a dashed line with an arrow at the end that does not answer, so that neither relies
-// on colour. The land is drawn at build time (`build.node.ts`); only regions are projected here, by the same
+// region is a cross, and a cut link a dashed line with an arrow at the end that does not respond, so that neither
+// relies on colour. The land is drawn at build time (`build.node.ts`); only regions are projected here, by the same
 // projection. For screen readers the map is one image with a summary, described by the paths of misses in words.
 
 import type { JSX } from "preact";

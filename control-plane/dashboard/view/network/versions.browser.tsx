@@ -43,7 +43,7 @@ export function versionsPanel(state: PageState): JSX.Element {
 function whyOf(change: VersionChange, changes: readonly VersionChange[], versions: ConfigVersions["versions"]): string {
   const { region, version, reason, isTrial } = change;
   const before = changes.slice(changes.indexOf(change) + 1).find((earlier) => earlier.region === region);
-  // After a failed trial the region returns to an old version, whose comment does not say why.
+  // After a failed canary the region returns to an old version, whose comment does not say why.
   const isReturn = before?.isTrial === true && before.version !== version && reason !== undefined;
   const comment = isReturn ? undefined : versions.find(({ id }) => id === version)?.comment;
   const remark = reason ?? (isTrial ? "canary" : undefined);

@@ -50,7 +50,7 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
 
 const swatch = (ending: Ending): JSX.Element => <i class={`swatch at-${ending}`} />;
 
-/** Meridian's own responses stand apart, because no cache or origin has answered them. */
+/** Meridian's own responses stand apart, because they come from neither a cache nor an origin. */
 const otherPart = ({ ending, requests, share }: EndingPart): JSX.Element => (
   <li key={ending} title={ENDING_TEXTS[ending]}>
     {swatch(ending)}

@@ -98,7 +98,7 @@ function details({ advice, live = [], regions: [first], route, origin, key }: Pa
   );
 }
 
-/** The variant for the request, which is first; others do not answer it. */
+/** The variant for the request, which is first; others cannot serve that request. */
 function storedText([first, ...others]: Live["stored"]): string {
   if (first === undefined) return "nothing";
   if (!first.matches) return `${others.length + 1} for other requests`;
