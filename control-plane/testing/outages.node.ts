@@ -1,5 +1,5 @@
 // The faults of `meridian chaos` (chaos/faults.ts) in a run for tests, which begins and ends each one itself. Such a
-// run has no timeouts (config/runtime/testing/test-run.ts), so it refuses the faults that only a timeout would reveal.
+// run has no timeouts (config/runtime/time/waits.ts), so it refuses the faults that only a timeout would reveal.
 // Invariant: no two faults act on one link or process, because the end of one would end the other.
 
 import { FAULT_KINDS, type LocalFault, parseFault } from "../chaos/faults.ts";
