@@ -16,7 +16,7 @@ export interface Tally {
 export const closingLine = ({ passed, failed, skipped }: Tally): string =>
   `${passed} passed, ${failed} failed, ${skipped} skipped`;
 
-/** The tally on such a line; undefined for any other line. */
+/** The counts on such a line; undefined for any other line. */
 export function tallyOf(line: string): Tally | undefined {
   const [, passed, failed, skipped] = /^(\d+) passed, (\d+) failed, (\d+) skipped$/.exec(line) ?? [];
   if (passed === undefined) return undefined;

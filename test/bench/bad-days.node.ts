@@ -1,5 +1,6 @@
 // `npm run bench -- bad-days`: a small shop's bad days, and a large one's good days, which no remedy may spoil
-// (test/cost/bad-day.node.ts). It runs on virtual time, so a seed always gives the same figures. It never judges.
+// (test/cost/bad-day.node.ts). It runs on virtual time, so a seed always gives the same figures. It never fails because
+// of a number.
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";

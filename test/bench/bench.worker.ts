@@ -26,7 +26,7 @@ const BODY = new TextEncoder().encode("m".repeat(1024));
 const targetOf = (url: string): string => url.slice(url.indexOf("/", "https://".length));
 
 /**
- * What the runtime needs for a hit's fields alone: reads those of the request, and sends as many as an edge hit has.
+ * What the runtime needs for a hit's headers alone: reads those of the request, and sends as many as an edge hit has.
  */
 function withFields(request: Request): Response {
   const received = [...request.headers].length;
@@ -46,8 +46,8 @@ function withFields(request: Request): Response {
 }
 
 /**
- * What the runtime needs for the messages of a shard's hit alone: reads the request's fields and context, and sends
- * fields and facts.
+ * What the runtime needs for the messages of a shard's hit alone: reads the request's headers and context, and sends
+ * headers and metadata.
  */
 function withFacts(request: Request): Response {
   const received = [...request.headers].length;

@@ -42,7 +42,9 @@ export function viewsOf(perDay: number, duration: number, chance: Chance): View[
   return views.filter(({ at }) => at < duration).sort((one, other) => one.at - other.at);
 }
 
-/** A browser's fields for this view, with the visitor's own address, analytics cookies, and values of `more` cookies. */
+/**
+ * A browser's headers for this view, with the visitor's own address, analytics cookies, and values of `more` cookies.
+ */
 export function fieldsOf({ visitor, cookies }: View, more: readonly string[]): BrowserFields {
   const address = {
     "cf-connecting-ip": `2001:db8:${(visitor >> 16).toString(16)}:${(visitor & 0xffff).toString(16)}::1`,

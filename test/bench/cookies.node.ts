@@ -82,7 +82,7 @@ let issuedIds = 0;
 
 const pageAt = (path: string): string => `<!doctype html><title>${path}</title>${"<p>Some text.</p>".repeat(100)}`;
 
-/** Answers like a web server that compresses its pages. */
+/** Responds like a web server that compresses its pages. */
 function answer({ url, headers: asked }: Request, { ttlSeconds }: Traffic, { setsId }: Row): Response {
   const page = Buffer.from(pageAt(new URL(url).pathname));
   const isGzip = asked.get("accept-encoding")?.includes("gzip") === true;
@@ -110,7 +110,7 @@ async function verify(response: Response, path: string, cookies: number): Promis
   throw new Error(`a view of ${path} got ${got}; Cache-Status: ${headers.get("cache-status")}`);
 }
 
-/** The requests that reach the origin. Throws if a view is answered wrongly, or not at all. */
+/** The requests that reach the origin. Throws if a view gets a wrong response, or none. */
 async function originRequests(start: StartIsolate, traffic: Traffic, row: Row): Promise<{ readonly at: number }[]> {
   const [time, chances] = [new VirtualTime(), new Chances(1)];
   const requests: { readonly at: number }[] = [];

@@ -1,6 +1,6 @@
 // `npm run bench -- crowd`: many clients of one region request one cold page at once, each on its own connection and
-// with a browser's fields and cookies. For each kind of page it reports the answers, the origin's requests, the slowest
-// client, and the time and memory of the region's process. It reports and never fails because of a number.
+// with a browser's headers and cookies. For each kind of page it reports the responses, the origin's requests, the
+// slowest client, and the time and memory of the region's process. It reports and never fails because of a number.
 
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -16,7 +16,7 @@ const FRESH = { "content-type": "text/html", "cache-control": "max-age=600" };
 const whole = (length: number) => (response: ServerResponse) =>
   void response.writeHead(200, { ...FRESH, "content-length": length }).end(Buffer.alloc(length, "x"));
 
-/** How the origin answers, by the page's name. */
+/** How the origin responds, by the page's name. */
 const PAGES: Readonly<Record<string, (response: ServerResponse) => void>> = {
   plain: whole(1_000),
   "no-copies": whole(1_000),

@@ -1,6 +1,6 @@
-// Two edges with a data centre's store, for the hits of a default route. An edge would answer a repeated URL from its
-// memory, so these never find a copy there. One of them also reads the store under a name that was never written, and so
-// asks the shard every time. All else is the deployed code. The calls of the Cache API are counted as proof.
+// Two edges with a data centre's store, for the hits of a default route. An edge would serve a repeated URL from its
+// memory, so these never find a copy there. One of them also reads the store under a name that was never written, and
+// so calls the shard every time. All else is the deployed code. The calls of the Cache API are counted as proof.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { EdgeCache } from "../../edge/copies/edge-cache.ts";

@@ -1,6 +1,7 @@
 // `npm run bench -- deploy`: what clients and the origin notice when a deployment resets all objects of three regions
 // under a steady load. Every fifth request is for a page that nobody has requested before, so fills are in progress at
-// any time. Clients of weur request these from a route that only weur may serve. It reports and never judges.
+// any time. Clients of weur request these from a route that only weur may serve. It reports and never fails because of
+// a number.
 
 import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";

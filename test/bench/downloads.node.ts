@@ -8,7 +8,7 @@ import { MiB } from "../../config/runtime/units.ts";
 import { type Compared, LARGE_MIB, microsFor, printCompared, startSides } from "./beside-floor.node.ts";
 
 const ROUNDS = 5;
-/** Shards write to their disks after they have answered. That counts too. */
+/** Shards write to their disks after they have responded. That counts too. */
 const SETTLING_MILLIS = 1_200;
 
 async function download(url: string): Promise<number> {

@@ -1,5 +1,5 @@
-// `npm run bench -- generated-origins`: how many generated origins the adaptive limit serves badly, and for how long it holds back
-// an origin that suddenly takes ten seconds longer. It is simulated, reports and never judges.
+// `npm run bench -- generated-origins`: how many generated origins the adaptive limit serves badly, and for how long it
+// holds back an origin that suddenly takes ten seconds longer. It is simulated, and never fails because of a number.
 
 import { parseArgs } from "node:util";
 import {

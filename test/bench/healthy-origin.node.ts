@@ -1,6 +1,7 @@
 // `npm run bench -- healthy-origin`: how long visitors wait when no stored response can help them, as a multiple of the
 // time without Meridian. The origin's speed does not depend on its load, and it has served quick files before. One
-// region without distances, default settings, a browser's fields and cookies. It reports and never judges.
+// region without distances, default settings, a browser's headers and cookies. It reports and never fails because of a
+// number.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -40,13 +40,13 @@ interface Kind {
   /** The Accept-Encoding of the client; a browser's if undefined. */
   readonly accepts?: string;
   readonly answer?: RegExp;
-  /** What each request asks of the store. If given, a block counts only if all its responses have `answer`. */
+  /** Each request's calls to the store. If given, a block counts only if all its responses have `answer`. */
   readonly store?: StoreCalls;
   /** How many URLs it requests in turn, if more than one must be known to the cache. */
   readonly urls?: number;
   /** The bare kind that moves the same bytes the same way. A bare kind has none. */
   readonly floor?: Kind;
-  /** By default, workerd answers. */
+  /** By default, workerd responds. */
   readonly by?: "nginx";
 }
 
@@ -169,7 +169,7 @@ interface Target {
   readonly pool: Pool;
   /** Requests that have reached the origin. */
   readonly originRequests: () => number;
-  /** Requests that it has got. Their number selects the next one's URL and fields. */
+  /** Requests that it has got. Their number selects the next one's URL and headers. */
   asked: number;
 }
 
@@ -260,7 +260,7 @@ async function becomesReady(kind: Kind, target: Target): Promise<void> {
   for (let ready = 0; ready < (kind.urls ?? 1); ) {
     const { headers, statusCode, body } = await askNext(kind, target);
     bytesOf.set(kind.name, (await body.arrayBuffer()).byteLength);
-    // A shard reports this in its facts, from which the edge creates the field.
+    // A shard reports this in its metadata, from which the edge creates the header.
     const said = String(headers["cache-status"] ?? headers["meridian-internal-facts"] ?? "");
     ready = statusCode === 200 && (kind.answer?.test(said) ?? true) ? ready + 1 : 0;
     if (performance.now() > giveUpAt) throw new Error(`${kind.name}: a ${statusCode} with Cache-Status: ${said}`);

@@ -1,6 +1,6 @@
 // `npm run bench -- large`: the speed of a large body for a client close to a region's edge and far from the origin:
 // from its first download to a hit in the data centre, beside a plain fetch over the same distance. It never fails
-// because of a time, but it fails if a download was not answered by the tier that its column names.
+// because of a time, but it fails if a download was not served by the tier that its column names.
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";

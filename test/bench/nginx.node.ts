@@ -44,7 +44,7 @@ const oneCache = (port: number, originUrl: string): string => `
 export const startNginx = (program: string, originUrl: string): Promise<Server> =>
   startNginxWith(program, (port) => oneCache(port, originUrl));
 
-/** Starts `program` with these servers, and waits until the one at `port` answers. Throws if it exits before. */
+/** Starts `program` with these servers, and waits until the one at `port` responds. Throws if it exits before. */
 export async function startNginxWith(program: string, serversAt: (port: number) => string): Promise<Server> {
   const folder = mkdtempSync(join(tmpdir(), "meridian-nginx-"));
   const port = await freePort(new Set());

@@ -79,7 +79,7 @@ async function ask(page: number, at: number, results: Results): Promise<void> {
     else if (statusCode === 503 && headers["retry-after"] !== undefined) results.refusals.push(took);
     else results.otherErrors += 1;
   } catch {
-    // The client has lost patience.
+    // The client has timed out.
     results.late += 1;
   }
 }

@@ -1,6 +1,6 @@
 // `npm run bench -- race`: whole pages by the clock, through the local run and through real nginx with two and three
 // tiers. Unlike `pages`, it counts the time for computing. Distances are emulated, and caches begin empty. All CDNs get
-// the same visits during the same minutes, so all meet the same load of the machine. A wrong answer fails the run.
+// the same visits during the same minutes, so all meet the same load of the machine. A wrong response fails the run.
 // Meridian runs twice: behind its front door, and with visitors who connect straight to their edge, as nginx's do.
 
 import { availableParallelism, loadavg } from "node:os";

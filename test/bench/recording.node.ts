@@ -1,4 +1,4 @@
-// `npm run bench -- recording`: what a hit costs with everything that happens besides the answer (metrics, top lists,
+// `npm run bench -- recording`: what a hit costs with everything that happens besides the response (metrics, top lists,
 // self-checks, the request log, traces of 1 %), in relation to a script that records nothing.
 
 import { startSubject } from "./server.node.ts";

@@ -1,5 +1,5 @@
 // `npm run bench -- reload`: the time from saving a file to the first changed response of `meridian up --watch`, at
-// emulated distances. One visitor in Japan asks every 20 ms. It reports and never fails because of a number.
+// emulated distances. One visitor in Japan sends a request every 20 ms. It reports and never fails because of a number.
 
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";

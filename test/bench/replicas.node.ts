@@ -1,6 +1,7 @@
 // `npm run bench -- replicas`: how long a miss takes with one origin in enam, and with replicas in weur and apac, at
 // emulated distances. One CDN has a route for each, and the requests alternate between them, so both share the
-// machine's load. Every URL is new, and the servers answer at once. A hit or a response from the wrong server ends the run.
+// machine's load. Every URL is new, and the servers respond at once. A hit or a response from the wrong server ends the
+// run.
 
 import Table from "cli-table3";
 import { cacheStatusOf, startCdn } from "../fixtures/cluster.node.ts";

@@ -37,8 +37,8 @@ const PAGE = ["docs/internals/architecture.md", "README.md"]
   .join("\n");
 
 /**
- * What happens with an answered request besides the answer. `usual`: what no setting turns off. `all`: also the request
- * log and traces.
+ * What happens with a request besides its response. `usual`: what no setting turns off. `all`: also the request log and
+ * traces.
  */
 export type Recording = "nothing" | "usual" | "all";
 
@@ -174,7 +174,7 @@ export async function startSubject(
 
 /**
  * One region that serves clients, and two origins: one whose shield is in this region, one whose shield is in another.
- * Only one route lets the edge answer from its own copies.
+ * Only one route lets the edge serve from its own copies.
  */
 const configFor = (url: string) => ({
   origins: {

@@ -1,5 +1,5 @@
-// `npm run bench -- tiers FILE...`: where the requests of a trace are answered if regions have memory and disks, and
-// what they write. The files have the format CTR1 (test/fixtures/trace-file.node.ts). `--zipf` generates a trace instead.
+// `npm run bench -- tiers FILE...`: where the requests of a trace are served if regions have memory and disks, and what
+// they write. The files have the format CTR1 (test/fixtures/trace-file.node.ts). `--zipf` generates a trace instead.
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";

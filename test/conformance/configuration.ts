@@ -3,7 +3,7 @@
 
 import type { ConfigInput } from "../../config/schema/schema.ts";
 
-/** The region whose edge the suite's client asks, and the one that talks to the suite's origin. */
+/** The region whose edge the suite's client contacts, and the one that talks to the suite's origin. */
 export const CLIENT_REGION = "weur";
 const SHIELD_REGION = "enam";
 
@@ -25,7 +25,7 @@ export const conformanceConfig = (originUrl: string): ConfigInput => ({
     {
       name: "suite",
       origin: "suite",
-      // The suite's responses vary by fields that are not in any cache key.
+      // The suite's responses vary by headers that are not in any cache key.
       forward: "all",
       // The suite expects behaviour that RFC 9111 permits and that Meridian enables only by a route's settings.
       storeSetCookie: "always",

@@ -1,6 +1,6 @@
 // Types for the parts of the public suite that the conformance run uses. The package has none.
 
-/** One test of the suite; what it asks and expects is the suite's own affair. */
+/** One test of the suite; what it requests and expects is the suite's own affair. */
 interface SuiteTest {
   readonly id: string;
   readonly name: string;

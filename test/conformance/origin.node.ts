@@ -1,7 +1,7 @@
 /// <reference path="./http-cache-tests.d.ts" />
 // The origin of a conformance run: the suite's own test server, in a thread of its own. The suite's script would listen
-// on every address and write a file into the current folder, so its handlers are mounted here instead; what they answer
-// is theirs. Tells its port to the thread that started it.
+// on every address and write a file into the current folder, so its handlers are mounted here instead; their responses
+// are unchanged. The origin reports its port to the thread that started it.
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";

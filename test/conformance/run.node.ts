@@ -55,7 +55,7 @@ async function main(): Promise<number> {
     return outcomes.length === 1 ? 0 : 1;
   }
   const score = scoreOf(released);
-  // These depend on released tests, so all results are needed to judge them.
+  // These depend on released tests, so all results are needed to evaluate them.
   const failures = failuresOf(outcomes);
   const tally = (these: readonly Outcome[]): Tally => ({
     passed: these.filter(({ id }) => !failures.has(id)).length,

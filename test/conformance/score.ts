@@ -1,7 +1,7 @@
 // The result of a run: passed tests by kind and by group, and the differences from the list of expected failures. As on
 // the suite's own page, a test counts only if the tests that it depends on pass, too.
 
-/** How strongly the suite asks: the RFC's MUST, what a good cache does, and questions without a right answer. */
+/** How strict a test of the suite is: the RFC's MUST, what a good cache does, and questions without a right answer. */
 export type Kind = "required" | "optimal" | "check";
 export const KINDS: readonly Kind[] = ["required", "optimal", "check"];
 

@@ -1,8 +1,8 @@
 /// <reference path="./http-cache-tests.d.ts" />
 // Runs the suite against a CDN of its own: the suite's origin, two regions before it, and the suite's client, which
-// asks the edge of the region that is not the shield's. All over real sockets; everything that was started is ended.
-// The suite depends on the package `npm`, which would replace the npm that runs our scripts, so package.json overrides
-// it.
+// sends its requests to the edge of the region that is not the shield's. All over real sockets; everything that was
+// started is ended. The suite depends on the package `npm`, which would replace the npm that runs our scripts, so
+// package.json overrides it.
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -44,7 +44,7 @@ export interface SuiteOptions {
   readonly isExpected: (id: string) => boolean;
 }
 
-/** The results of the released suite, of the corrected tests, and of Meridian's own tests of targeted fields. */
+/** The results of the released suite, of the corrected tests, and of Meridian's own tests of targeted headers. */
 export interface SuiteOutcomes {
   readonly released: readonly Outcome[];
   readonly corrected: readonly Outcome[];
@@ -104,7 +104,7 @@ async function outcomesAt(edge: string, { only, isExpected }: SuiteOptions): Pro
   // The suite modifies its tests, so those that may be repeated are copied first.
   const pristine = structuredClone(chosen.flatMap(({ tests }) => tests));
   // The client that was used for the suite's published results. Unlike the platform's own `fetch`, it changes no
-  // fields.
+  // headers.
   const fetch = createRequire(import.meta.resolve("http-cache-tests/cli.mjs"))("node-fetch") as unknown;
   await inTime(runTests(chosen, fetch, false, edge, TOGETHER), pristine);
   const surprising = pristine.filter(({ id }) => problemOf(id) !== undefined && !isExpected(id));

@@ -2,7 +2,7 @@
 // `Surrogate-Control`. So these are Meridian's own tests, in the suite's form and run by its client. Each stores a
 // response and repeats the request three seconds later.
 
-/** The response fields of the first request, and whether the second must be answered from store. */
+/** The response headers of the first request, and whether the second must be served from the cache. */
 interface Row {
   readonly id: string;
   readonly fields: readonly (readonly [name: string, value: string | number])[];
@@ -39,7 +39,7 @@ const ROWS: readonly Row[] = [
 ];
 
 /**
- * The rows as tests of the suite. The third member of a field says whether the client must see it. The edge removes
+ * The rows as tests of the suite. The third member of a header says whether the client must see it. The edge removes
  * Meridian's own.
  */
 export const TARGETED = ROWS.map(({ id, fields, expect }) => ({

@@ -93,7 +93,7 @@ describe.each(["private", "max-age=600"])("a file with %s", (cacheControl) => {
     [{ "if-match": '"old"', ...RANGE }, 412],
     [{ "if-match": '"t"', ...RANGE }, 206],
     [{ "if-unmodified-since": BEFORE, ...RANGE }, 412],
-  ])("answers %j with %i, from its first request on", async (fields, status) => {
+  ])("responds to %j with %i, from its first request on", async (fields, status) => {
     const { get } = await siteWith({ "cache-control": cacheControl });
     for (const from of ["AMS", "AMS", "IAD", "AMS"]) expect((await get(fields, from)).status).toBe(status);
   });

@@ -29,7 +29,7 @@ test.each([
   ["often", 40],
   ["rarely", 0.2],
 ])(
-  "every request is counted once when clients ask %s, and then only the heartbeat is billed, and only hubs wake by themselves",
+  "every request is counted once when clients send requests %s, and then only the heartbeat is billed, and only hubs wake by themselves",
   async (_, rate) => {
     const run = new Run({ start, isolates: 10 }, { regions: REGIONS, shards: 2, rate, hits: 0.5 });
     await run.clients(150);
@@ -39,7 +39,7 @@ test.each([
     run.forget();
     await run.pass(600_000);
     const { shard, hub, meter } = run.usage.activeMillis;
-    // Shards are awake only for the millisecond in which they answer the heartbeat, once a minute.
+    // Shards are awake only for the millisecond in which they respond to the heartbeat, once a minute.
     const { touch } = run.usage.requests;
     expect(touch).toBeLessThanOrEqual(10 * 2 * REGIONS.length);
     expect([shard, meter]).toEqual([touch, 0]);
@@ -74,7 +74,7 @@ test("a client that disconnects delays no counts of others, although nobody know
   expect(await counted(run)).toBe(11);
 });
 
-test("a busy edge answers most requests for popular objects, although each shard has an isolate of its own", async () => {
+test("a busy edge serves most requests for popular objects, although each shard has an isolate of its own", async () => {
   const run = new Run({ start, isolates: 1 }, { regions: ["weur"], shards: 4, rate: 50, hits: 1 });
   await run.warmUp();
   await run.clients(500);
@@ -84,7 +84,7 @@ test("a busy edge answers most requests for popular objects, although each shard
   expect(run.usage.requests.lease).toBeLessThan(25);
 });
 
-test("a shard that answers hits only is billed for a small part of the time", async () => {
+test("a shard that serves only hits is billed for a small part of the time", async () => {
   const run = new Run({ start, isolates: 15 }, { regions: ["weur"], shards: 1, rate: 3, hits: 1 });
   await run.warmUp();
   const { now } = run.time;

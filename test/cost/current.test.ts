@@ -1,4 +1,4 @@
-// The table of `npx meridian cost` is that of this code, judged at the README's traffic. That load lies between the
+// The table of `npx meridian cost` is that of this code, evaluated at the README's traffic. That load lies between the
 // table's rows, so its own figures are noted here. If this fails after a change that is meant, measure the table again
 // with `npm run cost`, and then note the new figures.
 

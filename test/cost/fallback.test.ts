@@ -155,7 +155,7 @@ describe.each(["refused", "silent"])("while all calls to objects are %s", (fault
     return site;
   }
 
-  test("new isolates answer for hours, however rare their visitors are, until the cache is back", async () => {
+  test("new isolates serve requests for hours, however rare their visitors are, until the cache is back", async () => {
     const site = await outage();
     for (let isolate = 1; isolate < 12; isolate += 1) {
       const { cacheStatus } = await site.until(site.visit("/start/IAD", { isolate }));
@@ -175,7 +175,7 @@ describe.each(["refused", "silent"])("while all calls to objects are %s", (fault
     expect(visits.filter(({ took }) => took > 1_500).length).toBeLessThan(6);
   });
 
-  test("a data centre that has never had a visitor answers too", async () => {
+  test("a data centre that has never had a visitor serves requests too", async () => {
     const site = await outage();
     const visits = await site.until(many(2, (isolate) => site.visit(`/${isolate}`, { from: "GRU", isolate })));
     expect([statuses(visits), site.asked.toSorted()]).toEqual([[200], ["/0", "/1"]]);

@@ -1,5 +1,5 @@
 // A site with `images` on virtual time. Its pictures are texts, padded with spaces.
-// Its Images binding answers with the width, the type and that text, so a response shows what it was made from.
+// Its Images binding returns the width, the type and that text, so a response shows what it was made from.
 
 import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-fields.ts";
 import { compiledText } from "../../config/version/compiled.ts";

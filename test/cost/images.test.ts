@@ -25,7 +25,7 @@ const [OLD, NEW] = ["640 image/webp old", "640 image/webp new"];
 const SITE = "https://www.site.test";
 
 describe("a size", () => {
-  test("is one of few, made from one download after a scout, whatever visitors ask for", async () => {
+  test("is one of few, made from one download after a scout, whatever visitors request", async () => {
     const site = await siteWith({ shards: 4 });
     const load = (at: number) => site.load(`/a.jpg?w=${at * 50 + 1}&q=${at}`, {}, { from: at % 2 ? "AMS" : "IAD" });
     const all = await site.until(Promise.all(Array.from({ length: 50 }, (_, at) => load(at))));
@@ -260,7 +260,7 @@ describe("the original stands in", () => {
     expect([(await site.get(SIZE)).reason, site.service.calls]).toEqual(["per-day", 2]);
   });
 
-  test("if no shard answers, and the origin then gets the visitor's own request", async () => {
+  test("if no shard responds, and the origin then gets the visitor's own request", async () => {
     const site = await siteWith({ pageAt: (_, { headers }) => ({ body: headers.get("cookie") ?? "guest" }) });
     site.platform.fault = "refused";
     expect(await site.get(SIZE, { cookie: "id=ann" })).toMatchObject({ text: "id=ann", reason: "unavailable" });
@@ -276,7 +276,7 @@ describe("visitors get the same pictures with and without images", () => {
     body: `${cookieOf(request)} ${++serial}`,
   });
   const own = (visitor) => new RegExp(`^id=${visitor} `);
-  /** How the origin answers, and what each visitor must get. */
+  /** How the origin responds, and what each visitor must get. */
   const PICTURES = {
     "a captcha with a tag": [captcha("max-age=0"), own],
     "a captcha without one": [captcha("max-age=0", { etag: undefined }), own],

@@ -110,7 +110,7 @@ test.each([404, 302])("after a pause, a crowd gets an uncached %i within four tu
   expect(site.asked).toHaveLength(24);
 });
 
-// Without apac, Singapore asks weur, whose six connections to the shield cannot carry a request for each visitor.
+// Without apac, Singapore calls weur, whose six connections to the shield cannot carry a request for each visitor.
 describe("100 repeats from a silent region", () => {
   test("share one request to the shield that has the page", async () => {
     const site = await siteWith();

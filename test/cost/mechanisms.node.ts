@@ -293,7 +293,7 @@ export const MECHANISMS: readonly Mechanism[] = [
       const change = { v: 1, region: "enam", weights: Array(8).fill(1), configured: Array(4).fill(1), by: "test" };
       await site.until(site.platform.command("enam", "/shards", change));
       await visits(site, 4, (one) => site.visit("/start/IAD", { after: 5_000 * one }));
-      // No copy may answer under the lease of the last visit.
+      // No copy may be served under the lease of the last visit.
       await site.pass(3_000);
       site.asked.length = 0;
       await visits(site, paths.length, (one) => site.visit(`/${one}`));

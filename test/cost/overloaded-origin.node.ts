@@ -20,9 +20,12 @@ export interface Trouble {
   readonly contention: number;
 }
 
-/** It still answers, more and more slowly. */
+/** The origin still responds, more and more slowly. */
 export const SLOWDOWN: Trouble = { shards: 4, visitsPerSecond: 50, workersLeft: 4, contention: 0.005 };
-/** It hardly answers any more, like one that holds long polls. Only a long queue tells them apart, so it has one shard. */
+/**
+ * The origin hardly responds any more, like one that holds long polls. Only a long queue tells them apart, so it has
+ * one shard.
+ */
 export const COLLAPSE: Trouble = { shards: 1, visitsPerSecond: 16, workersLeft: 1, contention: 0.03 };
 
 export interface Overload {
@@ -35,7 +38,7 @@ export interface Overload {
   readonly metered: MeterTotals;
 }
 
-/** Plays the overload with arrivals at random by `seed`, until every visitor has an answer. `origin`: its settings. */
+/** Plays the overload with arrivals at random by `seed`, until every visitor has a response. `origin`: its settings. */
 export async function overload(
   start: StartIsolate,
   { shards, visitsPerSecond, workersLeft, contention }: Trouble,

@@ -33,7 +33,7 @@ export interface PlatformParts {
   readonly start: StartIsolate;
   readonly usage: Usage;
   readonly config: object;
-  /** Answers like an origin. */
+  /** Responds like an origin. */
   readonly origin: (request: Request) => Response | Promise<Response>;
   /** The response headers that an object may wait for at once. Further requests queue in order. Absent: any number. */
   readonly connections?: number;
@@ -193,7 +193,7 @@ export class Platform {
     if (!answer.ok) throw new Error(`${path} got a ${answer.status}: ${await answer.text()}`);
   }
 
-  /** An answer of an object to somebody who is not counted. */
+  /** An object's response to a caller that is not counted. */
   async look(name: string, path: string): Promise<unknown> {
     const answer = this.beginLook(name, path);
     await this.parts.time.run(this.parts.time.now + 1_000);

@@ -178,7 +178,7 @@ test("a burst goes to the primary if its replica fails", async () => {
   expect(await burst(site)).toEqual(["primary"]);
 });
 
-test.each([409, 410, 500])("a burst gets the primary's responses if its replica answers %i", async (status) => {
+test.each([409, 410, 500])("a burst gets the primary's responses if its replica returns %i", async (status) => {
   const site = await siteOf(scriptWith(), (server) => ({
     ...slowPage(server),
     ...(server === "replica" && { status }),
@@ -240,7 +240,7 @@ test("bursts with handovers get no old page after a purge, while the replica lag
   for (const scope of [NEWS, { kind: "everything" }]) {
     editedAt.push(site.time.now);
     await purge(site, scope);
-    // The last burst comes when the replica may answer again.
+    // The last burst comes when the replica may respond again.
     for (const [pause, fails] of [
       [0, false],
       [2_000, true],

@@ -95,7 +95,7 @@ test("a player, which may want only the beginning, is spared the window of segme
   expect(await costOf({ range: "bytes=0-" })).toBeLessThanOrEqual((await costOf({})) - SEGMENTS_AHEAD);
 });
 
-/** Opens a page's `count` images at once, and counts who has asked the origin. */
+/** Opens a page's `count` images at once, and counts who has contacted the origin. */
 async function galleryWith(count: number, cacheControl: string) {
   const [time, usage, chances] = [new VirtualTime(), new Usage(), new Chances(1)];
   const asked = { origin: 0, byEdges: 0 };

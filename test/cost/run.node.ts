@@ -70,7 +70,7 @@ export class Run {
   readonly #requestedOnce = new Map<string, { readonly path: string; readonly at: number }[]>();
   /** Objects that all regions have, and how many of them each data centre has requested. */
   readonly #regional = { stored: 0, requested: new Map<string, number>() };
-  /** Client requests that were not answered with 200. */
+  /** Client requests that did not get a 200. */
   failed = 0;
 
   constructor({ start, isolates }: World, load: Load) {
@@ -78,7 +78,7 @@ export class Run {
     const { time, usage } = this;
     const { edgeLeaseSeconds } = load;
     const maxConcurrent = Math.ceil(256 / load.shards);
-    // Like nearly every page, they are selected by a field of the request.
+    // Like nearly every page, they are selected by a request header.
     const headers = { "cache-control": "max-age=86400", "content-length": `${BODY.length}`, vary: "accept-encoding" };
     this.platform = new Platform({
       time,
@@ -207,7 +207,7 @@ export class Run {
   }
 
   /**
-   * A client of the first isolate asks for something that is stored nowhere, and disconnects after `patience`
+   * A client of the first isolate requests something that is stored nowhere, and disconnects after `patience`
    * milliseconds.
    */
   async leavingClient(patience: number): Promise<void> {

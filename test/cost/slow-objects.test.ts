@@ -1,5 +1,5 @@
-// Durable Objects answer late, and none fails. Every visitor gets the page, and a link that works once reaches the origin
-// once. The deployed script runs on virtual time.
+// Durable Objects respond late, and none fails. Every visitor gets the page, and a link that works once reaches the
+// origin once. The deployed script runs on virtual time.
 
 import { describe, expect, test } from "vitest";
 import { scriptOf } from "./isolate.node.ts";
@@ -114,8 +114,8 @@ test("a region that is lost without a sign delays a cached page by two seconds, 
   expect(site.asked).toEqual(["/verify/1"]);
 });
 
-// On the platform, a node's clock stands still while it computes, as in a long fold of purges. So it decides by the time
-// of its last input, and its answer leaves later. A delay on the way back is the same.
+// On the platform, a node's clock stands still while it computes, as in a long fold of purges. So it decides by the
+// time of its last input, and its response leaves later. A delay on the way back is the same.
 describe("a node computes for longer than any margin", () => {
   const COMPUTES_MILLIS = 1_400;
 

@@ -1,6 +1,6 @@
-// Some file servers send 416 for a range that ends after the file. A fill widens a range to its segment, so it gets that
-// 416 where its visitor would not. Each visitor must still get what the origin would have sent, whatever others ask for.
-// The deployed script runs on virtual time.
+// Some file servers send 416 for a range that ends after the file. A fill widens a range to its segment, so it gets
+// that 416 where its visitor would not. Each visitor must still get what the origin would have sent, whatever others
+// request. The deployed script runs on virtual time.
 
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
@@ -28,7 +28,7 @@ interface ServerOptions {
 
 /** A site with one file. Its server knows only `bytes=FIRST-` and `bytes=FIRST-LAST`, and sends 500 for other ranges. */
 class FileSite {
-  /** The ranges that the origin was asked for; "whole" for a request without one. */
+  /** The ranges that were requested from the origin; "whole" for a request without one. */
   readonly asked: string[] = [];
   version = 0;
   site!: SlowSite;

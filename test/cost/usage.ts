@@ -1,17 +1,17 @@
 // What the platform bills, counted: requests by kind, the time for which objects are billed, and rows.
 
 /**
- * The kinds of requests to objects. A shield is a shard that another shard asks; a lease is one that an edge renews
- * while its copies answer; a touch is the heartbeat's request to a shard.
+ * The kinds of requests to objects. A shield is a shard that another shard fetches from; a lease is one that an edge
+ * renews while its copies are served; a touch is the heartbeat's request to a shard.
  */
 export const KINDS = ["shard", "lease", "shield", "hub", "meter", "alarm", "touch"] as const;
 export type Kind = (typeof KINDS)[number];
 
 export class Usage {
   workerRequests = 0;
-  /** Those of them that copies have answered. */
+  /** The client requests that were served from copies. */
   edgeHits = 0;
-  /** Those of the requests to shards that were answered without a body, because the edge had it. */
+  /** The requests to shards whose response had no body, because the edge had that body. */
   confirmations = 0;
   readonly requests: Record<Kind, number> = { shard: 0, lease: 0, shield: 0, hub: 0, meter: 0, alarm: 0, touch: 0 };
   /** Requests of Workers and objects to others and to origins. */

@@ -20,7 +20,8 @@ async function run(way: Way, change: Change): Promise<Site> {
   const { origin, visits } = site;
   const names = visits.flatMap(({ headers }) => [...headers.keys()]);
   expect(names.filter((name) => name.startsWith(INTERNAL_PREFIX))).toEqual([]);
-  // A cell shows nothing if the origin was not asked again, or if visitors got errors. Some changes are not for all requests.
+  // A cell shows nothing if the origin was not contacted again, or if visitors got errors. Some changes are not for all
+  // requests.
   expect((change.when ? visits : origin.made).some(({ isAfterChange }) => isAfterChange)).toBe(true);
   if (change.isFor !== "waiting visitors" && !origin.isDown)
     expect(visits.map(({ status }) => status).filter((status) => status >= 400)).toEqual([]);

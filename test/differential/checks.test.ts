@@ -1,4 +1,4 @@
-// The differential test can fail: caches with known faults, in this process, must each be caught by the right check.
+// The differential test can fail: caches with known bugs, in this process, must each be caught by the right check.
 
 import { describe, expect, test } from "vitest";
 import { differenceIn } from "./checks/answers.ts";
@@ -48,7 +48,7 @@ const naive: Policy = (request, origin, store) => {
 
 const anonymous = ({ target }: Request): Request => ({ method: "GET", target, fields: {} });
 
-/** Answers everybody with the response to an anonymous request. */
+/** Serves everybody the response to an anonymous request. */
 const stripping: Policy = (request, origin) => origin.answer(request.method === "GET" ? anonymous(request) : request);
 
 /** Forwards every request, and follows the first ones for each cacheable URL with a fill, until the store is emptied. */
@@ -226,7 +226,7 @@ test.each<[string, Policy, RegExp]>([
   expect(differencesIn(await runsWith(policy))).toContainEqual(expect.stringMatching(difference));
 });
 
-describe("a proxy with right answers", () => {
+describe("a proxy with right responses", () => {
   const twice: Policy = (request, origin) => {
     const response = origin.answer(request);
     origin.answer(request);
@@ -242,7 +242,7 @@ describe("a proxy with right answers", () => {
     expect(new Set(failing.map((run) => loadFaultsOf(run).length > 0))).toEqual(new Set([true]));
   });
 
-  test("is caught if it withholds a field from a private request", async () => {
+  test("is caught if it withholds a header from a private request", async () => {
     const runs = await runsWith(({ fields: { "sec-fetch-dest": _, ...fields }, ...request }, origin) =>
       origin.answer({ ...request, fields }),
     );
@@ -272,7 +272,7 @@ describe("at an app", () => {
     expect(await wrongWith(naive)).toEqual(new Set([...PERSONAL, "/paper.pdf"]));
   });
 
-  test("the anonymous response is wrong if it is personal or a field selects the file", async () => {
+  test("the anonymous response is wrong if it is personal or a header selects the file", async () => {
     expect(await wrongWith(stripping)).toEqual(new Set([...PERSONAL, "/photo.png", "/banner.png"]));
   });
 
@@ -330,7 +330,7 @@ describe("APIs", () => {
   const kindsOf = (runs: readonly Run[]) => [...new Set(runs.map(({ site }) => site.api?.kind))];
   const isWrong = (run: Run) => run.exchanges.some((exchange) => differenceIn(run, exchange)?.kind === "wrong");
 
-  test("without a cache, all answers are right, and hits are missing", async () => {
+  test("without a cache, all responses are right, and hits are missing", async () => {
     const runs = await runsOf(forwarding);
     expect(kindsOf(runs.filter(isWrong))).toEqual([]);
     expect(kindsOf(runs.filter((run) => loadFaultsOf(run).length > 0))).toEqual(["writes", "keys"]);
@@ -344,7 +344,7 @@ describe("APIs", () => {
     ["weakens tags", weakening, ["writes"]],
     ["ignores writes and keys", naive, ["writes", "keys"]],
     ["hides addresses", (request, origin) => origin.answer({ ...request, address: undefined }), ["limits"]],
-  ])("a cache that %s gives wrong answers", async (_, policy, kinds) => {
+  ])("a cache that %s gives wrong responses", async (_, policy, kinds) => {
     expect(kindsOf((await runsOf(policy)).filter(isWrong))).toEqual(kinds);
   });
 });
@@ -353,12 +353,12 @@ describe("downloads", () => {
   const failuresOf = async (policy: Policy) =>
     failuresIn(await runsAt(seedsFrom(101, DOWNLOAD_CYCLE).map(downloadSiteOf), policy), "none");
 
-  test("without a cache, all answers are right", async () => {
+  test("without a cache, all responses are right", async () => {
     expect(await failuresOf(forwarding)).toEqual([]);
   });
 
   test.each(["range", "if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range"])(
-    "a cache whose hits ignore %s gives wrong answers",
+    "a cache whose hits ignore %s gives wrong responses",
     async (name) => {
       const ignoring: Policy = (request, origin) => {
         const { [name]: _ignored, ...fields } = request.fields;

@@ -1,6 +1,6 @@
 // Requests and responses as plain data. Generated sites, the caches under test and the checks exchange nothing else.
 
-/** Fields by lower-case name. No generated message repeats a field. */
+/** Headers by lower-case name. No generated message repeats a header. */
 export type Fields = Readonly<Record<string, string>>;
 
 export interface Request {
@@ -28,7 +28,7 @@ export const cookieOf = ({ fields }: Request, name: string): string | undefined 
     .find((pair) => pair.startsWith(`${name}=`))
     ?.slice(name.length + 1);
 
-/** Joins sets of fields. Later values replace earlier ones, but cookies add up. */
+/** Joins sets of headers. Later values replace earlier ones, but cookies add up. */
 export function joined(...sets: readonly Fields[]): Fields {
   const cookie = sets.flatMap((fields) => fields.cookie ?? []).join("; ");
   return Object.assign({}, ...sets, cookie === "" ? {} : { cookie });

@@ -1,4 +1,4 @@
-// Plays the scripts of many sites through one cache, side by side, and records what happened. It judges nothing.
+// Plays the scripts of many sites through one cache, side by side, and records what happened. It checks nothing.
 
 import type { Request, Response } from "./messages.ts";
 import { type Arrival, Origin } from "./origin.ts";

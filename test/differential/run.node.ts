@@ -22,7 +22,7 @@ import { robotSiteOf } from "./sites/robots.ts";
 import { siteOf, vouchedSiteOf } from "./sites/site.ts";
 
 const CACHES = { nginx: startNginx, Varnish: startVarnish, Meridian: startMeridian };
-/** A run keeps all its answers in memory. */
+/** A run keeps all its responses in memory. */
 const MAX_SITES = 5000;
 /** Each app adds an origin and routes to the configuration, whose size is limited. */
 const APPS_AT_ONCE = 2 * APP_CYCLE;

@@ -1,4 +1,4 @@
-// HTTP fields of clients and origins.
+// HTTP headers of clients and origins.
 
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";

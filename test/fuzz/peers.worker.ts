@@ -1,4 +1,4 @@
-// The fields by which processes of a local run identify themselves.
+// The headers by which processes of a local run identify themselves.
 
 import { verifyPeer } from "../../config/rpc/peer-signature.worker.ts";
 import { textOf } from "./inputs.ts";

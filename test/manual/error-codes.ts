@@ -15,7 +15,7 @@ const WITH_STATUS = [
   /\bproblemOf\(name, (\d{3}), \w+, "([^"]+)"/g,
 ];
 
-/** Signatures and access lists name only a code, and their caller answers 403. */
+/** Signatures and access lists name only a code, and their caller responds with 403. */
 const FORBIDDEN = /\b(?:refused|denied)\(\s*"([^"]+)"/g;
 
 /** The errors that these files write out. */

@@ -211,6 +211,6 @@ test.each([
   [504, true],
   [505, false],
   [200, false],
-])("an answer with status %d counts as a failure of the origin: %s", (status, expected) => {
+])("a response with status %d counts as a failure of the origin: %s", (status, expected) => {
   expect(isFailureStatus(status)).toBe(expected);
 });

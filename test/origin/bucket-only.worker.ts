@@ -1,4 +1,4 @@
-// A Worker that answers from a bucket alone, for bucket.test.ts.
+// A Worker that responds from a bucket alone, for bucket.test.ts.
 
 import { bindingOf } from "../../origin/bucket.worker.ts";
 

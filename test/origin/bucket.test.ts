@@ -1,4 +1,4 @@
-// An R2 bucket answers like an HTTP server. The bucket is the platform's own, in its local runtime.
+// An R2 bucket responds like an HTTP server. The bucket is the platform's own, in its local runtime.
 
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
@@ -75,7 +75,7 @@ test.each([
   ["a key that is too long", `/${"k".repeat(1_025)}`, {}, 404],
   ["a malformed If-None-Match", "/docs/", { "if-none-match": "v1" }, 200],
   ["a malformed If-Match", "/docs/", { "if-match": "v1" }, 200],
-] as const)("%s gets an answer, not an error that would count against the bucket", async (_, path, fields, status) => {
+] as const)("%s gets a response, not an error that would count against the bucket", async (_, path, fields, status) => {
   expect((await ask(path, fields)).status).toBe(status);
 });
 

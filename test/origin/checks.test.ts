@@ -17,7 +17,7 @@ describe("a check of an origin", () => {
     return alive;
   };
 
-  test("is not needed for ten seconds after an answer, and requests the check path afterwards", async () => {
+  test("is not needed for ten seconds after a response, and requests the check path afterwards", async () => {
     const { world, client } = setUp({ checkPath: "/health" });
     await start(world, client);
     world.at(0).answer(answer(404, null).reply);
@@ -57,7 +57,7 @@ describe("a check of an origin", () => {
     expect([await alive, client.readiness()]).toEqual([works, works ? "ready" : "due"]);
   });
 
-  test("fails after five seconds without an answer", async () => {
+  test("fails after five seconds without a response", async () => {
     const { world, client } = setUp();
     const alive = client.isAlive(check);
     await world.advance(ORIGIN_LIMITS.checkMillis);
@@ -65,7 +65,7 @@ describe("a check of an origin", () => {
     expect(world.at(0).cancelled).toBe(true);
   });
 
-  test("that fails makes other origins come first until this one has answered", async () => {
+  test("that fails makes other origins come first until this one has responded", async () => {
     const { world, client } = setUp();
     expect([await lostCheck(world, client, 0), client.readiness()]).toEqual([false, "due"]);
     const again = client.isAlive(check);
@@ -98,7 +98,7 @@ describe("a check of an origin", () => {
   });
 });
 
-test("an origin that answers its checks with an error is not checked during its pause, but still gets requests", async () => {
+test("an origin that responds to its checks with an error is not checked during its pause, but still gets requests", async () => {
   const { world, client } = setUp({ breakerFailures: 1 });
   const alive = client.isAlive();
   await world.settle();
@@ -124,11 +124,11 @@ test("an origin whose home page works gets no more uploads once everything else 
   expect([uploads, client.readiness()]).toEqual([5, "resting"]);
 });
 
-describe("an origin that does not answer, while another one could", () => {
+describe("an origin that does not respond, while another one could", () => {
   const request = { ...get("/slow"), check: { fields: [] } };
   const { checkMillis } = ORIGIN_LIMITS;
 
-  test("is given up once a check is not answered either", async () => {
+  test("is given up once a check gets no response either", async () => {
     const { world, client } = setUp({ headerTimeoutSeconds: 60 });
     const started = await start(world, client, request);
     await world.advance(checkMillis);
@@ -140,7 +140,7 @@ describe("an origin that does not answer, while another one could", () => {
     expect([world.at(0).cancelled, client.state.running, world.timers]).toEqual([true, 0, 0]);
   });
 
-  test("is waited for while it answers checks, and its response is complete", async () => {
+  test("is waited for while it responds to checks, and its response is complete", async () => {
     const { world, client } = setUp({ headerTimeoutSeconds: 60 });
     const started = await start(world, client, request);
     await world.advance(checkMillis);

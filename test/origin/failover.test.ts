@@ -8,7 +8,7 @@ import { askWithFailover, type Elsewhere, type FailoverRules } from "../../origi
 /** An origin as one request finds it. */
 interface Found {
   readonly readiness?: Readiness;
-  /** What its answer permits; "none" is a usable answer. */
+  /** What its response permits; "none" is a usable response. */
   readonly elsewhere?: Elsewhere;
   readonly isAlive?: boolean;
   /** Whether it responds at all, be it with an error page. */
@@ -47,7 +47,7 @@ async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[],
     waitUntil: (work) => background.push(work),
   });
   expect(answer).toBe(by);
-  // An error page is kept until a better answer comes, so a later failure may be discarded before it.
+  // An error page is retained until a better response comes, so a later failure may be discarded before it.
   expect(discarded.toSorted()).toEqual(asked.filter((name) => name !== by).sort());
   return { by, asked: asked.join(""), checked: checked.join(""), background: background.length };
 }
@@ -101,7 +101,7 @@ describe("a request that must not be repeated", () => {
     expect(await ask("upload", found)).toMatchObject({ asked: "c", checked: "ac" });
   });
 
-  test("goes to the first origin if none answers a check, as if there were only one", async () => {
+  test("goes to the first origin if none responds to a check, as if there were only one", async () => {
     expect((await ask("upload", [{ isAlive: false }, { isAlive: false }])).asked).toBe("a");
   });
 });

@@ -63,7 +63,7 @@ describe("a response cannot be used", () => {
   });
 });
 
-test("control characters in an origin's fields become spaces, and nothing else changes", () => {
+test("control characters in an origin's headers become spaces, and nothing else changes", () => {
   const framing = framingOf(200, [
     ["x-odd", "a\u0001b\u007fc"],
     ["x-plain", "a\tb\u00e9"],

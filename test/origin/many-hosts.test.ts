@@ -11,7 +11,7 @@ import { answer, World } from "./world.ts";
 const names = (count, prefix = "site") => Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
 const times = (count, host) => Array(count).fill(host);
 
-/** An origin that answers at once with `statusOf(host)`, or never if that is undefined. */
+/** An origin that responds at once with `statusOf(host)`, or never if that is undefined. */
 function platform(statusOf) {
   const world = new World();
   const send = (request) => {
@@ -39,7 +39,7 @@ function platform(statusOf) {
 const goneWith = (status) => (host) => (host.startsWith("gone") ? status : 200);
 
 describe("a failing host", () => {
-  test.each([520, 522, 525])("closes only itself with %i, and stays closed while others answer", async (status) => {
+  test.each([520, 522, 525])("closes only itself with %i, and stays closed while others respond", async (status) => {
     const { visit, client } = platform(goneWith(status));
     expect(await visit(times(50, "gone"))).toBe(10);
     expect(await visit(names(20))).toBe(20);
@@ -96,7 +96,7 @@ describe("an origin that is wholly down", () => {
     expect(await site.visit([...names(hosts), ...names(hosts)])).toBe(sent);
   });
 
-  test("returns although a host that still fails always asks first", async () => {
+  test("returns although a host that still fails always comes first", async () => {
     const site = platform(() => 521);
     await site.visit(names(100));
     site.statusOf = goneWith(525);
@@ -134,7 +134,7 @@ describe("a slow host", () => {
   test.each([
     [4_999, 4],
     [5_000, 3],
-  ])("is one that needs five seconds: after an answer in %i ms, it holds %i of four slots", async (took, running) => {
+  ])("is one that needs five seconds: after a response in %i ms, it holds %i of four slots", async (took, running) => {
     const site = setUp({ maxConcurrent: 4, maxQueued: 20, headerTimeoutSeconds: 90 });
     await ask(site, ["apex"]);
     site.world.at(0).answer(answer(200, null).reply);

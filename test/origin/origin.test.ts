@@ -28,7 +28,7 @@ describe("a request to an origin", () => {
     expect(client.state.running).toBe(0);
   });
 
-  test("returns status, fields, body and the times of the exchange", async () => {
+  test("returns status, headers, body and the times of the exchange", async () => {
     const { world, client } = setUp();
     const started = await start(world, client);
     world.now += 70;
@@ -139,7 +139,7 @@ describe("a request to an origin", () => {
     [103, 502, "http_protocol_error"],
     [521, 502, "connection_refused"],
     [522, 504, "connection_timeout"],
-  ])("that is answered with the status %d is a %d by %s, and its body is let go", async (got, status, error) => {
+  ])("that gets the status %d is a %d by %s, and its body is let go", async (got, status, error) => {
     const { world, client } = setUp();
     const started = await start(world, client);
     world.at(0).answer(answer(got).reply);
@@ -151,7 +151,7 @@ describe("a request to an origin", () => {
     expect(client.state.running).toBe(0);
   });
 
-  test("is refused if the fields of its response are larger than the limit", async () => {
+  test("is refused if the headers of its response are larger than the limit", async () => {
     const { world, client } = setUp();
     const field = (size: number) => answer(200, "ok", [["x", "a".repeat(size - 5)]]).reply;
     const fits = await start(world, client);
@@ -165,7 +165,7 @@ describe("a request to an origin", () => {
 });
 
 describe("a lost connection", () => {
-  test("is retried once for a GET, with the same fields, even if they could be read only once", async () => {
+  test("is retried once for a GET, with the same headers, even if they could be read only once", async () => {
     const { world, client } = setUp();
     const once = [["accept", "text/html"]] as const;
     const started = await start(world, client, { ...get(), fields: once.values() });
@@ -261,7 +261,7 @@ describe("the breaker of an origin", () => {
   });
 
   test.each([502, 503, 504])(
-    "stays closed while the origin answers %i, and other origins come first",
+    "stays closed while the origin returns %i, and other origins come first",
     async (status) => {
       const { world, client } = setUp({ breakerFailures: 2 });
       for (const [index, said] of [500, 500, status, status, status, 200].entries()) {
@@ -275,7 +275,7 @@ describe("the breaker of an origin", () => {
     },
   );
 
-  test("opens when an origin that sent error pages stops answering, and closes when it sends them again", async () => {
+  test("opens when an origin that sent error pages stops responding, and closes when it sends them again", async () => {
     const { world, client } = setUp({ breakerFailures: 2, breakerOpenSeconds: 5, retryBudget: 0 });
     const down = answer(503, null).reply;
     const states: [string, boolean][] = [];
@@ -317,7 +317,7 @@ describe("the breaker of an origin", () => {
     expect(world.at(60).request.path).toBe("/sound");
   });
 
-  test("stays closed if a single page never answers", async () => {
+  test("stays closed if a single page never responds", async () => {
     const { world, client } = setUp({ headerTimeoutSeconds: 1 });
     for (let index = 0; index < 60; index += 1) {
       await start(world, client, get(`/silent?again=${index}`));

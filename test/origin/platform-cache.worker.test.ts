@@ -1,4 +1,4 @@
-// The platform's cache is between a Worker's fetch and the origin. It must never answer for the origin, because a
+// The platform's cache is between a Worker's fetch and the origin. It must never respond for the origin, because a
 // response that it stored before a purge would get a stamp from after the purge.
 
 import { describe, expect, test } from "vitest";

@@ -34,6 +34,6 @@ test.each([
   expect(isOver).toBe(true);
 });
 
-test("only a bucket's binding still answers visitors on plain HTTP", () => {
+test("only a bucket's binding still serves visitors on plain HTTP", () => {
   expect(["media", "shop", "server"].map((name) => isBoundBucket(environment, name))).toEqual([true, false, false]);
 });

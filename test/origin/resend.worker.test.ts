@@ -1,4 +1,4 @@
-// Short uploads that are kept for another origin.
+// Short uploads that are buffered for another origin.
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
@@ -19,7 +19,10 @@ test("the second attempt gets what the first one has read, and what it was still
   expect(await second).toBe("abcdef");
 });
 
-test.each([undefined, "", "-1", `${LIMITS.uploadHeadBytes + 1}`])("an upload of length %o is not kept", (length) => {
-  const source = new ReadableStream<Uint8Array>();
-  expect([resendable(source, length), source.locked]).toEqual([undefined, false]);
-});
+test.each([undefined, "", "-1", `${LIMITS.uploadHeadBytes + 1}`])(
+  "an upload of length %o is not buffered",
+  (length) => {
+    const source = new ReadableStream<Uint8Array>();
+    expect([resendable(source, length), source.locked]).toEqual([undefined, false]);
+  },
+);

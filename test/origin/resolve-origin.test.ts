@@ -16,7 +16,7 @@ test.each([
   ["//evil.example/a", "https://shop.example:8443//evil.example/a"],
   ["/@evil.example/", "https://shop.example:8443/@evil.example/"],
   ["/?u=http://evil.example/", "https://shop.example:8443/?u=http://evil.example/"],
-])("the path %s is asked of the origin as %s", (path, url) => {
+])("the path %s is requested from the origin as %s", (path, url) => {
   expect(resolveOrigin(shop, path, "global-fetch")).toEqual({ kind: "target", url });
 });
 

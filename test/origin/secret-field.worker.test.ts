@@ -1,4 +1,4 @@
-// The field by which an origin recognizes requests through Meridian: no client can forge it.
+// The header by which an origin recognizes requests through Meridian: no client can forge it.
 
 import { expect, test } from "vitest";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -12,7 +12,7 @@ const ORIGIN = originSchema.parse({
   secretHeader: { name: "X-Origin-Secret", secret: "ORIGIN_SECRET" },
 });
 
-/** The fields that the origin receives if a request has these. */
+/** The headers that the origin receives if a request has these. */
 async function sent(fields: readonly (readonly [string, string])[]): Promise<Record<string, string>> {
   let got: Headers | undefined;
   const binding = {
@@ -42,7 +42,7 @@ test("only Meridian's own value arrives, in a single spelling", async () => {
   });
 });
 
-test("the other fields arrive with all their lines, whatever their names", async () => {
+test("the other headers arrive with all their lines, whatever their names", async () => {
   const fields = [
     ["X-List", "a"],
     ["x-list", "b"],
@@ -54,7 +54,7 @@ test("the other fields arrive with all their lines, whatever their names", async
 test.each([
   ["x bad", "value"],
   ["x-bad", "two\r\nlines"],
-])("a request with the field %j: %j is not sent", async (name, value) => {
+])("a request with the header %j: %j is not sent", async (name, value) => {
   const environment = { ORIGIN_SHOP: { fetch: () => expect.unreachable() }, ORIGIN_SECRET: "right" };
   const send = originSender(environment as unknown as Environment, "shop", ORIGIN, after);
   const { reply } = send({ method: "GET", path: "/", fields: [[name, value]] });

@@ -52,7 +52,7 @@ async function hmac(key: ArrayBuffer | Uint8Array<ArrayBuffer>, text: string): P
 async function expected(path: string, fields: Headers): Promise<string> {
   const time = fields.get("x-amz-date") ?? "";
   const payload = fields.get("x-amz-content-sha256");
-  // Amazon demands that each of its own fields is signed.
+  // Amazon demands that each of its own headers is signed.
   const amazons = [...fields].filter(([name]) => name.startsWith("x-amz-"));
   const signed = ["host", ...amazons.map(([name]) => name)].join(";");
   const lines = [`host:${new URL(ORIGIN.url).host}`, ...amazons.map((line) => line.join(":")), ""];
@@ -97,7 +97,7 @@ test.each([
 
 const OF_PLATFORM = { "cache-control": "min-fresh=0", pragma: "0" };
 
-test("a preflight has its CORS fields, and nothing else of a visitor or a proxy", async () => {
+test("a preflight has its CORS headers, and nothing else of a visitor or a proxy", async () => {
   const cors = { origin: "https://a.test", "access-control-request-method": "GET" };
   const others = ["authorization", "cookie", "user-agent", "via", "x-forwarded-host", "x-amz-date", "cache-control"];
   const { fields } = await sent("OPTIONS", "/a", [
@@ -107,7 +107,7 @@ test("a preflight has its CORS fields, and nothing else of a visitor or a proxy"
   expect(Object.fromEntries(fields)).toEqual({ ...cors, "user-agent": USER_AGENT });
 });
 
-test("the owner's fields are sent without a visitor's values, and Amazon's among them are signed", async () => {
+test("the owner's headers are sent without a visitor's values, and Amazon's among them are signed", async () => {
   const configured = Object.entries({ referer: "owner", "user-agent": "owner", "x-amz-request-payer": "requester" });
   const visitors = Object.entries({ range: "bytes=1-", referer: "visitor", "x-amz-checksum-mode": "ENABLED" });
   const { fields } = await sent("GET", "/a", [...visitors, ...configured], { configured });

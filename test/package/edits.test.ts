@@ -1,5 +1,6 @@
-// A working day with the installed package: `up --watch` serves steady traffic while its files are edited. Each answer
-// shows the settings, the origin and the code that made it, and must fit the files before or after the edit under way.
+// A working day with the installed package: `up --watch` serves steady traffic while its files are edited. Each
+// response shows the settings, the origin and the code that made it, and must fit the files before or after the edit
+// under way.
 
 import { once } from "node:events";
 import { existsSync, renameSync, rmSync } from "node:fs";
@@ -72,7 +73,7 @@ const byRenaming = (name: string, text: () => string) => () => {
   renameSync(pathOf(`${name}.tmp`), pathOf(name));
 };
 
-/** What made an answer: the mark of the settings, the origin, and the own code if there is any. */
+/** What made a response: the mark of the settings, the origin, and the own code if there is any. */
 async function ask(path: string, method = "GET", from = "DE"): Promise<string> {
   const response = await fetch(SITE + path, { method, headers: { "Meridian-From": from } });
   const body = await response.text();
@@ -82,7 +83,7 @@ async function ask(path: string, method = "GET", from = "DE"): Promise<string> {
 }
 const bodyOf = async (path: string): Promise<string> => (await fetch(SITE + path)).text();
 
-/** The answer after each edit that has begun, and the index of the last one that `up` has reported. */
+/** The response after each edit that has begun, and the index of the last one that `up` has reported. */
 const expected = ["1 a"];
 let reported = 0;
 const misfits: string[] = [];
@@ -180,7 +181,7 @@ test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
   await check?.();
 });
 
-test("no request has failed, each answer fits the files, and each order has arrived once", async () => {
+test("no request has failed, each response fits the files, and each order has arrived once", async () => {
   isOpen = false;
   heldOrders.shift()?.();
   await visitors;

@@ -20,7 +20,7 @@ const meridian = async (words, before = "") =>
   (await project.run("sh -c", `${before} node_modules/.bin/meridian ${words}; echo "exit $?"`)).replace(/\s+/g, " ");
 const deploy = () => meridian("deploy --trial --yes", `NODE_OPTIONS="$NODE_OPTIONS ${FAST_CLOCK}"`);
 
-/** Until the test ends, Cloudflare itself answers for the hosts that match. */
+/** Until the test ends, Cloudflare itself responds for the hosts that match. */
 function answerFor(hosts, status, headers = {}) {
   const { visit } = StandInNetwork.prototype;
   const spy = vi.spyOn(network, "visit");

@@ -131,7 +131,7 @@ export class Project {
   }
 }
 
-/** Whether a request for this URL is answered from the cache. */
+/** Whether a request for this URL is served from the cache. */
 export async function isHit(url: string): Promise<boolean> {
   const response = await fetch(url);
   await response.arrayBuffer();

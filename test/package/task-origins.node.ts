@@ -1,4 +1,4 @@
-// Stand-ins for the origins that the guide's configurations name. Each answers as the guide says that such an origin
+// Stand-ins for the origins that the guide's configurations name. Each responds as the guide says that such an origin
 // does, and refuses a request without the secret or signature that its configuration promises.
 
 import { once } from "node:events";

@@ -143,7 +143,7 @@ test("a trial that breaks off can be repeated, and replaces the one from before 
   network.page = PAGE + "<p>Long enough to be compressed.".repeat(200);
   account.forbidden = new RegExp(`POST /scripts/${SITE}/subdomain`);
   expect(await meridian("deploy --trial")).toMatch(/did not finish[\s\S]*undeploy --trial\nexit 1/);
-  // After a refusal, wrangler asks who the token belongs to.
+  // After a refusal, wrangler looks up who the token belongs to.
   account.unknownCalls.length = 0;
   account.forbidden = undefined;
   const output = await meridian("deploy --trial");

@@ -47,7 +47,7 @@ test("an object dates no request before its arrival", async () => {
   expect(await read).toBeGreaterThan(sentAt);
 });
 
-test("an object dates no answer to its call before its arrival", async () => {
+test("an object dates no response to its call before its arrival", async () => {
   await site.platform.set({ lateTimers: ["meter:weur"] });
   const { read, openedAt } = await readAfterBarrier("/meter/call");
   await afterTheNextTick();

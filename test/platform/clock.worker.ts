@@ -1,5 +1,5 @@
-// The patient script, with meters that report their clocks, and an edge that reports its own. Each first starts a delay.
-// A late timer for that delay holds the clock back, unless the script does something about it.
+// The script with lifted timeouts, meters that report their clocks, and an edge that reports its own. Each first starts
+// a delay. A late timer for that delay holds the clock back, unless the script does something about it.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -12,7 +12,7 @@ import script from "./fixture/patient.worker.ts";
 
 export { Hub, Shard } from "./fixture/patient.worker.ts";
 
-/** The test decides when this is answered. */
+/** The test decides when this request gets its response. */
 const barrier = async (): Promise<string> => (await fetch("https://origin.example.com/barrier")).text();
 
 export class Meter extends NodeObject {

@@ -13,7 +13,7 @@ const site = useSite();
 const PAGE = Buffer.from("Text of the page. ".repeat(100));
 const FILE = randomBytes(9 * MiB);
 
-/** Lets the origin serve a file, and returns the fields of its requests. */
+/** Lets the origin serve a file, and returns the headers of its requests. */
 const serveFile = (path: string, file: Buffer, etag: string) =>
   site.serve(path, (_, response) =>
     response.writeHead(200, { ...CACHEABLE, etag, "content-length": file.length }).end(file),

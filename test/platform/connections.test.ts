@@ -26,7 +26,7 @@ test.each([
   await expect.poll(() => waiting.length).toBe(12);
 
   await platform.calls();
-  // A shard asks for one lease at a time, so the third request shows that two were granted.
+  // A shard requests one lease at a time, so the third request shows that two were granted.
   for (let renewals = 0; renewals < 3; ) {
     expect((await platform.fetch("/stored")).headers["cache-status"]).toMatch(/^meridian-shard;hit;ttl=\d+$/);
     renewals += (await platform.calls()).all.filter(({ path }) => path === "/sync").length;

@@ -98,7 +98,7 @@ describe("for a site that names itself in links and cookies", () => {
     expect(run.exit).toBe(0);
   });
 
-  test("production, this machine and noindex are not judged", () => {
+  test("production, this machine and noindex are not checked", () => {
     expect(found(/^(deployment|memory|browser|site headers)$/)).toMatchObject([{ skipped: true }]);
   });
 
@@ -115,7 +115,7 @@ test("the JSON holds no secret, even if the origin repeats them", async () => {
   for (const secret of [...Object.values(SECRETS), platform.env.MERIDIAN_TOKEN]) expect(out).not.toContain(secret);
 });
 
-test("the shop passes without a comparison, and the platform's answers are shown", async () => {
+test("the shop passes without a comparison, and the platform's results are shown", async () => {
   const { exit, out } = await doctor(`${platform.url}/shop/`);
   expect(out).toContain("only the trial can reach");
   for (const check of ["region weur", "clocks", "connections to objects"])

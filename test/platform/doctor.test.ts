@@ -177,7 +177,7 @@ describe("the probes", () => {
     expect(elsewhere.map(({ headers }) => headers["x-key"])).toEqual([undefined]);
   });
 
-  test("ask no origin that is not configured", async () => {
+  test("contact no origin that is not configured", async () => {
     platform.fetched.length = 0;
     const { urls } = await probe({ origin: "constructor" }, { origin: "elsewhere" });
     expect(urls).toEqual([{ fault: "no such origin is configured" }, { fault: "no such origin is configured" }]);

@@ -1,4 +1,4 @@
-// The fields that the platform rewrites and adds: Accept-Encoding, its own cookies, and the client's address.
+// The headers that the platform rewrites and adds: Accept-Encoding, its own cookies, and the client's address.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { gunzipSync, gzipSync, zstdDecompressSync } from "node:zlib";
@@ -88,7 +88,7 @@ describe.each([
     for (const _ of ["scout", "shared"]) expect((await site.platform.fetch(path)).text).toBe(TEXT);
   });
 
-  test("the origin gets the client's own value with a request that no cache answers", async () => {
+  test("the origin gets the client's own value with a request that no cache serves", async () => {
     const requests = site.serve("/form", (_, response) => response.end());
     for (const headers of [{ "accept-encoding": "deflate" }, { "accept-encoding": "gzip, br, zstd" }, {}])
       await site.platform.fetch("/form", { method: "POST", body: "a=1", headers });

@@ -1,4 +1,4 @@
-// The patient script, whose objects also wait for their alarms and for other hubs however late these are.
+// The script with lifted timeouts, whose objects also wait for their alarms and for other hubs however late these are.
 
 import { LIMITS } from "../../config/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";

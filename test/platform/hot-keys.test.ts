@@ -49,7 +49,7 @@ test("hot pages that keep changing are served by several shards, also while the 
     expect(refused).toEqual([]);
     return all.filter(({ from, path }) => from.startsWith("shard") && path === "/request").length;
   };
-  // Only a shard that helps with a hot key asks another one, as long as the ring stays the same.
+  // Only a shard that helps with a hot key calls another one, as long as the ring stays the same.
   while ((await publishAndCountCalls()) === 0);
 
   expect((await platform.api("/v1/regions/weur/shards", { shards: 9 })).status).toBe(200);

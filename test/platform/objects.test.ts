@@ -64,7 +64,7 @@ test("an edge drops its copy of a page that was changed while the shard was else
   await leave();
   await platform.fetch("/copied", { method: "POST", body: "edit" });
   await comeBack();
-  // Without a lease the edge would ask the shard in any case. Another page brings one.
+  // Without a lease the edge would call the shard in any case. Another page brings one.
   editable("/leased");
   await platform.store("/leased", { from: "eeur" });
   expect((await read()).text).toBe("edition 2");

@@ -1,5 +1,5 @@
 // The deployed script times its origins from every region, and `meridian doctor` names the nearest one. The origin
-// answers each region as late as its distance demands. Every name that the command line contacts is 127.0.0.1.
+// responds to each region as late as its distance demands. Every name that the command line contacts is 127.0.0.1.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Visitors on plain HTTP, in front of a server whose ports 80 and 443 answer differently.
+// Visitors on plain HTTP, in front of a server whose ports 80 and 443 respond differently.
 
 import { createHmac } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -145,7 +145,7 @@ describe("without own code", () => {
     expect((await visit(`https:${url}`)).headers["cache-status"]).toContain(";hit");
   });
 
-  test("a port 80 with content answers pages and forms, and Cache-Status says why nothing is cached", async () => {
+  test("a port 80 with content serves pages and forms, and Cache-Status says why nothing is cached", async () => {
     port80 = (_, response) => response.writeHead(200, { "cache-control": "max-age=600" }).end("from 80");
     const { text, headers } = await visit("http://named.example.com/");
     expect([text, headers["cache-status"]]).toEqual(["from 80", expect.stringContaining("detail=plain-http")]);
@@ -208,7 +208,7 @@ describe("without own code", () => {
   test.each([
     ["plain", 80],
     ["bucket", 443],
-  ])("the origin %s is asked at port %i, and cached for visitors on http", async (site, port) => {
+  ])("the origin %s is contacted at port %i, and cached for visitors on http", async (site, port) => {
     port80 = (_, response) => response.writeHead(200, { "cache-control": "max-age=600" }).end("from 80");
     for (const _ of [1, 2]) await visit(`http://${site}.example.com/file.txt`);
     const { text, headers } = await visit(`http://${site}.example.com/file.txt`);

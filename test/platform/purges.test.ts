@@ -50,7 +50,7 @@ test("a BAN purges the tags of a route's tagHeader, which clients do not get, an
   }
 });
 
-/** What a client gets for a file that has changed and was purged, and the fields of the origin's last request. */
+/** What a client gets for a file that has changed and was purged, and the headers of the origin's last request. */
 async function afterChange(path: string) {
   const { platform } = site;
   let version = "old";

@@ -27,7 +27,7 @@ const ask = (path: string) => site.platform.fetch(path, { headers: { "accept-enc
 const textOf = async (path: string) => (await ask(path)).text;
 const jsonOf = async (path: string) => JSON.parse(await textOf(path));
 
-/** The fields of the response to the script's `fetch`. */
+/** The headers of the response to the script's `fetch`. */
 const fieldsOf = (url: string, init = {}) =>
   jsonOf(`/fields?${new URLSearchParams({ url, init: JSON.stringify(init) })}`);
 
@@ -45,7 +45,7 @@ function callsInARow(count: number): Promise<string> {
   return textOf(`/object/${object}/calls?count=${count}&url=shard:weur:${object}`);
 }
 
-/** Whether an object's call to another one is answered while six of its fetches wait for headers. */
+/** Whether an object's call to another one gets its response while six of its fetches wait for headers. */
 async function isCallAnsweredFirst(): Promise<boolean> {
   const [object, waiting] = [newObject(), [] as ServerResponse[]];
   site.serve("/held", (_, response) => waiting.push(response));
@@ -55,7 +55,7 @@ async function isCallAnsweredFirst(): Promise<boolean> {
   await site.platform.calls();
   const call = ask(`/object/${object}/calls?count=1&url=${callee}`);
   await expect.poll(async () => (await site.platform.calls()).all.some(({ to }) => to === callee)).toBe(true);
-  // A call that was sent has arrived by the time a later one has been answered.
+  // A call that was sent has arrived by the time a later one has its response.
   await ask(`/object/${newObject()}/visits`);
   const hasArrived = (await site.platform.objects()).includes(callee);
   for (const response of waiting) response.end();

@@ -49,13 +49,13 @@ const storeEverywhere = (path: string) => Promise.all(THREE_REGIONS.map((from) =
 const textsOf = async (path: string) => (await everywhere(path)).map(({ text }) => text);
 const inAll = (text: string) => THREE_REGIONS.map(() => text);
 
-/** What `explain` says about the shield's region, for a request without any field. */
+/** What `explain` says about the shield's region, for a request without any header. */
 async function atShield(path: string) {
   const { live }: Explanation = JSON.parse((await site.platform.api(`/v1/explain?live=true&url=${SITE}${path}`)).text);
   return live?.find(({ region }) => region === "weur");
 }
 
-test("the first request without any field is a scout, and is explained as one", async () => {
+test("the first request without any header is a scout, and is explained as one", async () => {
   page("/bare");
   expect((await atShield("/bare"))?.next.cause).toBe("scout");
   expect((await site.platform.fetch("/bare")).headers["cache-status"]).toMatch(/;detail=scout$/);
@@ -240,7 +240,7 @@ test("shards that tell each other of many long polls still reach their hub", asy
   await expect.poll(() => held.length).toBeGreaterThanOrEqual(8);
   // Only its duration makes a response a long poll.
   await sleep(LONG_POLL_MILLIS);
-  // The news arrives after its receivers' leases have ended.
+  // The warm hint arrives after its receivers' leases have ended.
   await platform.set({ slow: { to: "shard", millis: 6_000 } });
   site.serve("/late", (_, response) => answer(response));
   held.forEach(answer);

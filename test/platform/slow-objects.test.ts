@@ -13,7 +13,7 @@ test.each([
   ["all objects", "", 3_000],
   ["one hub", "hub:weur", 1_400],
 ])(
-  "every visitor is answered, and a link arrives once, if calls to %s ('%s') take %i ms longer",
+  "every visitor gets a response, and a link arrives once, if calls to %s ('%s') take %i ms longer",
   async (_, to, millis) => {
     const { platform } = site;
     const name = `${to.length}-${millis}`;

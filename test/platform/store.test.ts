@@ -1,5 +1,6 @@
-// The data centres' stores, with the deployed script and the runtime's Cache API. A lease lasts a second, so a test that
-// wants an answer from the store repeats its attempt until one falls into a lease. Every attempt must have the right body.
+// The data centres' stores, with the deployed script and the runtime's Cache API. A lease lasts a second, so a test
+// that wants a response from the store repeats its attempt until one falls into a lease. Every attempt must have the
+// right body.
 
 import type { ServerResponse } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
@@ -48,7 +49,7 @@ async function newLeasedEdge(site: Site, from: RegionId = "weur"): Promise<void>
   await site.platform.fetch("/lease", { from });
 }
 
-/** Requests from new isolates until one answers from the store. A wrong body ends the test. */
+/** Requests from new isolates until one serves the response from the store. A wrong body ends the test. */
 async function untilStored(site: Site, get: () => Promise<string>): Promise<void> {
   const statuses: string[] = [];
   while (!FROM_STORE.test(statuses.at(-1) ?? "")) {
@@ -107,7 +108,7 @@ describe("a data centre's store", () => {
     ["film", "100-199"],
     ["film", `${MiB - 1}-${2 * MiB}`],
     ["film", `${3 * MiB}-`],
-  ] as const)("answers for the %s, requested as bytes %s", async (kind, range) => {
+  ] as const)("serves the %s, requested as bytes %s", async (kind, range) => {
     const path = `/range/${kind}/${range}`;
     const { bytes } = objectAt(site, path, SIZES[kind]);
     const [first, last] = range.split("-");
@@ -121,7 +122,7 @@ describe("a data centre's store", () => {
     });
   });
 
-  test("answers conditions, HEAD and several ranges for a large object", async () => {
+  test("serves conditional requests, HEAD and several ranges for a large object", async () => {
     const { get, bytes } = objectAt(site, "/forms", SIZES.film);
     await untilStored(site, get);
     const stored = async (asking: object, check: (got: Received) => void) =>
@@ -175,7 +176,7 @@ describe("a data centre's store", () => {
     afterEach(() => site.platform.set({ cache: "works" }));
 
     const conditions = ["inert", "missing", "throws", "altered", "truncated", "endless", "swapped"] as const;
-    test.each(conditions)("leaves the answers to the shards: %s", async (cache) => {
+    test.each(conditions)("leaves the responses to the shards: %s", async (cache) => {
       const objects = KINDS.map(([kind, size]) => objectAt(site, `/broken/${kind}`, size));
       for (const { get } of objects) await untilStored(site, get);
       await site.platform.set({ cache });
@@ -198,7 +199,7 @@ describe("for an alias, which may be in another zone", () => {
   });
 });
 
-describe("with the deployed timeouts, a store that does not answer", () => {
+describe("with the deployed timeouts, a store that does not respond", () => {
   const site = useSite({ regions: { weur: { shards: 1 } } }, { entry: new URL("./store.worker.ts", import.meta.url) });
 
   test.each(["hangs", "slow"] as const)("is given up after a few calls: %s", async (cache) => {

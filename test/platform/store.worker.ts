@@ -1,4 +1,4 @@
-// The deployed script, patient with everything but its data centre's store. Its pause outlasts any test.
+// The deployed script with lifted timeouts, except for its data centre's store. The store's pause outlasts any test.
 
 import { EDGE_LIMITS } from "../../edge/limits.ts";
 import { bePatient } from "../../edge/local/patience.ts";

@@ -48,7 +48,8 @@ export function misreadings(release: string, old: RecordedFormats, now: Recorded
     return [...found, ...added];
   }
 
-  // A node answers a message that it does not know with 404, so new ones are safe as long as their sender accepts that.
+  // A node responds with 404 to a message that it does not know, so new ones are safe as long as their sender accepts
+  // that.
   return Object.entries(old).flatMap(([message, format]) =>
     now[message] === undefined
       ? [`${message} is gone, but ${nodes} still use it: keep it until no such node is left`]

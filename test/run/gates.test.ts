@@ -1,4 +1,4 @@
-// No test file falls between the gates of CI, and plain vitest runs only what was asked for.
+// No test file falls between the gates of CI, and plain vitest runs only what was selected.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";

@@ -42,5 +42,5 @@ export const slowFilesOf = (name: string, paths: readonly string[]): string[] =>
     return gateOf(path, kind) === name || SLOW_PARTS[name]?.includes(kind);
   });
 
-/** Whether the first failure ends a run. That holds in CI, unless KEEP_GOING asks for all failures. */
+/** Whether the first failure ends a run. That holds in CI, unless KEEP_GOING requests all failures. */
 export const STOPS_AT_FAILURE: boolean = process.env.CI !== undefined && process.env.KEEP_GOING === undefined;

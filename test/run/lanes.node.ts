@@ -59,7 +59,7 @@ function startVitest(prefix: readonly string[], files: readonly string[]): Child
   });
 }
 
-/** Prints a lane's output line by line, except for its closing line. Returns that line's tally, if there is one. */
+/** Prints a lane's output line by line, except for its closing line. Returns that line's counts, if any. */
 async function printUntilEnd({ stdout }: ChildProcess): Promise<Tally | undefined> {
   let tally: Tally | undefined;
   if (stdout === null) return tally;

@@ -40,7 +40,7 @@ export const LONG_FILES: readonly string[] = [
   "test/sites/express.test.ts",
 ];
 
-/** Sites and the package come after the scenarios, which find most faults sooner. */
+/** Sites and the package come after the scenarios, which find most bugs sooner. */
 const stageOf = (path: string): number => (kindOf(path) === "sites" || kindOf(path) === "package" ? 1 : 0);
 
 const rankOf = (path: string): number => (LONG_FILES.includes(path) ? LONG_FILES.indexOf(path) : LONG_FILES.length);

@@ -11,7 +11,7 @@ import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 /** The origin's open responses. Responses to `/silent/` wait for the test; all others end at once. */
 const open = new Set<ServerResponse>();
 const received: string[] = [];
-/** Silent paths that the origin answers from now on. */
+/** Silent paths that the origin serves from now on. */
 const released = new Set<string>();
 const answer = (response: ServerResponse) => response.writeHead(200, { "cache-control": "max-age=600" }).end("page");
 const origin = createServer((request, response) => {
@@ -56,7 +56,9 @@ function ask(port: number, path: string): Socket {
   return socket;
 }
 
-/** Requests for one page at an edge. They have all arrived when a request that was sent after them is answered. */
+/**
+ * Requests for one page at an edge. They have all arrived when a request that was sent after them gets its response.
+ */
 async function crowd(path: string, count: number): Promise<Socket[]> {
   const edge = cdn.cluster.edges.weur ?? "";
   const first = ask(Number(new URL(edge).port), path);
@@ -77,7 +79,7 @@ test("requests that wait at an edge get the response to the first one, whose cli
   // Whether a body is shared depends on how fast it arrives.
   for (const response of open) response.writeHead(204, { "cache-control": "max-age=600" }).end();
   const heads = await Promise.all(followers.map(async (socket) => `${(await once(socket, "data"))[0]}`));
-  // If the first request had ended with its client, one of the others would have had to ask.
+  // If the first request had ended with its client, one of the others would have had to fetch the page.
   for (const head of heads) expect(head).toMatch(/^HTTP\/1.1 204 .*, meridian-edge;fwd=uri-miss;collapsed/s);
   for (const socket of followers) socket.destroy();
   await expect.poll(() => open.size).toBe(0);

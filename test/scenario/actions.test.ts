@@ -163,7 +163,7 @@ describe("tokens of an identity provider", () => {
   });
 });
 
-test("conditions on a request's fields choose its route", async () => {
+test("conditions on a request's headers choose its route", async () => {
   const crawler = await cdn.visit("/products/5", "DE", { headers: { "user-agent": "Mozilla/5.0 (GPTBot/1.2)" } });
   expect(crawler.headers.location).toMatch(/\/robots.txt$/);
   expect((await cdn.visit("/products/5", "DE")).status).toBe(200);
@@ -183,7 +183,7 @@ test("every request is in the request log, which the local run writes to a file"
   ]);
 });
 
-test("an explanation says what the edge answers by itself, and counts for no client", async () => {
+test("an explanation says what the edge serves by itself, and counts for no client", async () => {
   const explain = async (path: string, from: string) => {
     const url = encodeURIComponent(`${cdn.cluster.frontDoor}${path}`);
     return (await cdn.api(`/v1/explain?url=${url}&from=${from}&live=true`)).json;
@@ -276,7 +276,7 @@ test("a redirect needs no origin, and keeps the query", async () => {
 });
 
 describe("CORS", () => {
-  test("a preflight is answered at the edge", async () => {
+  test("a preflight gets its response at the edge", async () => {
     const headers = { origin: "https://app.example", "access-control-request-method": "PUT" };
     const answer = await cdn.visit("/api/4", "DE", { method: "OPTIONS", headers });
     expect([answer.status, answer.text]).toEqual([204, ""]);
@@ -304,7 +304,7 @@ describe("CORS", () => {
 });
 
 describe("signed URLs", () => {
-  test("a URL is answered only with its own signature", async () => {
+  test("a URL is served only with its own signature", async () => {
     const url = await sign("/images/5.svg");
     expect((await cdn.visit(url, "DE")).status).toBe(200);
     const none = await cdn.visit("/images/5.svg", "DE");
@@ -364,7 +364,7 @@ describe("in the origin's request", () => {
     expect(opaqueTagOf(await cdn.visit("/api/5", "DE"))).not.toBe(opaqueTagOf(first));
   });
 
-  test("fields are set from the configuration and from facts in the key, and removed ones are never sent", async () => {
+  test("headers are set from the configuration and from visitor information in the key, and removed ones are never sent", async () => {
     const text = await seen("/echo/a", "JP", {
       cookie: "session=secret",
       "x-site": "forged",
@@ -382,7 +382,7 @@ describe("in the origin's request", () => {
 });
 
 describe("in the response", () => {
-  test("a stored response gets the route's fields, and keeps those that explain it", async () => {
+  test("a stored response gets the route's headers, and keeps those that explain it", async () => {
     await cdn.prime("/products/8", "DE");
     const hit = await cdn.visit("/products/8", "DE");
     expect(cacheStatusOf(hit)).toMatch(HIT);

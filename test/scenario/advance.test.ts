@@ -51,7 +51,7 @@ beforeAll(async () => {
       routes: [
         { name: "members", match: { paths: ["/members"] }, origin: "site", actions: { jwt } },
         { name: "limited", match: { paths: ["/limited"] }, origin: "site", actions: { rateLimit } },
-        // A region that took itself for cut off would answer 503.
+        // A region that took itself for cut off would return 503.
         { name: "pages", origin: "site", whenCutOff: "refuse" },
       ],
     },

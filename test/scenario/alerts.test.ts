@@ -33,9 +33,11 @@ const PAGES = Array.from({ length: 40 }, (_, index) =>
   index % 2 === 0 ? `/products/${index + 1}` : `/section-${index}/`,
 );
 const FAULTY = fileURLToPath(new URL("./alerts/faulty.worker.ts", import.meta.url));
-/** So that the origin is asked again and again. */
+/** So that the origin gets requests again and again. */
 const SHORT = { "cache-control": "max-age=1" };
-/** The timeout is not an assertion. On a busy machine the API answers some scrapes too late, so alerts fire later. */
+/**
+ * The timeout is not an assertion. On a busy machine the API responds to some scrapes too late, so alerts fire later.
+ */
 const WAIT = { timeout: 180_000, interval: 200 };
 
 describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, () => {
@@ -178,10 +180,11 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     await expect.poll(() => prometheus.query("max(meridian_purges_incomplete) == 0"), WAIT).toHaveLength(1);
   });
 
-  // The origins fail last. A breaker that has opened causes one more failover when its isolate is next asked, however late.
+  // The origins fail last. A breaker that has opened causes one more failover when its isolate is next called, however
+  // late.
   test.each([
     ["origin-down:shop", ["MeridianOriginFailover"], []],
-    // One origin may fail before the others, or be back before them, and then answers in their place.
+    // One origin may fail before the others, or be back before them, and then responds in their place.
     ["origin-down", ["MeridianErrors", "MeridianOriginBreakerOpen"], ["MeridianOriginFailover"]],
   ])("the fault %s causes %j, which end with it", expectAlertsOf);
 
@@ -274,7 +277,7 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     await firesAndEnds(expect, "MeridianNoAnswer", () => writeFile(tokenFile, cdn.cluster.token));
   });
 
-  test("every query of the dashboard has an answer", async () => {
+  test("every query of the dashboard has a result", async () => {
     const queries = grafanaDashboard().panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
     expect(queries.length).toBeGreaterThan(20);
     const empty: string[] = [];

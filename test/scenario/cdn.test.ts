@@ -140,7 +140,7 @@ describe("purging", () => {
     expect((await cdn.api("/v1/purges?via=apac", { ...body, tags: ["other"] })).status).toBe(409);
   });
 
-  test("a client that names a purge never gets an answer from older knowledge", async () => {
+  test("a client that names a purge never gets a response from an older purge state", async () => {
     await cdn.prime("/products/8", "AU");
     await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/8`, { method: "POST" });
     const { json } = await cdn.api("/v1/purges?via=weur", { tags: ["product-8"] });
@@ -179,7 +179,7 @@ describe("access", () => {
     expect(JSON.parse(answer.text)).toMatchObject({ status, code: expect.any(String) });
   });
 
-  test("forged internal fields have no effect and never reach the origin", async () => {
+  test("forged internal headers have no effect and never reach the origin", async () => {
     const forged = {
       "meridian-internal-context": '{"v":1,"tier":"shield"}',
       "meridian-internal-client": "v1;8.8.8.8;1;aaaaaaaa;AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
@@ -342,7 +342,7 @@ describe("operations", () => {
         await cdn.visit("/products/1", "JP");
         for (const place of ["JP", "JP", "BR"]) await cdn.prime("/products/13", place);
         await cdn.ask(`${cdn.cluster.frontDoor}/products/13`, { method: "POST", headers: { "meridian-from": "DE" } });
-        // An edge elsewhere learns of the listener only from the answer.
+        // An edge elsewhere learns of the listener only from the response.
         await cdn.ask(`${cdn.cluster.edges.weur}/products/13?by=weur`, { headers: { "meridian-from": "AU" } });
       }
       if (line.kind === "request") seen.push(`${line.region} ${line.method} ${line.path} ${line.outcome}`);
@@ -357,7 +357,7 @@ describe("operations", () => {
     ]);
   });
 
-  test("a response's request id leads to the shards that took part, and why their stores did not answer", async () => {
+  test("a response's request id leads to the shards that took part, and why their stores did not serve it", async () => {
     const { headers } = await cdn.prime("/products/15", "JP");
     const { json } = await cdn.api(`/v1/requests/${headers["meridian-request-id"]}`);
     expect(json).toMatchObject({

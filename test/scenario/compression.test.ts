@@ -128,7 +128,7 @@ describe("text that the origin sends plain", () => {
   for (const [encoding, , , body] of sized)
     publish(`/once/${encoding}/${body.byteLength}`, { body, fields: { etag: '"v1"' } });
   test.each(sized)(
-    "is sent as %s to a client with %j, on misses and hits, and the origin is asked once",
+    "is sent as %s to a client with %j, on misses and hits, and the origin gets one request",
     async (...row) => {
       const [encoding, accepts, decode, body] = row;
       const path = `/once/${encoding}/${body.byteLength}`;
@@ -161,7 +161,7 @@ describe("text that the origin sends plain", () => {
   });
 
   publish("/head", { body: TEXT, fields: { etag: '"v1"' } });
-  test("has its length on a hit, and HEAD has the same fields as GET", async () => {
+  test("has its length on a hit, and HEAD has the same headers as GET", async () => {
     const cold = await get("/head", "br", {}, "HEAD");
     await get("/head", "br");
     const hit = await get("/head", "br");
@@ -198,7 +198,7 @@ describe("text that the origin sends plain", () => {
   });
 
   publish("/range", { body: TEXT, fields: { etag: '"v1"' } });
-  test("answers a range with plain bytes, whatever encodings its client accepts", async () => {
+  test("serves a range with plain bytes, whatever encodings its client accepts", async () => {
     await get("/range", "br");
     await get("/range", "identity");
     const encoded = await get("/range", "br");
@@ -325,7 +325,7 @@ describe("a truncated body", () => {
   ] as const;
   for (const [ends, length] of bodies)
     publish(`/${ends}/${length}`, { body: Buffer.from(randomBytes(length).toString("hex")), ends });
-  test.each(bodies)("breaks off when it is encoded, too (%s, %d bytes), and is not kept", async (ends, length) => {
+  test.each(bodies)("breaks off when it is encoded, too (%s, %d bytes), and is not stored", async (ends, length) => {
     const path = `/${ends}/${length}`;
     for (const accepts of ["br", "gzip", "zstd"]) await expect(get(path, accepts)).rejects.toThrow();
     origin.pages.set(path, { body: TEXT });

@@ -1,4 +1,4 @@
-// The control API, a hub and a meter in workerd. This covers what fakes cannot show: whether the API is kept between
+// The control API, a hub and a meter in workerd. This covers what fakes cannot show: whether the API persists between
 // requests, whether counts are written, and what remains after the process has ended.
 
 import { createHash } from "node:crypto";
@@ -85,7 +85,7 @@ describe("the control API in workerd", () => {
     expect((await json("/v1/purges")).purges.map(({ id }: { id: string }) => id)).toContain(receipt.id);
   });
 
-  test("answers a wait for complete once every earlier lease has expired, without using the whole time limit", async () => {
+  test("responds to a wait for complete once every earlier lease has expired, without using the whole time limit", async () => {
     const response = await ask("/v1/purges", { method: "POST", body: '{"tags":["a"],"wait":"complete"}' });
     expect(response.status).toBe(200);
     expect(await response.json()).toMatchObject({ state: "complete", completeAt: expect.any(String) });

@@ -72,7 +72,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
     await page.getByRole("img", { name: /Time to first byte over time: median \d/ }).waitFor();
   });
 
-  it("explains which region would answer a URL, and what is stored where", async () => {
+  it("explains which region would serve a URL, and what is stored where", async () => {
     const { page } = watched;
     await page.getByRole("link", { name: "/products/1" }).click();
     await page.getByLabel("Visitor in").fill("JP");

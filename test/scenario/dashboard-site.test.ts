@@ -31,7 +31,7 @@ const origin = createServer(async ({ url = "" }, response) => {
   response.writeHead(200, { ...HTML, ...(isCached && CACHED) }).end("<p>Tea</p>");
 });
 
-describe.skipIf(executable === undefined)(`the dashboard of a site with faults${reason}`, () => {
+describe.skipIf(executable === undefined)(`the dashboard of a site with failures${reason}`, () => {
   let cdn: Running;
   let browser: Browser;
   let page: Page;
@@ -288,7 +288,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     await shoot("client");
   });
 
-  it("is not green while the first page answers 404", async () => {
+  it("is not green while the first page returns 404", async () => {
     isBroken = true;
     await cdn.api("/v1/purges", { everything: true, wait: "complete" });
     await Promise.all([1, 2, 3].map(() => cdn.visit("/", "DE")));

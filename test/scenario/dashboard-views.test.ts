@@ -187,7 +187,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     expect(await table.innerText()).toMatch(/apac\s+fresh for another 58 min\s+The stored response, from memory\./);
   });
 
-  it("say why a region changed its version: with the comment, unless it returned from a failed trial", async () => {
+  it("say why a region changed its version: with the comment, unless it returned from a failed canary", async () => {
     await open();
     await show("network");
     expect(await page.locator('td[data-name="Reason"]').allInnerTexts()).toEqual([

@@ -24,7 +24,7 @@ test("clients get what they wait for, each from its region, and the origin gets 
       await site.visit(region, path),
     ]),
   );
-  // A route with one allowed region has no other that could answer instead.
+  // A route with one allowed region has no other that could respond instead.
   const bound = site.visit("weur", "/bound/page");
   await untilAsked(8);
   expect(await site.deploy()).toBeGreaterThan(REGIONS.length);

@@ -12,7 +12,7 @@ import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
 import { siteOf, vouchedSiteOf } from "../differential/sites/site.ts";
 
 /**
- * Seeds that have found a fault in a cold crowd. 221: a range, at a site that gives guests a cookie. 250: variants with
+ * Seeds that have found a bug in a cold crowd. 221: a range, at a site that gives guests a cookie. 250: variants with
  * different media types.
  */
 const KEPT_SEEDS = [221, 250];
@@ -26,7 +26,7 @@ test.for([
   ],
   ["after init --cache-pages, guests", seedsFrom(1, APP_CYCLE).map(appSiteOf)],
 ] as const)(
-  "%s of generated sites get the origin's answers, at the promised cost",
+  "%s of generated sites get the origin's responses, at the promised cost",
   { timeout: 300_000 },
   async ([, sites]) => {
     const runs = await tryCache(startMeridian, sites);

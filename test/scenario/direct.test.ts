@@ -1,5 +1,5 @@
 // Requests in which no cache takes part go from the edge straight to the origin, in the real runtime: which objects are
-// asked, and that a client that writes and then reads never gets the old response.
+// called, and that a client that writes and then reads never gets the old response.
 
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
@@ -68,13 +68,13 @@ beforeEach(async () => {
   await recorded();
 });
 
-describe("no object is asked", () => {
+describe("no object is called", () => {
   test.each([
     ["a GET on a bypass route", "/live/a", undefined],
     ["an unsafe request that failed", "/none", "x"],
     ["an unsafe request on a bypass route, where nothing is stored", "/live/a", "x"],
   ])("for %s", async (_case, path, body) => {
-    // An edge that has not heard of a shard for half a minute first asks for its version of the configuration.
+    // An edge that has not heard of a shard for half a minute first requests its version of the configuration.
     await visit("/page");
     await recorded();
     const { cache, answer } = await visit(path, body);

@@ -8,6 +8,6 @@ import { ROOT } from "../tidy/source-tree.ts";
 const FIXTURES = `${ROOT}test/releases/workers`;
 const RELEASES = readdirSync(FIXTURES).flatMap((name) => /^(.+)\.worker\.ts$/.exec(name)?.[1] ?? []);
 
-test.for(RELEASES)("the Worker for %s answers as it did", async (release) => {
+test.for(RELEASES)("the Worker for %s responds as it did", async (release) => {
   expect(await visitWorker(ROOT, release)).toEqual(JSON.parse(readFileSync(`${FIXTURES}/${release}.json`, "utf8")));
 });

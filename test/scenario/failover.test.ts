@@ -150,7 +150,7 @@ test("an origin that is killed under steady load costs no safe request, and gets
   expect(metrics.text).toMatch(/^meridian_origin_failovers_total\{.*origin="a-\d".*\} [1-9]/m);
 });
 
-test("an origin that only edges ask is reported as down, and no longer once it answers", async () => {
+test("an origin that only edges contact is reported as down, and no longer once it responds", async () => {
   const name = `a-${/\d+/.exec(host)?.[0]}`;
   const healthAfterVisit = async (): Promise<string | undefined> => {
     await visit(newPage("own"));
@@ -179,7 +179,7 @@ describe("uploads", () => {
   const upload = () => visit("/own/form", { method: "POST", body: "x".repeat(1000) });
 
   test("go to the other origin while the first one is down, and each arrives once", async () => {
-    // The origin has just answered, so it gets no check. It closes that connection, so the next one is refused.
+    // The origin has just responded, so it gets no check. It closes that connection, so the next one is refused.
     expect(copyOf(await visit("/own/last"))).toBe("200 a");
     await a.kill();
     for (let index = 0; index < 20; index += 1) {
@@ -208,7 +208,7 @@ test("a WebSocket is opened to the other origin while the first one is down", as
   expect(said).toContain("ahoy");
 });
 
-test("an origin that accepts connections and never answers is given up long before its timeout", async () => {
+test("an origin that accepts connections and never responds is given up long before its timeout", async () => {
   a.pause();
   expect(copyOf(await visit(newPage("cached")))).toBe("200 b");
 });

@@ -97,7 +97,7 @@ afterAll(async () => {
 
 const visit = (name: string, path: string, fields: Record<string, string> = {}, method: "GET" | "POST" = "GET") =>
   cdn.prime(path, undefined, { method, headers: { host: `${name}.test`, ...fields } });
-/** Whether the second of two requests is answered from the cache. */
+/** Whether the second of two requests is served from the cache. */
 async function isShared(
   name: string,
   first: string,
@@ -170,7 +170,7 @@ test.each([
   expect(await isShared("graphql", path, path, { [name]: value })).toBe(false);
 });
 
-test("an API's clients share a stored answer once the origin has given the same one to three tokens", async () => {
+test("an API's clients share a stored response once the origin has given the same one to three tokens", async () => {
   const shared: boolean[] = [];
   for (const token of "abcd") shared.push(await isShared("an-api", "/a", "/a", { authorization: `Bearer ${token}` }));
   expect(shared).toEqual([false, false, false, true]);
@@ -182,7 +182,7 @@ describe("a configuration changes what its page says", () => {
     expect([status, new URL(String(headers.location), "http://h").pathname]).toEqual([301, "/new/a"]);
   });
 
-  test("fields of requests and responses are set and removed", async () => {
+  test("headers of requests and responses are set and removed", async () => {
     const { headers } = await visit("cloudflare-s-rules", "/a");
     expect([headers["x-frame-options"], headers["x-powered-by"]]).toEqual(["DENY", undefined]);
     expect((await visit("fastly", "/a")).text).toContain('"shop"');

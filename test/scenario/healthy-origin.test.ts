@@ -1,4 +1,4 @@
-// Protection does not harm a healthy origin, with the default settings of origins. The origin holds its answers until
+// Protection does not harm a healthy origin, with the default settings of origins. The origin holds its responses until
 // the test releases them, so the tests count how many requests it has at once.
 
 import { once } from "node:events";
@@ -12,7 +12,7 @@ import { launchScript } from "../fixtures/whole-script.node.ts";
 
 let origin: Server;
 let url: string;
-/** The answers to requests whose URLs contain `holding`. */
+/** The responses to requests whose URLs contain `holding`. */
 const held: (() => void)[] = [];
 let holding: string | undefined;
 

@@ -75,7 +75,7 @@ afterAll(async () => {
   setDefaultCACertificates(authorities);
 });
 
-test("an HTTPS origin is contacted at its url and asked for its host, by the CDN, the direct door and init", async () => {
+test("an HTTPS origin is contacted at its url with its host as the name, by the CDN, the direct door and init", async () => {
   expect((await cdn.visit("/")).text).toBe(`${HOST} ${HOST}`);
   expect((await cdn.ask(cdn.cluster.addresses.direct)).text).toBe(`${HOST} ${HOST}`);
   expect((await cdn.ask(cdn.cluster.addresses.direct, { method: "PUT", body: "a" })).text).toBe(`${HOST} ${HOST}`);

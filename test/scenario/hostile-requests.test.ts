@@ -74,7 +74,7 @@ describe.each(["front door", "edge"])("at the %s", (where) => {
   });
 });
 
-test("an edge refuses more fields than the tiers behind it can forward", async () => {
+test("an edge refuses more headers than the tiers behind it can forward", async () => {
   const fields = `Host: a.test\r\nX: ${"a".repeat(70_000)}\r\n`;
   const answer = await exchange(cdn.cluster.edges.weur ?? "", `GET / HTTP/1.1\r\n${fields}${END}`);
   expect(answer.slice(9, 12)).toBe("431");
@@ -94,7 +94,7 @@ test.each([
   ["unread, without one", "unknown", true, 401],
   ["for its length", "admin", false, 413],
   ["when it has become too long", "admin", true, 413],
-] as const)("a body that the API refuses %s has its answer, every time", async (_, who, isStream, status) => {
+] as const)("a body that the API refuses %s gets its response, every time", async (_, who, isStream, status) => {
   const token = who === "admin" ? cdn.cluster.token : "unknown";
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   const large = Buffer.alloc(3 * MiB, "a");

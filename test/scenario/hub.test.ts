@@ -126,14 +126,14 @@ describe("hubs as objects", () => {
     ["exchange", { v: 1, from: "weur.aaaa", region: "weur", regions: "weur", vector: { "weur.aaaa": -1 }, events: [] }],
     ["sync", { v: 1, shard: 256, isolate: "a", vector: {} }],
     ["drain", { v: 1, region: "moon", drained: true, by: "tester" }],
-  ])("answer a bad message to /%s with 400, and log nothing: %j", async (path, body) => {
+  ])("respond to a bad message to /%s with 400, and log nothing: %j", async (path, body) => {
     const before = (await ask("weur", "state")).answer as HubState;
     expect((await ask("weur", path, body)).status).toBe(400);
     expect(((await ask("weur", "state")).answer as HubState).vector).toEqual(before.vector);
   });
 
   test.each(["purges?limit=0", "purges?cursor=x", "purges?state=new", "purges/weur.aaaa.1?wait=forever"])(
-    "answer GET /%s with 400",
+    "respond to GET /%s with 400",
     async (path) => {
       expect((await ask("weur", path)).status).toBe(400);
     },
@@ -225,7 +225,7 @@ test("an earlier release finds a purge of everything in the row of a purge that 
 describe("a compacted log", () => {
   const ledger = ledgerOf("short", 200);
 
-  test("gives the same answers after a restart of the process", async () => {
+  test("gives the same responses after a restart of the process", async () => {
     const before = await ledger("purges=500");
     expect(before.events).toBeLessThanOrEqual(200);
     expect(before).toMatchObject({ alive: [], records: 500 });

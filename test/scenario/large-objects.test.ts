@@ -133,7 +133,7 @@ describe("ranges of a large object", () => {
     expect([beyond.status, beyond.headers.get("content-range")]).toEqual([416, `bytes */${TOTAL}`]);
   });
 
-  test("fifty clients asking for overlapping ranges of a cold object cost a scout, and each segment once", async () => {
+  test("fifty clients requesting overlapping ranges of a cold object cost a scout, and each segment once", async () => {
     const got = await Promise.all(
       Array.from({ length: 50 }, async (_, index) => {
         const first = (index % 10) * 300_000;

@@ -37,7 +37,7 @@ const publish = (text: string) =>
 
 const visit = () => cdn.visit("/page", FRANKFURT);
 
-/** Whether a new isolate answers by itself after a pause that outlasts the usual lease. */
+/** Whether a new isolate responds by itself after a pause that outlasts the usual lease. */
 async function isNearAfterPause(): Promise<boolean> {
   await cdn.prime("/page", FRANKFURT);
   await visit();
@@ -56,7 +56,7 @@ async function isInForce(): Promise<boolean> {
   return regions.every(({ state, version }) => state === "in-force" && version !== "0");
 }
 
-test("a long lease answers at a new isolate, and purges and versions wait for it until it is removed", async () => {
+test("a long lease lets a new isolate serve copies, and purges and versions wait for it until it is removed", async () => {
   publish("first");
   await expect.poll(isNearAfterPause, SLOW).toBe(true);
 

@@ -49,7 +49,7 @@ test("a new database and an old one take each migration once", async () => {
   for (const path of ["old/3", "old/3", "new/3"]) expect(await open(path)).toEqual(THIRD);
 });
 
-test("a migration that throws is undone, and the one before it is kept", async () => {
+test("a migration that throws is undone, and the one before it remains", async () => {
   expect(await open("faulty/3?throws")).toEqual({ ...SECOND, error: "Error: a faulty migration" });
   expect(await open("faulty/3")).toEqual(THIRD);
 });

@@ -1,5 +1,5 @@
 // The origin shell in workerd against real sockets that misbehave: each kind of failure has its own response, and a
-// client's own faults never count against the origin. No test measures time.
+// client's own errors never count against the origin. No test measures time.
 
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -142,7 +142,7 @@ describe("an origin", () => {
     ["/not-http", "http_protocol_error"],
     ["/bad-length", "http_protocol_error"],
     ["/two-lengths", "http_protocol_error"],
-  ])("that answers %s is a 502, %s, and is asked once", async (path, proxyError) => {
+  ])("that responds with %s is a 502, %s, and gets one request", async (path, proxyError) => {
     expect(await ask(port, path)).toMatchObject({ status: 502, proxyError });
     expect(server.counts.get(path)).toBe(1);
   });

@@ -13,7 +13,7 @@ beforeAll(async () => {
   origin = await startPlainOrigin();
   const regions = { weur: { shards: 1 }, enam: { shards: 1 }, apac: { shards: 1 } };
   const shop = { url: origin.url, shield: "enam" as const };
-  // With copies, edges would answer some requests, and send others for leases.
+  // With copies, edges would serve some requests, and send others for leases.
   const routes = [{ name: "all", origin: "shop", edgeCache: "never" as const, ttl: { staleIfErrorSeconds: 60 } }];
   miniflare = await launchScript(new URL("./objects/recorded.worker.ts", import.meta.url), {
     origins: { shop },
@@ -43,7 +43,7 @@ beforeEach(async () => {
   await recorded();
 });
 
-test("an overloaded shard's clients get 503 with Retry-After, and no object is asked because of it", async () => {
+test("an overloaded shard's clients get 503 with Retry-After, and no object is called because of it", async () => {
   await order("/overload/shard:weur:0");
   const refused = await visit("/page");
   expect([refused.status, refused.headers.get("retry-after")]).toEqual([503, "1"]);
@@ -51,11 +51,11 @@ test("an overloaded shard's clients get 503 with Retry-After, and no object is a
   expect(await recorded()).toEqual(["shard:weur:0 /request"]);
 });
 
-test("an overloaded shield is asked once, and no other; what is stored is served stale", async () => {
+test("an overloaded shield is called once, and no other; what is stored is served stale", async () => {
   // A file, because a page without a lifetime is private.
   const fields = { "content-type": "text/css", "cache-control": "max-age=0", etag: '"1"' };
   origin.pages.set("/old.css", { body: Buffer.from("old"), fields });
-  // Miniflare adds a field of its own, so the first request is a scout. The second ends only after the fill.
+  // Miniflare adds a header of its own, so the first request is a scout. The second ends only after the fill.
   for (const _ of ["scout", "fill"]) expect(await (await visit("/old.css")).text()).toBe("old");
   await recorded();
   await order("/overload/shard:enam:0");

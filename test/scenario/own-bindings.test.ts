@@ -100,7 +100,7 @@ test("there is one Durable Object for all regions, both handlers and the test, a
   expect([await ask(`/unique?${id}`, "DE"), await ask(`/unique?${id}`, "JP")]).toEqual([1, 2]);
 });
 
-test("an object gets the visitor's request, runs its alarm, and can ask the cache without the code's fetch", async () => {
+test("an object gets the visitor's request, runs its alarm, and can call the cache without the code's fetch", async () => {
   expect(await ask("https://www.example.com/room", "JP")).toEqual(["https://www.example.com/room", "JP"]);
   await ask("/remind?b");
   await expect.poll(() => cdn.env.NOTES.get("alarm")).toBe("b");

@@ -21,7 +21,7 @@ let isDown = false;
 /** Pages below /read/ name no TTL. They may have a form, and they may be held until a test releases them. */
 const unaware = { hasForm: false, arrived: () => undefined, released: Promise.resolve() };
 
-/** Words in the path say how it answers. Like nginx, it sends no media type with a 304. */
+/** Words in the path say how the site responds. Like nginx, it sends no media type with a 304. */
 const site = createServer(async (request, response) => {
   const { url, method, headers } = request;
   const has = (word) => url.split("?")[0].includes(word);
@@ -206,7 +206,7 @@ describe("behind the cache", () => {
     expect([hit.headers.get("etag"), await hit.text()]).toEqual(['W/"1~meridian"', page("old")]);
   });
 
-  test("a plain body for which the hook asks for gzip stays readable", async () => {
+  test("a plain body for which the hook requests gzip stays readable", async () => {
     expect(await (await cdn.cached("/plain?hook=wantsGzip")).text()).toBe(page("old"));
   });
 
@@ -297,7 +297,7 @@ describe("behind the cache", () => {
     expect((await cdn.fetch("/afterwards")).status).toBe(200);
   });
 
-  test("a stale page comes before the 503 with which a hook answers for an unreachable origin", async () => {
+  test("a stale page comes before the 503 with which a hook responds for an unreachable origin", async () => {
     await cdn.cached("/stale?hook=rescues");
     await cdn.advance(601);
     isDown = true;

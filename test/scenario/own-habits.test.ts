@@ -82,14 +82,14 @@ test("a library's wrapper of env does not reach Meridian", async () => {
 });
 
 test.for(["decoded", "text", "clone", "rewriter"])(
-  "code with a decoder asks for gzip, and reads the page: %s",
+  "code with a decoder requests gzip, and reads the page: %s",
   async (way) => {
     for (const encodings of ["gzip, br", "gzip"])
       expect(await textOf(`/asks?${way}`, { headers: { "accept-encoding": encodings } })).toBe("GET /asks");
   },
 );
 
-test("the same code gets plain bytes where it has not asked", async () => {
+test("the same code gets plain bytes where it has not requested gzip", async () => {
   expect(await textOf("/copies")).toBe("GET /copies");
 });
 

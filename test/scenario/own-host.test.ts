@@ -78,7 +78,7 @@ test("a mark is refused for another request, with another server, or if it is ma
   expect(await status("/marked", "POST", "yes")).toBe(403);
 });
 
-test("the check after a deployment is answered without the origin, and confirms only its own version", async () => {
+test("the check after a deployment gets its response without the origin, and confirms only its own version", async () => {
   const match = async (version: string) =>
     (await visit(`${SITE}/check`, { headers: { "meridian-deployment": version } })).fields["meridian-deployment"];
   expect([await match("version-1"), await match("version-2")]).toEqual(["same", "other"]);

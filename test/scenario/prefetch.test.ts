@@ -22,7 +22,7 @@ let underWay = 0;
 let mostAtOnce = 0;
 
 beforeAll(async () => {
-  // A separate site, whose sitemaps the test writes. A query becomes the response's fields.
+  // A separate site, whose sitemaps the test writes. A query becomes the response's headers.
   site = createServer((request, response) => {
     asked.push(request.url ?? "");
     lastAgent = request.headers["user-agent"];

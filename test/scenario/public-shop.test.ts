@@ -143,7 +143,7 @@ test.each([
   ["Worker exceeded CPU time limit.", 503, "processor-time"],
   ["Worker exceeded memory limit.", 503, "processor-time"],
   ["Network connection lost.", 500, undefined],
-])("if the site throws %j, the control Worker answers with %i", async (message, expected, limit) => {
+])("if the site throws %j, the control Worker responds with %i", async (message, expected, limit) => {
   const { status, text } = await post("https://trial-control.test/v1/purges", message);
   expect([status, limitOfResponse({ status, body: text })]).toEqual([expected, limit]);
 });

@@ -43,7 +43,7 @@ beforeAll(async () => {
       regions: { weur: {}, eeur: {}, enam: {}, apac: {} },
       routes: [
         { name: "bound", origin: "shop", match: { paths: ["/bound/*"] }, residency: [...ALLOWED] },
-        // Copies at the edges would answer the requests that make a shard write to its disk.
+        // Copies at the edges would serve the requests that make a shard write to its disk.
         { name: "all", origin: "shop", edgeCache: "never" },
       ],
     },

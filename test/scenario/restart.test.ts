@@ -1,4 +1,4 @@
-// Regions whose processes are killed answer from their disks afterwards, so the origin hardly notices, and nothing that
+// Regions whose processes are killed serve from their disks afterwards, so the origin hardly notices, and nothing that
 // was purged meanwhile comes back.
 
 import { mkdtemp, rm } from "node:fs/promises";

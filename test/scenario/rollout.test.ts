@@ -1,5 +1,5 @@
 // Routes and origins change while the CDN serves, without a deployment: a bad version ends in the region that tries it,
-// a good one reaches all, and every region answers all the time.
+// a good one reaches all, and every region responds all the time.
 
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -10,7 +10,7 @@ import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
 
-/** Pages exist below `/shop`, and below `/old` no more. Each answer names the query that the origin got. */
+/** Pages exist below `/shop`, and below `/old` no more. Each response names the query that the origin got. */
 const origin = createServer((request, response) => {
   const url = new URL(request.url ?? "", "http://origin");
   const isThere = url.pathname.startsWith("/shop") || url.pathname.startsWith("/eu");
@@ -80,9 +80,9 @@ test("a bad route is tried in one region, found bad there, and rolled back by it
   expect((await get("weur", "/shop/1?a=1")).text).toBe("/shop/1?a=1");
 }, 90_000);
 
-test("a good route reaches every region after its trial, with keys of its own, and a rollback returns to the earlier one", async () => {
+test("a good route reaches every region after its canary, with keys of its own, and a rollback returns to the earlier one", async () => {
   const good = { name: "pages", origin: "shop", key: { query: "none" } };
-  // A trial passes after twenty requests at the earliest, so it lasts until clients send more.
+  // A canary passes after twenty requests at the earliest, so it lasts until clients send more.
   expect((await apply([good], { trialSeconds: 10 })).status).toBe(202);
   // The shield of both regions is in enam. It fetches for each region by that region's rules.
   await expect.poll(async () => (await get("weur", "/shop/one?a=1")).text, { interval: 1_000 }).toBe("/shop/one");

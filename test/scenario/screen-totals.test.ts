@@ -17,9 +17,9 @@ const origin = createServer(({ url }, response) => {
   response.writeHead(url === "/gone" ? 404 : 200, headers).end("Tea");
 });
 
-/** The edge itself answers /old. `top` counts that for the route and the host, but does not list the URL. */
+/** The edge itself serves /old. `top` counts that for the route and the host, but does not list the URL. */
 const REDIRECTS = 1;
-/** The same holds for a scanner's requests. No cache could have answered either, so the hit ratios exclude them. */
+/** The same holds for a scanner's requests. No cache could have served either, so the hit ratios exclude them. */
 const BLOCKED = 5;
 const EXCLUDED = REDIRECTS + BLOCKED;
 

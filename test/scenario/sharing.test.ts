@@ -97,7 +97,7 @@ const crowd = (length: number, path: string, askingOf: (visitor: number) => Aski
 
 const isCopy = (answer: Answer): boolean => cacheStatusOf(answer).startsWith("meridian-edge;hit");
 
-/** Visits a stored page in bursts until the edge answers from a copy, and returns all responses. */
+/** Visits a stored page in bursts until the edge serves it from a copy, and returns all responses. */
 async function untilCopied(path: string, asking?: Asking): Promise<Answer[]> {
   const answers: Answer[] = [];
   while (!answers.some(isCopy))
@@ -138,7 +138,7 @@ test.each([
     expect(await asWritten(path)).toEqual({ text: path, cache: expect.stringMatching(HIT) });
 });
 
-test("for visitors from all regions, the origin gets one whole request and one without any visitor's fields", async () => {
+test("for visitors from all regions, the origin gets one whole request and one without any visitor's headers", async () => {
   pages.set("/news", () => ({ fields: PUBLIC, body: PAGE }));
   const answers = await crowd(PLACES.length, "/news");
   await cdn.filled();
@@ -150,7 +150,7 @@ test("for visitors from all regions, the origin gets one whole request and one w
   ]);
 });
 
-describe("a crowd whose responses differ by a field", () => {
+describe("a crowd whose responses differ by a header", () => {
   const ENCODINGS = ["gzip", "br", "identity", "gzip, br"];
   const nameIn = ({ text }: Answer): string | undefined => text.split(" ", 1)[0];
 
@@ -243,7 +243,7 @@ describe("private requests", () => {
 test.each([
   ["cookie", "PHPSESSID=ada"],
   ["authorization", "Bearer ada"],
-])("an edge's copy never answers a user who is logged in by %s", async (name, value) => {
+])("an edge's copy never serves a user who is logged in by %s", async (name, value) => {
   const path = `/home/${name}`;
   // The origin calls even the user's page cacheable.
   pages.set(path, ({ headers }) => ({ fields: PUBLIC, body: headers[name]?.includes(value) ? "Hello, Ada" : PAGE }));
@@ -293,7 +293,7 @@ describe("a compressed page that sets a guest cookie", () => {
     expect([text, issued.delete(String(headers["set-cookie"]))]).toEqual([PAGE, true]);
   }
 
-  test("answers known guests from an edge's copy, while each new visitor gets a cookie", async () => {
+  test("serves known guests from an edge's copy, while each new visitor gets a cookie", async () => {
     await store("/shop");
     const newcomers = [...(await besideCopies("/shop", {}, GUEST)), ...(await besideCopies("/shop", {}, GUEST))];
     for (const answer of newcomers) expectOwnCookie(answer);
@@ -317,7 +317,7 @@ describe("a compressed page that sets a guest cookie", () => {
     for (const region of ["enam", "weur"] as const) await (await faults.kill(region, "kept"))();
     // The front door may not have noticed yet that the region is back.
     const url = `${cdn.cluster.edges.weur}/sale`;
-    // Comparisons are kept only in memory.
+    // Comparisons are held only in memory.
     expect(cacheStatusOf(await cdn.prime(url, "NL", GUEST))).toMatch(/detail=compared$/);
     expectShared(await cdn.visit(url, "NL", GUEST));
     expectOwnCookie(await cdn.prime(url, "NL"));

@@ -78,7 +78,7 @@ test("with sameForAll, two members get a miss and a hit for one origin request",
 test("a visitor from Japan gets what Europe has cached without the origin, until a purge of its path", async () => {
   await cdn.cached("/moved");
   const since = await cdn.mark();
-  // On a busy machine the edge may ask again, and then the region's own shard answers.
+  // On a busy machine the edge may repeat its request, and then the region's own shard responds.
   expect((await cdn.fetch("/moved", { from: "JP" })).cache).toMatchObject({ region: "apac" });
   expect(await cdn.originRequests("/moved", { since })).toEqual([]);
   edition = 2;

@@ -122,7 +122,7 @@ test.concurrent("a collector receives each request's tiers, and the origin conti
 });
 
 test.concurrent("a collector receives each region's metrics, also the last ones before a pause", async ({ expect }) => {
-  // The edge answers most of them itself.
+  // The edge serves most of them itself.
   const sent = 30;
   for (let request = 0; request < sent; request += 1) await visit("/copied/page");
   const counted = () => metrics.total("meridian.requests", { "meridian.route": "copied" });

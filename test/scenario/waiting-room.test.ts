@@ -22,7 +22,7 @@ it("visitors beyond the rate wait on a page, wherever they are, and those inside
     expect.stringMatching(/^<p>(?:[1-4]?\d|50) seconds?<\/p>$/),
   ]);
   expect(Number(waiting.headers.get("retry-after"))).toBeGreaterThan(0);
-  // The place is kept, and a program gets a document.
+  // The visitor keeps the place, and a program gets a document.
   const again = await late.fetch("/", { from: "DE", headers: { accept: "application/json" } });
   expect(await again.json()).toMatchObject({ status: 503, title: "Please wait" });
   expect(again.headers.has("set-cookie")).toBe(false);

@@ -5,7 +5,7 @@ import { Chance } from "./chance.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
 import { asks, BEGINS, FAR, inOrder, NEAR, purges, several } from "./steps.ts";
 
-/** Requests that keep the edge's lease valid until the purge, and then show whether its copy still answers. */
+/** Requests that keep the edge's lease valid until the purge, and then show whether its copy is still served. */
 const traffic = (chance: Chance): Step[] => [
   ...several(2, chance, 2_000, 3_000),
   ...Array.from({ length: 12 }, (_, index) => asks(BEGINS - 300 * index - chance.between(1, 290))),

@@ -98,7 +98,7 @@ export function crowds(chance: Chance): Partial<Plan> {
   return { ...CALM, ...plan, steps: inOrder(steps) };
 }
 
-/** The family `outages`: the origin answers with errors while a stored page expires, is reloaded or is made stale. */
+/** The family `outages`: the origin responds with errors while a stored page expires, is reloaded or is made stale. */
 export const outages = (chance: Chance): Partial<Plan> => ({
   ...CALM,
   objects: [chance.pick(["brief", "tagged", "varied", "members"])],

@@ -67,7 +67,7 @@ export function deployments(chance: Chance): Partial<Plan> {
     steps: inOrder([
       visit(3_000, FILE),
       ...visits(4, 3_000, 5_000, PAGES),
-      // A simulated shard writes to its disk when it has answered a request, for which the origin may need 900 ms.
+      // A simulated shard writes to its disk when it has served a request, for which the origin may need 900 ms.
       ...[1_000, 500].map((before) => ({ ...asks(BEGINS - before, shield), object: PAGES[1] })),
       { at: BEGINS - 1, kind: "drop", object: FILE },
       sparing(BEGINS),

@@ -73,7 +73,7 @@ export interface Client {
 }
 
 export interface EdgeSurroundings {
-  /** The share of requests for which a shard answers that does not own the key. */
+  /** The share of requests that are served by a shard which does not own the key. */
   readonly spread?: number | undefined;
   readonly edges?: EdgesPlan | undefined;
   /** See `Plan`. */
@@ -531,7 +531,7 @@ export class EdgeNode {
     return reached.kind === "unreachable" ? "lost" : "failed";
   }
 
-  /** The answer of a shard; undefined if there is none within `budget`. */
+  /** The response of a shard; undefined if there is none within `budget`. */
   async #call<T>(path: string, target: Target<T>, budget: number): Promise<T | undefined> {
     const reached = await this.site.reach(this.#life, path, target, budget, () => undefined);
     return reached.kind === "response" ? reached.value : undefined;

@@ -1,5 +1,5 @@
-// What every plan gets for the tier in the data centres: isolates, a store and the lengths of lists. Mixed runs also get
-// pages, whose requests come close enough together to be answered there.
+// What every plan gets for the tier in the data centres: isolates, a store and the lengths of lists. Mixed runs also
+// get pages, whose requests come close enough together to be served there.
 
 import { Chance } from "./chance.ts";
 import type { StorePlan } from "./data-centre.ts";

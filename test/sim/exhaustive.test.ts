@@ -8,7 +8,7 @@ import type { Finding } from "./findings.ts";
 import { type Case, explore, Pending } from "./interleavings.ts";
 import { Runner } from "./runner.node.ts";
 
-describe("no order of events breaks the guarantee, or leaves a request unanswered", () => {
+describe("no order of events breaks the guarantee, or leaves a request without a response", () => {
   const runner = new Runner();
   afterAll(() => runner.close());
 

@@ -5,7 +5,7 @@ import { PAGE_TTL } from "./origin.ts";
 import { mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { asks, BEGINS, FAR, inOrder, NEAR, purges, several } from "./steps.ts";
 
-/** The shield's region stores the page. The other one asks for it late in its window, after an edit or a purge. */
+/** The shield's region stores the page. The other one requests it late in its window, after an edit or a purge. */
 function fromShield(chance: Chance): Partial<Plan> {
   const late = 4_000 + 1_000 * chance.between(PAGE_TTL.pageSeconds, PAGE_TTL.pageStaleSeconds + 3);
   const purge = {

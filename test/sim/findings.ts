@@ -46,7 +46,7 @@ type OfSharing =
   | "personal-in-store"
   | "residency-in-store";
 
-/** A client gets an avoidable error, waits in vain, or is never answered. */
+/** A client gets an avoidable error, waits in vain, or never gets a response. */
 type OfService =
   | "never-answered"
   | "not-answered"

@@ -21,7 +21,7 @@ export const ROUND_MILLIS = 100;
 
 export interface Setting {
   readonly hubs: number;
-  /** The share of lost messages, for requests and answers alike. */
+  /** The share of lost messages, for requests and responses alike. */
   readonly loss: number;
   readonly seed: number;
   /** Whether many hubs report which others are up to date. Switched off to measure the benefit. */
@@ -35,7 +35,7 @@ export interface Setting {
 export interface Spread {
   /** The number of hubs that have the purge at the end. */
   readonly reached: number;
-  /** The time until the last of them had it, and the messages until then, including answers and lost ones. */
+  /** The time until the last of them had it, and the messages until then, including responses and lost ones. */
   readonly rounds: number;
   readonly messages: number;
   /** Messages until all hubs were idle. */

@@ -33,7 +33,7 @@ describe.each([18, 64, 200])("%i hubs, which notify a few that forward it", (hub
       const { reached, rounds, messages } = spread({ hubs, loss, seed, until: "known" });
       expect([seed, reached]).toEqual([seed, hubs]);
       expect(rounds).toBeLessThanOrEqual(MANY * theoryRounds(hubs));
-      // In theory, every informed hub notifies another one in every round. Answers count as messages, too.
+      // In theory, every informed hub notifies another one in every round. Responses count as messages, too.
       expect(messages / hubs).toBeLessThanOrEqual(2 * theoryRounds(hubs));
     }
   });

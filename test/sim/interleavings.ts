@@ -59,7 +59,7 @@ export class Pending {
 /** One setup: it schedules its first events when it is created, and is checked at the end. */
 export interface Case {
   readonly pending: Pending;
-  /** The faults at the end, after all events. */
+  /** The findings at the end, after all events. */
   check(): readonly Finding[];
 }
 

@@ -21,7 +21,7 @@ export interface Batch {
   readonly family?: Family | undefined;
 }
 
-/** A message to this process. Its answer is an `Outcome` for a batch, and an `Exploration` for a case. */
+/** A message to this process. Its result is an `Outcome` for a batch, and an `Exploration` for a case. */
 export type Job = { readonly mutant: Hunt | undefined } & (
   | { readonly kind: "seeds"; readonly batch: Batch }
   | { readonly kind: "orders"; readonly small: SmallCase }

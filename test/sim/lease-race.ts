@@ -1,8 +1,8 @@
 // A small setup for trying every order of events around leases: a region with its hub, one shard and an edge; other
 // regions' hubs, one of which receives a purge; and time, which advances in steps that are events like all others. So a
 // message can be in flight for any time. All decisions are production code: hubs with their receipts and timers, the
-// shard and its lease, the edge. The link from the hub to its shard only carries answers, since there would be no race
-// otherwise.
+// shard and its lease, the edge. The link from the hub to its shard only carries responses, since there would be no
+// race otherwise.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { bytes, epochMillis, MiB, type Millis } from "../../config/runtime/units.ts";
@@ -229,7 +229,7 @@ class LeaseRace implements Case {
     return { kind: "answer", answer: { ...common, status, fields: Fields.from(answer.fields), facts, body } } as const;
   }
 
-  /** The hub answers at once, with what it knows then. The answer may be delayed. */
+  /** The hub responds at once, with what it knows then. The response may be delayed. */
   async #sync(vector: Parameters<HubCore["sync"]>[0]["vector"], want: Parameters<HubCore["sync"]>[0]["want"]) {
     const message = { v: 1, shard: 0, isolate: "a", vector, ...(want === undefined ? {} : { want }) } as const;
     const news = this.#hubOf(NEAR).sync(message);

@@ -1,6 +1,6 @@
 // Delivers messages over links that delay, lose, repeat and reorder them according to the seed, or are cut in one
-// direction. A call is a request and its answer. The caller gets an error for a refused or reset connection; otherwise
-// its own timeout applies. When a node instance has ended, it neither sends nor receives.
+// direction. A call is a request and its response. The caller gets an error for a refused or reset connection;
+// otherwise its own timeout applies. When a node instance has ended, it neither sends nor receives.
 // A request for a page may take minutes, so its caller cannot tell a lost message from a slow origin. As in TCP, its
 // connection is reset some seconds after the loss.
 
@@ -98,8 +98,8 @@ export class Links {
   }
 
   /**
-   * Sends a request to the instance at `target` when it arrives, and returns its answer. `dropped` is called with an
-   * answer that no caller gets.
+   * Sends a request to the instance at `target` when it arrives, and returns its response. `dropped` is called with a
+   * response that no caller gets.
    */
   call<T>(from: Life, path: string, target: Target<T>, dropped: (value: T) => void = () => undefined): Call<T> {
     let waits = true;
@@ -178,7 +178,7 @@ export class Links {
     target.act().then(
       (value) => {
         forget();
-        // An answer sent after the instance's end is dropped.
+        // A response sent after the instance's end is dropped.
         if (isOver) dropped(value);
         else answer({ kind: "answer", value });
       },

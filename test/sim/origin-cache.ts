@@ -1,5 +1,5 @@
 // A cache between Meridian and the origin, as Cloudflare documents its own with a rule that makes everything eligible:
-// it stores by URL for as long as the origin allows, ignores `Vary`, answers conditions from what it stored, and
+// it stores by URL for as long as the origin allows, ignores `Vary`, evaluates conditions against what it stored, and
 // reports all that in `CF-Cache-Status` and `Age`. The platform's cache of a Worker's own zone is left out of a fetch
 // with `no-store`; another zone's, or the origin's own CDN, is not. No purge of Meridian reaches either. Visitors'
 // whole requests pass it, so that it shares nothing that is private.

@@ -18,7 +18,7 @@ import type { NodeClock } from "./site.ts";
 /** Sends a request once. It calls `ended` when the response's body has ended. */
 type Send = (ended: () => void) => Promise<UpstreamResult>;
 
-/** The client only asks whether there is a body. The whole answer passes it in place of a socket. */
+/** The client only checks whether there is a body. The whole response passes it in place of a socket. */
 const SOME_BODY = { read: async () => undefined, cancel: () => undefined };
 
 /** The client of one instance of a shard. */

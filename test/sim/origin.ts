@@ -1,4 +1,4 @@
-// The origin: a few objects, each with a version that grows when it is published. The body of an answer identifies its
+// The origin: a few objects, each with a version that grows when it is published. The body of a response identifies its
 // fetch. A fetch reads the version when its request arrives, sends the head later and the body in pieces, and may break
 // off. Every fetch is recorded, so that the checks can compare released responses with fetches.
 
@@ -81,7 +81,7 @@ export interface Fetch {
    * Who may get the response: all clients, the client that it was made for, or those that were waiting for this error.
    */
   recipients: "all" | "one" | "those-waiting";
-  /** When the latest fetch began that another cache answered with this one's response. */
+  /** The start of the latest fetch to which another cache served this fetch's response. */
   repeatedAt?: number;
   /** Its response is an immutable file. */
   isImmutable?: boolean;
@@ -89,7 +89,7 @@ export interface Fetch {
   breaks?: boolean;
 }
 
-/** The facts that a body contains about itself. */
+/** The information that a body contains about itself. */
 export interface Content {
   readonly fetch: Fetch;
   readonly object: number;
@@ -160,7 +160,7 @@ export class Origin {
   isFailing = false;
   /** The single servers that do. */
   readonly failing = new Set<string>();
-  /** It answers with errors. */
+  /** The origin responds with errors. */
   isErring = false;
   /** When it last refused a connection. */
   refusedAt = Number.NEGATIVE_INFINITY;
@@ -194,14 +194,14 @@ export class Origin {
     return this.#plan.objects[object] ?? "tagged";
   }
 
-  /** The request field that selects among the responses of an object, if one does. */
+  /** The request header that selects among the responses of an object, if one does. */
   selectorOf(object: number): string | undefined {
     const kind = this.kindOf(object);
     if (kind === "varied") return "accept-language";
     return this.#plan.selector?.field;
   }
 
-  /** The value of that field, for which the response to this request is made. */
+  /** The value of that header, for which the response to this request is made. */
   variantFor(object: number, request: Fields): string {
     const name = this.selectorOf(object);
     return (name && request.get(name)) ?? "none";
@@ -295,7 +295,7 @@ export class Origin {
       return this.#error(fetch, fields);
     const selector = this.selectorOf(object);
     if (selector !== undefined && (kind === "varied" || this.#plan.selector?.isDeclared)) fields.set("vary", selector);
-    // No other request is known to have the same value of a field that Meridian sets.
+    // No other request is known to have the same value of a header that Meridian sets.
     if (OF_MERIDIAN.some((name) => name === fields.get("vary"))) fetch.recipients = "one";
     const customer = kind === "metered" || kind === "throttled" ? this.variantFor(object, request) : undefined;
     const isAnonymous = kind === "metered" && customer === "none";
@@ -355,7 +355,7 @@ export class Origin {
     const said = JSON.stringify(content);
     const whole = encoder.encode(`${said} <p>`.padEnd(size, "."));
     fields.set("content-length", `${whole.byteLength}`);
-    // The body's facts are in one chunk.
+    // The body's information about itself is in one chunk.
     const cut = this.#chance.between(said.length, whole.byteLength - 1);
     const pieces = this.#chance.is(0.5) ? [whole] : [whole.subarray(0, cut), whole.subarray(cut)];
     fetch.breaks = !this.#mended && this.#chance.is(this.#plan.broken);

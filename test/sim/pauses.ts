@@ -1,5 +1,5 @@
 // Runs in which a region gets no requests for longer than a hearing, and the platform evicts its hub. Its first
-// requests after that are answered under a provisional lease, or fetch while their lease is pending.
+// requests after that are served under a provisional lease, or fetch while their lease is pending.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";

@@ -38,7 +38,7 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "edit"; readonly region: RegionId; readonly object: number }
   /** A CMS publishes the object, and its webhook reaches this region's hub. */
   | { readonly kind: "webhook"; readonly region: RegionId; readonly object: number }
-  /** The origin answers 404 for the object from now on. */
+  /** The origin returns 404 for the object from now on. */
   | { readonly kind: "drop"; readonly object: number }
   /**
    * A client changes the object with an unsafe method. In its own region, the edge reports that to `shard`. `isForm`: it
@@ -65,7 +65,7 @@ export type Step = { readonly at: number } & (
       readonly edgeLease?: number;
       readonly closed?: ClosedPaths;
       readonly trial?: RegionId;
-      /** The trial fails after this time. */
+      /** The canary fails after this time. */
       readonly for?: number;
     }
   /** A region's keys are divided among other shards, by command to the hub of `via`. */
@@ -151,7 +151,7 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "origin-fails"; readonly for: number }
   /** One server of an origin with replicas refuses reads. */
   | { readonly kind: "server-fails"; readonly server: string; readonly for: number }
-  /** The origin answers every request with an error. */
+  /** The origin responds to every request with an error. */
   | { readonly kind: "origin-errs"; readonly for: number }
 );
 
@@ -196,7 +196,7 @@ export interface Plan extends OriginPlan {
   readonly lists?: ListsPlan;
   /** A cookie that is part of the key. */
   readonly keyCookie?: string;
-  /** The selector's field is in the key of only some deployments. */
+  /** The selector's header is in the key of only some deployments. */
   readonly changesKey?: true;
   /** The route has this setting, until a deployment changes it. */
   readonly sameForAll?: boolean | undefined;
@@ -222,7 +222,7 @@ export interface Plan extends OriginPlan {
   };
   /** The most milliseconds that a client waits for a header, beyond the time of a slow page. */
   readonly maxDelay?: number;
-  /** How long new owners of keys ask the earlier ones, in milliseconds; as in production if absent. */
+  /** How long new owners of keys fetch from the earlier ones, in milliseconds; as in production if absent. */
   readonly ringOverlap?: number;
   /** The share of requests that an edge sends to another shard than the owner, as if every key were hot. */
   readonly spread?: number;
@@ -263,7 +263,7 @@ export interface Plan extends OriginPlan {
   readonly replacedAt?: number;
   /** The most purges that hubs may log, including those for changes. */
   readonly maxPurges?: number;
-  /** At most one region is away after a write, so no region may answer its client with an older version. */
+  /** At most one region is away after a write, so no region may serve its client an older version. */
   readonly keepsWrites?: boolean;
   /** Every response for this object up to this instant has it, although the origin drops it. */
   readonly keepsFile?: { readonly object: number; readonly until: number };
@@ -313,7 +313,7 @@ export interface LinkPlan {
   readonly slow: number;
   /** The same for messages between shards and their hub. */
   readonly hubSlow: number;
-  /** Answers to edges that take up to five seconds longer. */
+  /** Responses to edges that take up to five seconds longer. */
   readonly held?: number;
   /**
    * The share of messages between hubs that arrive a second time after a minute, even over a link that is cut by then.

@@ -176,8 +176,8 @@ class Race implements Case {
   }
 
   /**
-   * A new request to a shard that knew `known` joins only a request with at least that knowledge. Tags are known only
-   * from responses, so purges of tags may still apply at release.
+   * A new request to a shard that knew `known` joins only a request whose shard knew at least as much. Tags are known
+   * only from responses, so purges of tags may still apply at release.
    */
   #checkCompany(index: number, known: Vector): void {
     if (this.#answers[index] !== undefined) return;

@@ -85,7 +85,7 @@ const published = (chance: Chance): Partial<Plan> =>
     objects: ["missing"],
   });
 
-/** The replicas answer again when a purge and a write are over a minute old. */
+/** The replicas respond again when a purge and a write are over a minute old. */
 function caughtUp(chance: Chance): Partial<Plan> {
   const write: Step = { at: BEGINS, kind: "change", region: chance.pick(REGIONS), object: 0, shard: 0 };
   const steps = [write, purges(BEGINS, "enam", chance), ...reads(chance, 80_000)];

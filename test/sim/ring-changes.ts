@@ -73,8 +73,8 @@ export function idle(chance: Chance): Step[] {
 }
 
 /**
- * An object that nobody has requested since the change of the ring is changed when its new owner may just still ask the
- * earlier one.
+ * An object that nobody has requested since the change of the ring is changed when its new owner may just still fetch
+ * from the earlier one.
  */
 function late(chance: Chance): Step[] {
   const last = BEGINS + chance.between(6_500, 9_500);
@@ -116,7 +116,7 @@ export function unaware(chance: Chance): Step[] {
   ];
 }
 
-/** The ring stays as it is, but other shards than the owners answer as well, as for hot keys. */
+/** The ring stays as it is, but other shards than the owners serve requests as well, as for hot keys. */
 function hot(chance: Chance): Step[] {
   const steps = traffic(chance, [0, 1, 2], 100);
   for (let at = BEGINS; at < LASTS; at += chance.between(500, 2_000)) {

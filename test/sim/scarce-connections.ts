@@ -65,7 +65,7 @@ function slowCrowds(chance: Chance): Partial<Plan> {
   return { ...plan, ...(arePrivate && { maxFetches }), steps: inOrder([...steps, ...others]) };
 }
 
-/** A stored page has expired, and the origin answers with errors. Its visitors still get the stale page, and soon. */
+/** A stored page has expired, and the origin responds with errors. Its visitors still get the stale page, and soon. */
 function stalePage(chance: Chance): Partial<Plan> {
   const expiredAt = BEGINS + 5_000;
   const slow = withSlowPages(

@@ -59,7 +59,7 @@ export function received(
   return { kind: "answer", status, fields, facts, body, requestAt, responseAt, timings: facts.timings };
 }
 
-/** Drops an answer without a receiver: the platform cancels its body. */
+/** Drops a response without a receiver: the platform cancels its body. */
 export function letGo({ answer }: Sent): void {
   if (typeof answer === "object" && "status" in answer) discard(answer.body);
 }

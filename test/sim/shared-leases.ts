@@ -1,5 +1,5 @@
-// A family in which one isolate stores a long lease, and others with other clocks answer under it. Meanwhile the object
-// is purged, a client changes it, or another version of the configuration comes into force.
+// A family in which one isolate stores a long lease, and others with other clocks serve copies under it. Meanwhile the
+// object is purged, a client changes it, or another version of the configuration comes into force.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
@@ -37,7 +37,7 @@ function purged(chance: Chance): Partial<Plan> {
   };
 }
 
-/** Only a lease from the store could let a new isolate answer with the page from before. */
+/** Only a lease from the store could let a new isolate serve the page from before. */
 const written = (chance: Chance): Partial<Plan> => ({
   edges: { isolates: 1, churn: 1, store: RELIABLE, skew: SKEW },
   keepsWrites: true,

@@ -81,7 +81,7 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
     return;
   }
   console.log(`Seed ${failed.seed} breaks a promise (${sums}). Looking for the shortest run that does ...`);
-  // The seed may find nothing by itself, if its fault needs what earlier runs left in the process.
+  // The seed may find nothing by itself, if its failure needs what earlier runs left in the process.
   console.log(`${failed.check}: ${failed.detail}`);
   process.exitCode = 1;
   await print(failed.seed, of, from);

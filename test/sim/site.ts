@@ -120,7 +120,7 @@ export class Site implements Machine {
     });
   }
 
-  /** Whether a node answers a probe in time. */
+  /** Whether a node responds to a probe in time. */
   isAlive(
     life: Life,
     target: Pick<Target<unknown>, "region" | "life">,
@@ -130,7 +130,7 @@ export class Site implements Machine {
     return this.within(life, "alive", alive, patience).catch(() => false);
   }
 
-  /** A call to a node that may be down. If it has not answered for a while, a probe checks whether it runs. */
+  /** A call to a node that may be down. If it has not responded for a while, a probe checks whether it runs. */
   async reach<T>(
     life: Life,
     path: string,

@@ -1,5 +1,5 @@
 // Families for the tier in the data centres (families.ts). Several isolates share a store that returns old records, and
-// their clients come so often that most requests are answered there.
+// their clients come so often that most requests are served there.
 
 import type { Chance } from "./chance.ts";
 import { shortLists, UNRELIABLE } from "./edge-plans.ts";

@@ -39,7 +39,7 @@ export function customers(chance: Chance): Partial<Plan> {
   const purge = { ...purges(BEGINS, NEAR, chance), severity: chance.pick(["hard", "soft"] as const) };
   return {
     ...origin,
-    // Other routes may set a field of their own only from what is in their key.
+    // Other routes may set a header of their own only from what is in their key.
     forward: routeFor(origin.selector).actions === undefined ? chance.pick(["all", "all", "key"]) : "all",
     encodes: true,
     size: chance.pick([300, 2_500]),

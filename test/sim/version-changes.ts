@@ -49,8 +49,8 @@ export function versionChanges(chance: Chance): Partial<Plan> {
 
 /**
  * The family `first-after-version`. No fault occurs, and edges keep no copies. Their first requests after a new version
- * learn of it from a shard, some with a response that the origin has made for their client alone. If no
- * request reaches a shard, the edge must ask for the version when it has held its own for long enough.
+ * learn of it from a shard, some with a response that the origin has made for their client alone. If no request reaches
+ * a shard, the edge must request the version when it has held its own for long enough.
  */
 export function firstAfterVersion(chance: Chance): Partial<Plan> {
   const bypassesAll = chance.is(0.3);

@@ -1,4 +1,4 @@
-// The clients of the simulation, and what each sends. All but `program` send a real browser's fields. Cookies, tokens
+// The clients of the simulation, and what each sends. All but `program` send a real browser's headers. Cookies, tokens
 // and campaign parameters contain the visitor's number, so the origin's log shows whose input a response was made from.
 
 import { Fields } from "../../edge/http/fields.ts";
@@ -60,7 +60,7 @@ export const requestOf = (kind: VisitorKind, number: number, url: string): HttpR
   fields: Fields.from(Object.entries(FIELDS[kind](number))),
 });
 
-/** A route that forwards all fields trusts the origin's `Vary` for those that are no credentials. */
+/** A route that forwards all headers trusts the origin's `Vary` for those that are no credentials. */
 const UNKEYED = {
   key: ["cookie", "authorization", "referer", "sec-fetch-mode", "sec-ch-ua"],
   all: ["cookie", "authorization"],

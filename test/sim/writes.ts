@@ -130,11 +130,11 @@ function atHome(chance: Chance, at: number): Step[] {
 }
 
 /**
- * The family `early-writes`. A write is answered while its shields lack the change, often for seconds, because their
- * report is lost. Its region keeps reading the page meanwhile.
+ * The family `early-writes`. A write gets its response while its shields lack the change, often for seconds, because
+ * their report is lost. Its region keeps reading the page meanwhile.
  */
 export function earlyWrites(chance: Chance): Partial<Plan> {
-  // The first read stores the new page, which answers the later ones.
+  // The first read stores the new page, which serves the later ones.
   const readFrom = BEGINS + chance.pick([0, 1_500, chance.between(2_000, 9_000)]);
   const lost: Step = {
     at: BEGINS,

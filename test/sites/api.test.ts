@@ -154,7 +154,7 @@ test("a refused purge is logged, and does not fail the write", async () => {
   expect(logged).toMatchObject([{ code: "token-unknown" }]);
 });
 
-test("a write waits three seconds for a control API that never answers", async () => {
+test("a write waits three seconds for a control API that never responds", async () => {
   class Silent {
     purge = () => new Promise(() => undefined);
   }

@@ -64,7 +64,7 @@ test("after a deployment, the cached page runs its own build until the purge", a
   await returningGuest();
   build = 2;
   const page = await browser.newPage({ baseURL: cdn.url });
-  // The script's five minutes have not passed, so a reload has to make the cache ask the origin.
+  // The script's five minutes have not passed, so a reload has to make the cache contact the origin.
   const reload = () => fetch(`${cdn.url}/assets/index-Bq1x4f2a.js`, { headers: { "cache-control": "no-cache" } });
   await expect
     .poll(async () => (await reload()).headers.get("cache-status"), { timeout: 15_000 })

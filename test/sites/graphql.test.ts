@@ -1,6 +1,6 @@
 // The GraphQL recipe in front of real Apollo Server and Yoga. Each request is sent directly and three times through
-// Meridian, so that the last one can be a hit, and all answers must be equal. Apollo's persisted queries also run behind
-// the configuration that `init` writes.
+// Meridian, so that the last one can be a hit, and all responses must be equal. Apollo's persisted queries also run
+// behind the configuration that `init` writes.
 
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -81,7 +81,7 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
     expect(await compared(call)).toEqual({ text: `{"data":{"price":${value}}}`, isHit: true });
   });
 
-  test.each(["authorization", "x-api-key"])("users with %s get their own answers", async (field) => {
+  test.each(["authorization", "x-api-key"])("users with %s get their own responses", async (field) => {
     await compared(post("{ me }"));
     for (const user of ["ada", "bob"]) {
       expect(await compared(post("{ me }", { [field]: user }))).toEqual({
@@ -112,7 +112,7 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
 
   if (server !== "Apollo") return;
 
-  test("a stored answer does not let a request pass the CSRF check", async () => {
+  test("a stored response does not let a request pass the CSRF check", async () => {
     await compared(get({ query: price(6) }, JSON_TYPE));
     expect((await send(get({ query: price(6) }, {}))).status).toBe(400);
   });
@@ -167,7 +167,7 @@ describe("Apollo's persisted queries behind init", () => {
     await expectHit(2);
   });
 
-  test("a stored answer does not let a request pass the CSRF check", async () => {
+  test("a stored response does not let a request pass the CSRF check", async () => {
     await expectHit(1);
     expect((await read(1, { accept: headers.accept })).status).toBe(400);
   });

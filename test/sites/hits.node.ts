@@ -1,5 +1,5 @@
-// The share of hits among a returning visitor's cacheable requests. The origin judges what is cacheable: each request
-// is repeated there, and its response's fields are read without any of the product's code.
+// The share of hits among a returning visitor's cacheable requests. The origin decides what is cacheable: each request
+// is repeated there, and its response's headers are read without any of the product's code.
 
 import type { IncomingHttpHeaders } from "node:http";
 import type { Page, Response } from "playwright-core";
@@ -22,7 +22,7 @@ function isCacheable(status: number, fields: IncomingHttpHeaders, pages: PageLif
   return fields["last-modified"] !== undefined || pages === "from-route";
 }
 
-/** With `from-route`, responses without any caching field count too, because `init` gives them a lifetime. */
+/** With `from-route`, responses without any caching header count too, because `init` gives them a lifetime. */
 type PageLifetime = "from-origin" | "from-route";
 
 /**

@@ -111,7 +111,7 @@ test("an edit of a template is seen on the page that uses it", async () => {
   const renderedBy = Math.floor(Date.now() / 1000);
   await expect.poll(() => Math.floor(Date.now() / 1000)).toBeGreaterThan(renderedBy);
   await edit("Template:Notice", "Closed today");
-  // The wiki queues its jobs after it has answered.
+  // The wiki queues its jobs after it has responded.
   await expect.poll(() => wiki.runJobs()).toMatch(/htmlCacheUpdate .*pages=.*Caf/);
   await expectHits("Café", "Second menu. Closed today");
 });

@@ -52,7 +52,7 @@ async function browse(page: Page): Promise<string[]> {
 
 const digestOf = (content: string | Uint8Array): string => createHash("sha256").update(content).digest("hex");
 
-/** Fetches a file in a page, and returns its status, its digest and the values of the fields `shown`. */
+/** Fetches a file in a page, and returns its status, its digest and the values of the headers `shown`. */
 const download = (
   page: Page,
   path: string,
@@ -152,7 +152,7 @@ describe.each<[name: string, start: typeof meridianBefore]>([
     expect(seen.flat()).toEqual([right, right, right, right]);
   });
 
-  test("shared and private files answer ranges", async () => {
+  test("shared and private files are served in ranges", async () => {
     const ranges = [
       { path: "/other.mp4", range: "bytes=1048000-2098000", first: 1_048_000, last: 2_098_000 },
       { path: "/other.mp4", range: "bytes=-100", first: FILM.length - 100, last: FILM.length - 1 },

@@ -14,7 +14,7 @@ import { openBrowser } from "./visitors.node.ts";
 
 /** A country for each region. The primary's comes last, so that it cannot fill the cache for the others. */
 const COUNTRIES = ["JP", "DE", "US"];
-/** Longer than the minute for which only the primary answers after a purge. */
+/** Longer than the minute for which only the primary serves requests after a purge. */
 const QUIET_SECONDS = 120;
 
 const first = await freeFrontDoor();

@@ -93,7 +93,7 @@ test("the heartbeat, an autosave and guests' writes purge nothing", async () => 
   const guest = await browser.newPage({ baseURL: cdn.url });
   await guest.context().addCookies([{ url: cdn.url, name: "wp_woocommerce_session_1", value: "1" }]);
   await guest.goto("/");
-  // Purges are paced, so one that the editor's start has caused may still be due.
+  // Purges are rate-limited, so one that the editor's start has caused may still be due.
   await cdn.command("purge", "--everything", "--wait", "complete");
   await cached("/sample-page/");
   const before = await purgeIds();

@@ -1,5 +1,5 @@
 // The WordPress recipe and its plugin, in real WordPress. After a change that visitors can see, the very next request
-// gets what the origin answers. Everything else leaves stored pages alone. The rows build on each other.
+// gets what the origin returns. Everything else leaves stored pages alone. The rows build on each other.
 
 import { beforeAll, describe, expect, test } from "vitest";
 import { FakeApi, RECEIPT } from "../control-plane/cli/fake-api.ts";

@@ -1,12 +1,12 @@
 // Rules for the deployed script. It is small, and its start evaluates only what a client's request needs, because each
-// new isolate parses and evaluates it before it answers. It does not contain the address database, which only the local
-// run needs (Cloudflare places clients itself).
+// new isolate parses and evaluates it before it responds. It does not contain the address database, which only the
+// local run needs (Cloudflare places clients itself).
 
 import { gzipSync } from "node:zlib";
 import { importsOf, packageOf, type Rule, resolveImport, type SourceFile } from "./source-tree.ts";
 
 /**
- * Compressed bytes of script and modules together. Each isolate parses the script before it answers its first request.
+ * Compressed bytes of script and modules together. Each isolate parses the script before it serves its first request.
  * The budget is the project's own, and catches a large library that was bundled by accident. Shortened names would save
  * 64 KiB, but make the stack traces in a deployment's log unreadable.
  */

@@ -172,7 +172,7 @@ describe("fetches of external addresses", () => {
     expect(globalFetches(file("edge/a.worker.ts", "await node.fetch(url);\n  fetch(request: Request) {}"))).toEqual([]);
   });
 
-  test("bypass that cache also if they are for keys or facts", () => {
+  test("bypass that cache also if they are for keys or node information", () => {
     expect(cachedFetches(tree)).toEqual([]);
     const keys = (init: string) =>
       file("config/runtime/http/json-web-token.worker.ts", `await fetch(url, { ${init} });`);

@@ -21,7 +21,7 @@ export interface Server {
   readonly serve: (request: Logged, colo: string) => Promise<unknown>;
 }
 
-/** Milliseconds of waiting. A request that was never answered is absent, and so is its step. */
+/** Milliseconds of waiting. A request without a response is absent, and so is its step. */
 export interface Waits {
   readonly ofRequest: ReadonlyMap<Logged, number>;
   /** Until the last of the step's files has begun to arrive. */

@@ -17,7 +17,7 @@ export interface LoadOptions {
 /** A percentage with one decimal, or a dash if the whole is 0. */
 export const per100 = (part: number, whole: number): string => (whole === 0 ? "-" : ((100 * part) / whole).toFixed(1));
 
-/** Resolves with the verdict on Meridian's answers. */
+/** Resolves with the verdict on Meridian's responses. */
 export async function reportLoad(
   logged: readonly Logged[],
   { ttlSeconds, idleSeconds }: LoadOptions,

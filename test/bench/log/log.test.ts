@@ -88,7 +88,7 @@ test.each([
   ]);
 });
 
-test("another URL's response of the same size is a wrong answer", async () => {
+test("another URL's response of the same size counts as wrong", async () => {
   const site = new LoggedSite((await read(line(0) + line(1, "GET /b"))).requests, 10);
   expect(site.requests.map((one) => site.isRight(site.requests[0] as Logged, site.answer(one, {})))).toEqual([
     true,

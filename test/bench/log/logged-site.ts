@@ -93,7 +93,7 @@ export interface Answer {
   readonly body: string;
 }
 
-/** What an origin has answered. Only bodies count as bytes. */
+/** What an origin has served. Only bodies count as bytes. */
 export class Load {
   requests = 0;
   bytes = 0;
@@ -156,7 +156,9 @@ export class LoggedSite {
     return { status: part ? 206 : status, headers, body: asked.method === "HEAD" ? "" : body };
   }
 
-  /** Whether a visitor got what the origin sends. A cache may answer a condition or a range with the whole response. */
+  /**
+   * Whether a visitor got what the origin sends. A cache may send the whole response to a conditional or range request.
+   */
   isRight(request: Logged, { status, body }: Omit<Answer, "headers">): boolean {
     const allowed = [fieldsOf(request), {}].map((fields) => this.answer(request, fields));
     return allowed.some((one) => one.status === status && one.body === body);

@@ -34,7 +34,7 @@ const OPTIONS = {
   help: { type: "boolean", short: "h" },
 } as const;
 
-/** Slower origins meet Meridian's timeouts, whose errors would count as wrong answers. */
+/** Slower origins meet Meridian's timeouts, whose errors would count as wrong responses. */
 const MAX_ORIGIN_MILLIS = 10_000;
 /** Cloudflare refuses a script that takes longer to start. */
 const MAX_START_MILLIS = 1_000;

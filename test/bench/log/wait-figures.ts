@@ -1,5 +1,5 @@
 // The figures of the visitors' waits, by kind of request and for page views. Only counted steps enter them, and a row
-// without any has no figures. A request that was never answered is left out here, and fails the run as a wrong answer.
+// without any has no figures. A request without a response is left out here, and fails the run as a wrong response.
 
 import { quantile } from "../../../control-plane/latency/compare/quantiles.ts";
 import type { Waits } from "./browsers.node.ts";

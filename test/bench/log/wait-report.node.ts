@@ -25,7 +25,7 @@ export interface WaitOptions extends TrafficOptions, MeridianOptions {
 const percent = ({ slowerShare }: Figures): string => `${(100 * slowerShare).toFixed(0)} %`;
 const times = ({ median, p95, mean }: Figures): string => `${median} / ${p95} / ${mean.toFixed(0)}`;
 
-/** Resolves with the verdict on Meridian's answers, or undefined if nothing was replayed. */
+/** Resolves with the verdict on Meridian's responses, or undefined if nothing was replayed. */
 export async function reportWaits(requests: readonly Logged[], options: WaitOptions): Promise<Verdict | undefined> {
   const traffic = trafficOf(requests, options);
   if (!traffic.steps.some(({ isCounted }) => isCounted)) {

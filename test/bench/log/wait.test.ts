@@ -94,7 +94,7 @@ test.each([
   expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN))).toEqual([MISS + HANDSHAKES, millis]);
 });
 
-test("with three tiers, the ordinary CDN answers from the visitor's region, but makes no detour in the origin's", async () => {
+test("with three tiers, the ordinary CDN responds from the visitor's region, but makes no detour in the origin's", async () => {
   const log = [get(0, "IAD"), get(1, "ORD"), get(2, "MUC")];
   expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN, { tiers: 3 }))).toEqual([
     HIT + tripBetween("IAD", "enam") + tripBetween("enam", "FRA") + FETCH + HANDSHAKES,
@@ -103,7 +103,7 @@ test("with three tiers, the ordinary CDN answers from the visitor's region, but 
   ]);
 });
 
-test("with a window, the ordinary CDN answers at once for an expired page", async () => {
+test("with a window, the ordinary CDN serves an expired page at once", async () => {
   const log = [get(0, "IAD1"), get(90, "IAD2"), get(400, "IAD3")];
   const played = trafficOf(log, { ttlSeconds: 60, cachesPages: true, audience: BY_NAME, denser: 1 });
   const waits = await waitsBehindOrdinaryCdn(played, ORIGIN, { staleSeconds: 100 });
@@ -115,7 +115,7 @@ test("the ordinary CDN stores no 404", async () => {
   expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN))).toEqual([MISS + HANDSHAKES, MISS]);
 });
 
-test("a request is slower only by more than 20 ms, and one without an answer has no time", () => {
+test("a request is slower only by more than 20 ms, and one without a response has no time", () => {
   const log = [0, 1, 2, 3].map((second) => get(second, "FRA", "/a.png"));
   const waits = (...times: number[]): Waits => ({
     ofRequest: new Map(times.map((millis, index) => [log[index] as Logged, millis])),

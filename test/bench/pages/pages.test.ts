@@ -39,7 +39,7 @@ test("the national site's visitors move with its origin", () => {
   expect(near.length).toBeGreaterThan(steps.length / 2);
 });
 
-test("two sites' first views of a new page are pooled, and Meridian answers all 31 URLs of each", async () => {
+test("two sites' first views of a new page are pooled, and Meridian serves all 31 URLs of each", async () => {
   const row = rowOf("new-page");
   const comparison = await compare(...row.sites, siteOf("new-page", "--origin-at", "FRA"));
   const { direct, twoTiers, threeTiers, meridian, verdict } = comparison;
@@ -71,7 +71,7 @@ test.each([
   expect(asked.map((one) => (site.hasRuledLifetime(one) ? staleSeconds : 0))).toEqual([3_600, 0, 0]);
 });
 
-test("with the routes of init, Meridian gives the origin's answers", async () => {
+test("with the routes of init, Meridian gives the origin's responses", async () => {
   const { verdict } = await compare(siteOf("app-longer", "--visits", "2"));
   expect([verdict.refused, ...verdict.wrong.values()]).toEqual([0]);
 });

@@ -56,7 +56,7 @@ export function bodyOf(target: string): Buffer {
 
 export interface Origin {
   readonly port: number;
-  /** What it has answered so far. */
+  /** What the site has served so far. */
   readonly load: { requests: number; bytes: number };
 }
 

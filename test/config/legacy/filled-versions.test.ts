@@ -36,7 +36,7 @@ test("a route that stores nothing has no unsafe default", () => {
   expect(found("35d78f91", { mode: "bypass" })).toEqual([[], OUTDATED]);
 });
 
-test("a version that is stored as it was written has none, even if it asks for the earlier behaviour", () => {
+test("a version that is stored as it was written has none, even if it selects the earlier behaviour", () => {
   const own = { mode: "cache", storeSetCookie: "explicit", websocket: false };
   const origins = { site: { url: "https://origin.example", queueTimeoutSeconds: 10 } };
   expect(earlierDefaultsIn({ origins, routes: [{ name: "all", origin: "site", ...own }] })).toEqual([]);

@@ -25,7 +25,7 @@ async function namespacesOf(
   const getByName = (name: string) => {
     found.push(name);
     const isReset = found.length <= resets;
-    // A stub is unusable after an error, so it answers once.
+    // A stub is unusable after an error, so it responds only once.
     return {
       fetch: async () => {
         if (isReset) throw Object.assign(new Error("its code was updated"), { durableObjectReset: true });

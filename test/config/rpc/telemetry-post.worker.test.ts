@@ -1,4 +1,4 @@
-// What a receiver of logs, traces or metrics gets, and what its answer means.
+// What a receiver of logs, traces or metrics gets, and what its response means.
 
 import { afterEach, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
@@ -10,7 +10,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-/** Posts to a collector that gives these answers in turn, the last one repeatedly. */
+/** Posts to a collector that sends these responses in turn, the last one repeatedly. */
 async function postTo(...answers: (() => Response)[]) {
   const received: unknown[] = [];
   vi.stubGlobal("fetch", async (to: string, init: RequestInit) => {
@@ -33,7 +33,7 @@ test.each<[number, Delivery["kind"]]>([
   [413, "dropped"],
   [500, "dropped"],
   ...[429, 503, 520, 521, 522, 523, 524, 525, 526, 530].map((status): [number, "failed"] => [status, "failed"]),
-])("a receiver that answers %d gets the secret and a compressed text, which is then %s", async (status, kind) => {
+])("a receiver that returns %d gets the secret and a compressed text, which is then %s", async (status, kind) => {
   const { delivery, received } = await postTo(answer(status, { location: "https://login.example/" }));
   expect(delivery.kind).toBe(kind);
   expect(received).toEqual([["https://otel.example/", "secret", "lines"]]);

@@ -74,7 +74,7 @@ test("mix32 never maps two integers to the same one", () => {
   expect(seen.size).toBe(200_000);
 });
 
-test("a short hash has 13 characters fit for a field or a name", () => {
+test("a short hash has 13 characters fit for a header or a name", () => {
   fc.assert(
     fc.property(fc.string(), (text) => {
       expect(shortHash(text)).toMatch(/^[0-9a-z]{13}$/);

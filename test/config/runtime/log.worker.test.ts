@@ -1,4 +1,4 @@
-// The log of the deployed script: the content of a line, parsing it, and the rate limit for a fault in every request.
+// The log of the deployed script: the content of a line, parsing it, and the rate limit for an error in every request.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { LOG_BURST, LOG_LINES_PER_SECOND, log } from "../../../config/runtime/log.worker.ts";
@@ -9,7 +9,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("a line is one JSON object with the request's id and the fault's text and stack", () => {
+test("a line is one JSON object with the request's id and the error's text and stack", () => {
   const fault = new TypeError("x\nis not a function");
   const line = logLine("a shard failed to answer", { requestId: "a1", shard: "shard:weur:0", fault });
   expect(line).not.toContain("\n");

@@ -1,4 +1,4 @@
-// A memoized function answers like the plain one, and what it remembers is limited.
+// A memoized function returns the same results as the plain one, and what it remembers is limited.
 
 import { expect, test } from "vitest";
 import { MEMOIZED_CHARACTERS, MEMOIZED_TEXTS, memoized, memoizedFor } from "../../../config/runtime/memoized.ts";

@@ -1,4 +1,5 @@
-// Long lists of hosts and redirects are indexed once. The indexes must answer as a search through the lists would.
+// Long lists of hosts and redirects are indexed once. The indexes must give the same results as a search through the
+// lists.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -94,7 +95,7 @@ const PAIRS = RULES.flatMap((own) =>
   })),
 );
 
-test("a route's redirects and the site's answer like one list", () => {
+test("a route's redirects and the site's behave like one list", () => {
   const answers = ({ routes: [route] }: Config) =>
     ["/", "/de", "/de/a", "/de/b", "/en/a"].map((path) => {
       const rules = actionsOf(route as Route)?.redirect as RedirectRules;

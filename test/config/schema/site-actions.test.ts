@@ -1,4 +1,4 @@
-// Actions beside `routes`: what a route's own actions and switches make of them, where their faults are reported, and
+// Actions beside `routes`: what a route's own actions and switches make of them, where their errors are reported, and
 // that storing and validating a configuration again neither doubles nor loses them.
 
 import { describe, expect, test } from "vitest";

@@ -368,7 +368,7 @@ test.each<[rules: object, errors: string[]]>([
   expect(errorsOf(withRoute(rules))).toEqual(errors.map((start) => expect.stringContaining(start)));
 });
 
-test("a number for ttl is answered with the lines that may be meant", () => {
+test("a number for ttl gets an error with the lines that may be meant", () => {
   const config = { origins: { site: { url: "https://a.example" } }, regions: { weur: {} } };
   const result = validate({ ...config, routes: [{ name: "all", origin: "site", ttl: 60 }] });
   expect(JSON.stringify(result)).toContain("ttl: { defaultSeconds: 60 }");

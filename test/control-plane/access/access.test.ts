@@ -70,7 +70,7 @@ describe("finding a token", () => {
     ["Bearer a b", undefined],
     ["", undefined],
     [null, undefined],
-  ])("the field %j carries the token %j", (field, token) => {
+  ])("the header %j carries the token %j", (field, token) => {
     expect(bearerToken(field)).toBe(token);
   });
 });

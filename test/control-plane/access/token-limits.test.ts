@@ -54,7 +54,7 @@ describe("a token limited to https://a.example/news", () => {
   });
 });
 
-test("a prefix that purge sets cut is judged by what it then covers", () => {
+test("a prefix that purge sets cut is checked against what it then covers", () => {
   const deep = `https://a.example/${"d/".repeat(SCOPE_DEPTH + 1)}`;
   expect(mayPurge(record({ prefixes: [deep] }), { kind: "prefix", prefix: `${deep}x` })).toBe(false);
   expect(mayPurge(record({ prefixes: ["https://a.example/d"] }), { kind: "prefix", prefix: `${deep}x` })).toBe(true);

@@ -1,5 +1,5 @@
-// Other CDNs' purge calls: the resulting purges, and the answers to invalid requests. test/scenario/compat.test.ts runs
-// the official clients against a whole CDN.
+// Other CDNs' purge calls: the resulting purges, and the responses to invalid requests. test/scenario/compat.test.ts
+// runs the official clients against a whole CDN.
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
@@ -202,7 +202,7 @@ describe("Cloudflare's purge_cache", () => {
     expect([reached.status, reached.answer.result?.state, reached.answer.messages]).toEqual([200, "applied", []]);
   });
 
-  test("answers other calls and methods in its envelope", async () => {
+  test("responds to other calls and methods in its envelope", async () => {
     const world = await Deployment.start();
     for (const [method, path, status, code] of [
       ["GET", "/client/v4/zones/z/settings", 404, 7003],
@@ -346,7 +346,7 @@ describe("Fastly's calls", () => {
 });
 
 describe("the calls of a WordPress plugin, in its order:", () => {
-  test("Fastly's asks for the service's name, and then sends keys in a field with an empty form", async () => {
+  test("Fastly's client requests the service's name, and then sends keys in a header with an empty form", async () => {
     const world = await Deployment.start();
     const service = await fastly(world, "/service/s1", { method: "GET" });
     expect([service.status, service.answer]).toEqual([200, { id: "s1", name: "Meridian" }]);

@@ -33,7 +33,7 @@ const GUARDED = [
 ] as const;
 
 describe.each(GUARDED)("%s %s", (method, path, scopes) => {
-  test("without a token is 401, and asks for one", async () => {
+  test("without a token is 401, and demands one", async () => {
     const world = await Deployment.start();
     for (const authorization of [undefined, "Basic dXNlcjpwYXNz", "Bearer", `Token ${TOKENS.admin}`]) {
       const headers = authorization === undefined ? {} : { authorization };
@@ -249,7 +249,7 @@ describe("paths and methods", () => {
   });
 });
 
-test("HEAD answers like GET, without a body", async () => {
+test("HEAD responds like GET, without a body", async () => {
   const world = await Deployment.start();
   const response = await world.request("/v1/regions", { method: "HEAD", as: "read" });
   expect(response.status).toBe(200);
@@ -337,7 +337,7 @@ test("a token beyond its rate limit gets 429 with Retry-After, and other tokens 
   expect((await world.request("/v1/purges/none", { as: "read" })).status).toBe(404);
 });
 
-test("every answer forbids storing, framing and other origins", async () => {
+test("every response forbids storing, framing and other origins", async () => {
   const world = await Deployment.start();
   for (const path of ["/v1/health", "/v1/stats", "/nowhere", "/"]) {
     const { headers } = await world.request(path, { headers: { origin: "https://elsewhere.example" } });

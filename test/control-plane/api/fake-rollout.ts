@@ -12,10 +12,10 @@ const REGIONS: readonly RegionId[] = ["enam", "weur", "apac"];
 export class FakeRollout {
   readonly #log = new MemoryLog();
   readonly #ledger = new Ledger({ log: this.#log, now: () => epochMillis(1_000), random: () => 0.5 }, "weur");
-  /** A version whose trial has passed: a hub learns of that only when it asks the others. */
+  /** A version whose canary has passed: a hub learns of that only when it queries the others. */
   passed: string | undefined;
 
-  /** The answer to a hub's request; undefined if it is about something else. */
+  /** The response to a hub's request; undefined if it is about something else. */
   answer(path: string, command: unknown, region: RegionId): Response | Promise<Response> | undefined {
     const rollout = this.#of(region);
     if (path === "/rollout") return Response.json(rollout.state());

@@ -11,12 +11,12 @@ import { Deployment, TOKENS } from "./deployment.ts";
 const [SHOP, BANK] = ["https://shop.example/own/a", "https://bank.example/a"];
 const BANKS_PURGE = "weur.abcd12.1";
 
-/** `filtered`: only the owner's answer names the bank. `common`: nobody's does. A status: the shop is refused. */
+/** `filtered`: only the owner's response names the bank. `common`: nobody's does. A status: the shop is refused. */
 type Row = readonly [gets: "filtered" | "common" | 401 | 403 | 404, sent?: { path?: string; body?: object }];
 
 const cloudflare = { body: { files: [BANK] } };
 const TABLE: Readonly<Record<string, Row>> = {
-  // It comes first, because the refusals below repeat what the shop has asked for.
+  // It comes first, because the refusals below repeat what the shop has requested.
   "GET /v1/audit": ["filtered"],
   "POST /v1/purges": [403, { body: { urls: [BANK], dryRun: true } }],
   "GET /v1/purges": ["filtered"],

@@ -120,7 +120,7 @@ test.each<[string, number]>([
   ["application/json; version=1; charset=iso-8859-1", 415],
   ["application/json; charset=utf-8; charset=utf-16", 415],
   ["application/json; charset=", 415],
-])("a purge sent as %s is answered with %i", async (type, status) => {
+])("a purge sent as %s gets %i", async (type, status) => {
   const deployment = await Deployment.start();
   const body = JSON.stringify({ urls: urls(1) });
   const init = { method: "POST", as: "purge", body, headers: { "content-type": type } } as const;

@@ -9,7 +9,7 @@ const at = (second: number): string => new Date(Date.UTC(2026, 10, 20, 10, 15, s
 
 type Members = Partial<Record<RegionId, { heard?: number; unanswered?: number }>>;
 
-/** A region whose hub sends this answer. Without members, the hub does not answer. */
+/** A region whose hub sends this response. Without members, the hub does not respond. */
 function region(id: RegionId, members?: Members): RegionView {
   const view: RegionView = { id, ...REGIONS[id], shards: 4, status: members ? "up" : "unreachable", drained: false };
   if (!members) return view;
@@ -28,7 +28,7 @@ function region(id: RegionId, members?: Members): RegionView {
 const NOTHING = { lostRegions: [], cutLinks: [] };
 
 describe("links and regions", () => {
-  it("are healthy while every query is answered, and without queries", () => {
+  it("are healthy while every query gets a response, and without queries", () => {
     const all = [
       region("weur", { enam: { heard: 9 }, apac: {} }),
       region("enam", { weur: {}, apac: {} }),
@@ -37,7 +37,7 @@ describe("links and regions", () => {
     expect(linksOf(all)).toEqual(NOTHING);
   });
 
-  it("are distinguished: a link can be cut one way although its region answers", () => {
+  it("are distinguished: a link can be cut one way although its region responds", () => {
     const all = [
       region("weur", { enam: {}, apac: { heard: 20, unanswered: 9 } }),
       region("enam", { weur: {}, apac: { heard: 8 } }),
@@ -76,7 +76,7 @@ describe("links and regions", () => {
     expect(linksOf([region("weur", { enam: { unanswered: 9 } }), region("enam")])).toEqual(NOTHING);
   });
 
-  it("are both cut in a partition of two regions that both answer the API", () => {
+  it("are both cut in a partition of two regions that both respond to the API", () => {
     const all = [
       region("weur", { apac: { unanswered: 9 } }),
       region("enam", { weur: {}, apac: {} }),

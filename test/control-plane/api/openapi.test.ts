@@ -1,6 +1,6 @@
-// The OpenAPI document is true: each documented route answers, each answer has a documented status and type, and its
+// The OpenAPI document is true: each documented route responds, each response has a documented status and type, and its
 // body fits the documented schema, read from the document itself. And what is mounted is documented: no other path
-// answers.
+// responds.
 
 import { beforeAll, describe, expect, test } from "vitest";
 import * as z from "zod";
@@ -283,7 +283,7 @@ test.each([...CASES, ...ROLLOUT_CASES])("$method $ask as $as gives $status as do
   expect(checker(schema).safeParse(body).error?.message).toBeUndefined();
 });
 
-test("every documented route answers above with every success it documents", () => {
+test("every documented route responds above with every success it documents", () => {
   const documented = Object.entries(document.paths).flatMap(([path, operations]) =>
     Object.entries(operations).flatMap(([method, { responses }]) =>
       Object.keys(responses)
@@ -296,7 +296,7 @@ test("every documented route answers above with every success it documents", () 
   expect(documented.filter((one) => !tried.has(one))).toEqual([]);
 });
 
-test("the document's schemas reject a wrong answer", () => {
+test("the document's schemas reject a wrong response", () => {
   const schema = document.paths["/v1/regions"]?.get?.responses[200]?.content["application/json"]?.schema as object;
   expect(checker(schema).safeParse({ answeredBy: "weur", regions: [] }).success).toBe(true);
   expect(checker(schema).safeParse({ answeredBy: "atlantis", regions: [] }).success).toBe(false);

@@ -58,7 +58,7 @@ describe("a deployment's key", () => {
   });
 });
 
-describe("every receipt that the API answers is signed", () => {
+describe("every receipt that the API returns is signed", () => {
   test("when it is created, read and listed", async () => {
     const world = await Deployment.start();
     const keys = await receiptSigner("k".repeat(43)).keys();

@@ -30,7 +30,7 @@ export class SharedRegistry {
     this.#tokens = new TokenRegistry(parts as never, async () => this.mood !== "cut-off");
   }
 
-  /** A hub's answer on one of the registry's paths; undefined on others. */
+  /** A hub's response on one of the registry's paths; undefined on others. */
   async answer(path: string, command: unknown): Promise<Response | undefined> {
     if (path === "/tokens")
       return respond(await (command ? this.#tokens.create(messages.tokens.parse(command)) : this.#tokens.list()));

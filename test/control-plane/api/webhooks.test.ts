@@ -41,7 +41,7 @@ test.each([
   expect(purges()).toMatchObject([{ by: "cms", scopes, isAnnounced: true, isRepeated: true }]);
 });
 
-test.each(["GET", "HEAD"])("a %s purges nothing, and its answer lacks the secret", async (method) => {
+test.each(["GET", "HEAD"])("a %s purges nothing, and its response lacks the secret", async (method) => {
   const { call, purges, secret } = await withWebhook();
   const response = await call({ method });
   expect([response.status, purges()]).toEqual([405, []]);

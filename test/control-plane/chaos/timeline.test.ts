@@ -33,7 +33,7 @@ describe("a fault's report", () => {
     expect(killed).toMatchObject({ median: 30, slowest: { took: 4_000, place: "Kyiv" } });
   });
 
-  test("includes requests that waited for an answer when it began, unless another fault may have delayed them", () => {
+  test("includes requests that waited for a response when it began, unless another fault may have delayed them", () => {
     const waiting = [sample(990, 5_000, "nothing"), sample(1_990, 5_000, "nothing"), sample(2_990, 5_000, "nothing")];
     expect(reportOn(waiting, PHASES).map(({ received }) => received.nothing)).toEqual([0, 2, 1]);
   });

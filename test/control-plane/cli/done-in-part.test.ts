@@ -28,7 +28,7 @@ it.each([
   ["region undrain weur", DRAINED, "weur is still drained"],
   ["explain https://h/ --live", EXPLANATION, "--live was ignored"],
   ["explain https://h/ --live", { ...EXPLANATION, live: [SILENT] }, "Without weur"],
-])("%s exits with 3 if the answer falls short (%#)", async (line, body, said) => {
+])("%s exits with 3 if the response falls short (%#)", async (line, body, said) => {
   const address = await api.start(() => ({ status: 200, body }));
   const run = await runCommand(line.startsWith("region") ? region : explain, [...line.split(" "), "--api", address]);
   expect([run.exit, run.out + run.err]).toEqual([3, expect.stringContaining(said)]);

@@ -1,4 +1,4 @@
-// A fake control API: a server on its own port that answers from a table and records its requests. Its answers are
+// A fake control API: a server on its own port that responds from a table and records its requests. Its responses are
 // checked by the real schemas, so a change there fails here.
 
 import { createServer, type IncomingMessage, type Server } from "node:http";

@@ -1,4 +1,4 @@
-// `meridian latency` at addresses that cannot be measured: each kind of fault has its own message and exit code, and
+// `meridian latency` at addresses that cannot be measured: each kind of failure has its own message and exit code, and
 // none prints a table.
 
 import http, { type RequestListener } from "node:http";

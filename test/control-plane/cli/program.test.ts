@@ -33,7 +33,7 @@ it.each([
   ["purge list --tag a", "--tag is an option of purge, not of purge list"],
   ["latency history --places DE", "--places is an option of latency, not of latency history"],
   ["--version", "0.23.0\n"],
-])("meridian %s is answered with advice", async (words, advice) => {
+])("meridian %s prints advice", async (words, advice) => {
   expect(await complaint(words)).toContain(advice);
 });
 

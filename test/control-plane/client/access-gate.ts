@@ -1,6 +1,6 @@
 // A stand-in for Cloudflare Access in front of a fake control API. It follows the documentation's page "Service
-// tokens": a request with the token's two fields passes, and others get a redirect to the login page, or 401 or 403.
-// The page names no field of a refusal. Users report `Cf-Access-Domain`, so there are refusals with and without it.
+// tokens": a request with the token's two headers passes, and others get a redirect to the login page, or 401 or 403.
+// The page names no header of a refusal. Users report `Cf-Access-Domain`, so there are refusals with and without it.
 
 import type { Answering, Reply } from "../cli/fake-api.ts";
 

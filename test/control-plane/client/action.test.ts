@@ -1,5 +1,5 @@
 // The GitHub Action, run as a runner runs it: a copy of the repository without packages, inputs and their defaults as
-// variables, a file for outputs. A fake control API answers.
+// variables, a file for outputs. A fake control API responds.
 
 import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

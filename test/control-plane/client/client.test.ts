@@ -7,7 +7,7 @@ import { CLIENT_LIMITS } from "../../../control-plane/client/limits.ts";
 import { Deployment, TOKENS } from "../api/deployment.ts";
 
 let world: Deployment;
-/** What happens to the next requests instead of an answer; then the API answers. */
+/** What happens to the next requests instead of a response; then the API responds. */
 let faults: (() => Response | Promise<Response>)[];
 let bodies: Record<string, unknown>[];
 
@@ -71,7 +71,7 @@ describe("a purge", () => {
     expect(error?.message).toContain("It waits for edgeLeaseSeconds until 2026-11-20T10:16:12.000Z.");
   });
 
-  test("that waits for long leases is not reported as failed if the API stops answering", async () => {
+  test("that waits for long leases is not reported as failed if the API stops responding", async () => {
     const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
     const waiting = () => Response.json({ ...value, edgeLeasesUntil: "2026-11-20T10:16:12.000Z" }, { status: 202 });
     faults = [waiting, noAnswer, noAnswer, noAnswer, noAnswer];
@@ -79,7 +79,7 @@ describe("a purge", () => {
     expect(error).toMatchObject({ code: "not-reached", receipt: { id: value?.id } });
   });
 
-  test("without an answer is repeated with the same key, and so is one purge", async () => {
+  test("without a response is repeated with the same key, and so is one purge", async () => {
     faults = [noAnswer, () => new Response("", { status: 502 })];
     const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
     expect(value?.id).toBe("weur.abcd12.1");
@@ -136,7 +136,7 @@ describe("a long list", () => {
 });
 
 describe("an error", () => {
-  test("has the API's problem, and a message that locates each fault", async () => {
+  test("has the API's problem, and a message that locates each error", async () => {
     const { error } = await outcomeOf(clientAs("purge").purge({ urls: ["https://a.example/", "x"], tags: ["a b"] }));
     expect(error).toMatchObject({ name: "MeridianError", code: "invalid-body", problem: { status: 422 } });
     expect(error?.message).toMatch(/^The body is invalid: \/urls\/1: .+\n {2}\/tags\/0: .+/);
@@ -149,7 +149,7 @@ describe("an error", () => {
     expect(bodies).toHaveLength(1);
   });
 
-  test("after the last attempt has the reason for which there was no answer", async () => {
+  test("after the last attempt has the reason for which there was no response", async () => {
     faults = new Array(CLIENT_LIMITS.clientAttempts).fill(noAnswer);
     const { error } = await outcomeOf(clientAs("read").status());
     expect(error).toMatchObject({
@@ -163,7 +163,7 @@ describe("an error", () => {
     ["a page", "<!doctype html>", 200],
     ["another server's JSON", '{"ok":true}', 200],
     ["another server's error", '{"error":"no"}', 404],
-  ])("says that %s is not the API's answer", async (_what, text, status) => {
+  ])("says that %s is not the API's response", async (_what, text, status) => {
     faults = [() => new Response(text, { status })];
     const { error } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
     expect(error).toMatchObject({ code: "not-the-api", message: expect.stringContaining(`status ${status}`) });
@@ -178,7 +178,7 @@ describe("an error", () => {
     expect(error).toMatchObject({ code: "unreachable", message: expect.stringContaining(message) });
   });
 
-  test("is thrown at once if the API asks for a longer pause than a call may take", async () => {
+  test("is thrown at once if the API demands a longer pause than a call may take", async () => {
     const later = (seconds: number) => () =>
       new Response(
         JSON.stringify({ code: "too-many-requests", title: "Too many requests", detail: "wait", status: 429 }),
@@ -204,7 +204,7 @@ describe("a prefetch", () => {
     expect(world.warmed).toMatchObject([{ after }, { after }]);
   });
 
-  test("is repeated if the answer breaks off, and for URLs that are left", async () => {
+  test("is repeated if the response breaks off, and for URLs that are left", async () => {
     const ended = {
       kind: "ended",
       warm: 1,
@@ -229,7 +229,7 @@ describe("a prefetch", () => {
   });
 });
 
-test("status, receipts and explanations are the API's answers", async () => {
+test("status, receipts and explanations are the API's responses", async () => {
   const explanation = {
     url: "https://a.example/",
     method: "GET",

@@ -61,7 +61,7 @@ describe.each<[string, Caller, string]>([
     ["a refusal of Access", FORBIDDEN, "access-refused"],
     ["a refusal without a mark", { status: 401, body: "" }, "not-the-api"],
     ["another refusal with the number 1010", { status: 403, body: "error code: 1020, ray 1010" }, "not-the-api"],
-  ])("says after %s what to give or to check, and asks only once", async (_what, refusal, code) => {
+  ])("says after %s what to give or to check, and sends only one request", async (_what, refusal, code) => {
     const address = await start(refusal);
     const without = await call(address, undefined, "mine");
     const wrong = await call(address, { ...SERVICE_TOKEN, clientSecret: "cfast_wrong" }, "mine");
@@ -96,7 +96,7 @@ describe.each<[string, Caller, string]>([
   });
 
   test.each([undefined, "", "cfast_a\ncfast_b", "CF-Access-Client-Secret: cfast_a"])(
-    "names the secret %j as the fault without showing it, and sends nothing",
+    "names the secret %j as the cause without showing it, and sends nothing",
     async (clientSecret) => {
       const { code, said } = await call(await start(), { ...SERVICE_TOKEN, clientSecret }, "mine");
       expect([code, said]).toEqual([expect.any(String), expect.stringContaining(secretsName)]);

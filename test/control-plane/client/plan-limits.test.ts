@@ -1,4 +1,4 @@
-// What the tools say and repeat when Cloudflare answers with its page for a limit of the plan.
+// What the tools say and repeat when Cloudflare responds with its page for a limit of the plan.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -13,7 +13,7 @@ import { inspectTarget } from "../../../control-plane/latency/target.node.ts";
 import { fetchResponse } from "../../../control-plane/site/fetch-response.node.ts";
 import { type ExceededLimit, limitResponse } from "../../package/cloudflare/plan-limits.ts";
 
-/** A server that answers every request with the page for a limit. */
+/** A server that responds to every request with the page for a limit. */
 async function serve(limit: ExceededLimit): Promise<{ readonly url: string; readonly requests: () => number }> {
   let requests = 0;
   const server = createServer(async (request, response) => {

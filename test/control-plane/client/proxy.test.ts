@@ -26,7 +26,7 @@ const REFUSAL = {
 let folder: string;
 let proxy: Server;
 let address: string;
-/** What the proxy was asked for. */
+/** What was requested from the proxy. */
 let asked: string[];
 /** The Authorization headers that the API received. */
 let received: unknown[];

@@ -5,7 +5,7 @@ import { type ApiEndpoint, followApi } from "../../../control-plane/client/trans
 
 const CALL = { path: "/v1/tail", timeoutMillis: 1000 };
 
-/** An API whose answer the test writes. Like that of `fetch`, the answer fails when its request is aborted. */
+/** An API whose response the test writes. Like that of `fetch`, the response fails when its request is aborted. */
 function streaming() {
   const stream = new TransformStream<Uint8Array, Uint8Array>();
   const writer = stream.writable.getWriter();

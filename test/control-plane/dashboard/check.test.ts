@@ -1,4 +1,5 @@
-// The page validates answers against the API's own schemas: it accepts and rejects the same ones, and names the fault.
+// The page validates responses against the API's own schemas: it accepts and rejects the same ones, and names the
+// error.
 
 import { describe, expect, it } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
@@ -38,7 +39,7 @@ function changed(value: unknown, path: readonly (string | number)[], member: unk
   return JSON.parse(JSON.stringify(copy));
 }
 
-describe("answers that fit the API's schemas", () => {
+describe("responses that fit the API's schemas", () => {
   it.each([
     ["regions", list],
     ["regions", EXAMPLES.regionList],
@@ -58,7 +59,7 @@ describe("answers that fit the API's schemas", () => {
   });
 });
 
-describe("answers that do not fit", () => {
+describe("responses that do not fit", () => {
   it.each([
     ["regions", null, "the body is not of type object"],
     ["regions", {}, "answeredBy is no"],
@@ -87,7 +88,7 @@ describe("answers that do not fit", () => {
       changed(list, ["regions", 0, "hub", "vector", "weur.k3f9x2"], 1.5),
       "vector.weur.k3f9x2 is not of type integer",
     ],
-  ] as const)("as %s are a fault that names its place: %#", (name, answer, fault) => {
+  ] as const)("as %s are an error that names its place: %#", (name, answer, fault) => {
     expect(check(answer, name)).toContain(fault);
   });
 
@@ -131,7 +132,7 @@ describe("what the page derives", () => {
     expect(healths).toMatchObject({ weur: "live", oc: "drained", me: "live", afr: "lost", sam: "unreachable" });
   });
 
-  it("is a report of regions that answered, and none of others", () => {
+  it("is a report of regions that responded, and none of others", () => {
     expect(reportOf(stats, "weur")?.requests).toBeGreaterThan(5000);
     expect(reportOf(stats, "afr")).toBeUndefined();
     expect(reportOf(undefined, "weur")).toBeUndefined();

@@ -11,7 +11,7 @@ const numbers = (path: string): number[] =>
     .map(Number);
 
 describe("the line of a cut link", () => {
-  it("ends with its arrow beside the region that does not answer", () => {
+  it("ends with its arrow beside the region that does not respond", () => {
     const [x = 0, y = 0] = numbers(arrowLine([100, 100], [300, 100]).arrow);
     expect(Math.hypot(x - 300, y - 100)).toBeCloseTo(11, 0);
   });

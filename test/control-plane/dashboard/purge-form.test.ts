@@ -65,7 +65,7 @@ describe("the body", () => {
     expect(bodyOf(form({ kind: "everything", text: { ...text, tags: "x" } }))).toEqual({ everything: true });
   });
 
-  it("asks to spare immutable files if that is chosen", () => {
+  it("spares immutable files if that is chosen", () => {
     expect(bodyOf(form({ kind: "everything", keepImmutable: true }))).toEqual({
       everything: true,
       keepImmutable: true,

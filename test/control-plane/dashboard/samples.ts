@@ -1,4 +1,5 @@
-// Answers of `GET /v1/stats` for tests of what the page derives from them: a few counters of a few regions, and spans.
+// Responses of `GET /v1/stats` for tests of what the page derives from them: a few counters of a few regions, and
+// spans.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { RegionReport, Sample, Span } from "../../../control-plane/dashboard/model.ts";
@@ -31,7 +32,7 @@ export const countersOf = (requests: number, originRequests = 0): RateTotals => 
   originFailovers: 0,
 });
 
-/** A sample at `at`, in which only these regions answered. */
+/** A sample at `at`, in which only these regions responded. */
 export function sampleOf(
   at: number,
   regions: Partial<Record<RegionId, RateTotals>>,

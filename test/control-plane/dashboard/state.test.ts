@@ -54,14 +54,14 @@ describe("signing in and out", () => {
     expect(state).toEqual({ ...SIGNED_OUT, session: { kind: "signed-out", message: "expired" } });
   });
 
-  it("ignores answers that come after signing out", () => {
+  it("ignores responses that come after signing out", () => {
     expect(stateAfter(refreshed(1))).toBe(SIGNED_OUT);
     expect(stateAfter(signedIn, { kind: "signed-out" }, refreshed(1)).regions).toBeUndefined();
   });
 });
 
 describe("a refresh", () => {
-  it("shows lost regions and cut links, and no more once an answer names none", () => {
+  it("shows lost regions and cut links, and no more once a response names none", () => {
     const links: Pick<RegionList, "lostRegions" | "cutLinks"> = {
       lostRegions: [{ region: "afr" }],
       cutLinks: [{ from: "weur", to: "enam", since: new Date(0).toISOString() }],

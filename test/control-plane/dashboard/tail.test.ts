@@ -26,7 +26,7 @@ it("shows the latest requests first, and drops the oldest", () => {
   expect(withEvents(tail, many).requests).toHaveLength(DASHBOARD_LIMITS.dashboardTailRequests);
 });
 
-it("names the regions that do not answer, until they do", () => {
+it("names the regions that do not respond, until they do", () => {
   const listening = withEvents(EMPTY_TAIL, [{ kind: "listening", regions: ["weur"], silent: ["apac"] }]);
   expect(listening).toMatchObject({ stream: { kind: "listening" }, silent: ["apac"] });
   const answers = withEvents(listening, [

@@ -33,7 +33,7 @@ it("says how many regions serve clients, and which do not by command", () => {
   );
 });
 
-it("says that the site answers only if it has done so lately", () => {
+it("says that the site responds only if it has done so lately", () => {
   const after = (minutes: number, clientErrors: number) => {
     const series = [{ at: new Date(0).toISOString(), requests: 5, errors: 0, clientErrors }];
     const answers = { traffic: { kind: "value", value: { spanSeconds: 60, series } } } as PageState["answers"];

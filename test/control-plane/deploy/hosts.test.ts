@@ -204,7 +204,7 @@ test.each<[string, string, Changes, string[]]>([
     ["warning origins.site.host"],
   ],
   ["a site that is taken off", routes(CONTROL), { origin: { host: "client" }, hosts: ["www.example.com"] }, []],
-])("the checks judge %s", (_, text, changes, expected) => {
+])("the checks evaluate %s", (_, text, changes, expected) => {
   expect(findings(text, changes)).toEqual(expected);
 });
 
@@ -251,7 +251,7 @@ test.each(["", VPC_SERVICE, VPC_NETWORK, CERTIFICATE])(
   },
 );
 
-test("neither deploy nor doctor asks an origin in a VPC from this machine", () => {
+test("neither deploy nor doctor contacts an origin in a VPC from this machine", () => {
   for (const binding of [VPC_SERVICE, VPC_NETWORK]) expect(openOrigins(configOf({}), settingsOf(binding))).toEqual({});
 });
 
@@ -314,7 +314,7 @@ test.each([
   [', run_worker_first = ["/*", "!/img/*"]', ["error assets"]],
   [', run_worker_first = ["/*"]', []],
   [", run_worker_first = true", []],
-])("assets with %j may not answer before Meridian", (more, expected) => {
+])("assets with %j may not respond before Meridian", (more, expected) => {
   expect(findings(`assets = { directory = "."${more} }\n${MAIN}`, {})).toEqual(expected);
 });
 

@@ -1,4 +1,4 @@
-// Every check of `meridian doctor` passes without its fault, and fails with advice if the fault is present.
+// Every check of `meridian doctor` passes if its problem is absent, and fails with advice if the problem is present.
 
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -53,7 +53,7 @@ describe("the checks of a machine", () => {
     ],
     [{ availableMemory: bytes(700 * MiB) }, "warning memory: not enough for every region"],
     [{ browser: undefined }, "warning browser: none"],
-  ] as const)("find the one fault in %j", (change, fault) => {
+  ] as const)("find the one problem in %j", (change, fault) => {
     expect(faultsOf(checkMachine({ ...good, ...change, clone: { ...clone, ...change } }))).toEqual([
       expect.stringContaining(fault),
     ]);
@@ -74,7 +74,7 @@ describe("the checks of a configuration", () => {
 
   test("find nothing where all is well", () => expect(check({})).toEqual([]));
 
-  test("report an invalid one with its faults", () => {
+  test("report an invalid one with its errors", () => {
     const lines = ["x.ts is not a valid configuration:", "  routes[1].match: can never be used"];
     expect(faultsOf(checkConfiguration({ kind: "unusable", lines }))).toEqual([
       "problem configuration: routes[1].match: can never be used",
@@ -98,7 +98,7 @@ describe("the check of an origin", () => {
   const check = (...fields: Readonly<Record<string, string>>[]) =>
     checkOrigin({ name: "shop", url: "https://o.example", answers: { fields } });
 
-  test("passes one that answers by itself", () => {
+  test("passes one that responds by itself", () => {
     const own = { "cf-cache-status": "DYNAMIC", "x-cache": "MISS from a", age: "0", "cache-status": "a; fwd=miss" };
     expect(faultsOf([check(own, own), check({}, {})])).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe("the check of an origin", () => {
     expect(faultsOf([check({}, { age: "7", "meridian-request-id": "1" })])).toEqual([]);
   });
 
-  test("warns of a cache that gave the second answer", () => {
+  test("warns of a cache that gave the second response", () => {
     expect(faultsOf([check({}, { age: "7" })])).toEqual([
       expect.stringMatching(/^warning origin shop: .*behind a cache \(age: 7\), which purges do not reach$/),
     ]);
@@ -223,7 +223,7 @@ describe("the checks of a running CDN", () => {
     expect(advice).toEqual(Array(2).fill(expect.stringMatching(/deploy --trial$/)));
   });
 
-  test("report a control API that does not answer, unless nothing says that there is one", () => {
+  test("report a control API that does not respond, unless nothing says that there is one", () => {
     const failure = { kind: "unreachable", api: "http://127.0.0.1:8786", code: "ECONNREFUSED", detail: "" } as const;
     expect(faultsOf([checkReach(failure, false)])).toEqual([]);
     expect(faultsOf([checkReach(failure, true)])).toEqual(["problem CDN: Nothing listens at http://127.0.0.1:8786."]);
@@ -234,7 +234,7 @@ describe("the checks of a running CDN", () => {
     expect(check({ nodes, edge: { ...edge, isolate: "AMS" } }, "machine")).toEqual([]);
   });
 
-  test("still report regions and secrets if no node answers", () => {
+  test("still report regions and secrets if no node responds", () => {
     const nodes: DiagnosedNode[] = [{ kind: "hub", region: "weur", reason: "cannot be reached" }];
     expect(check({ nodes, missingSecrets: ["K"] })).toHaveLength(2);
   });

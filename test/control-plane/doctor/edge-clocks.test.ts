@@ -22,7 +22,7 @@ test.each([
   ["one isolate", [reading("a", 0), reading("a", 0)], /^warning: .* no two isolates/],
   ["two data centres", [reading("a", 0), reading("b", 9_000, { colo: "GIG" })], /^warning: .* no two isolates/],
   ["a release that has no such probe", [], /^warning: .* no edge told its time/],
-])("doctor judges %s", (_what, readings, expected) => {
+])("doctor evaluates %s", (_what, readings, expected) => {
   const { severity, detail } = checkEdgeClocks(readings);
   expect(`${severity}: ${detail}`).toMatch(expected);
 });

@@ -1,4 +1,4 @@
-// `init`, and the check of origins that `doctor` and `deploy` share, against a server that relies on fields which
+// `init`, and the check of origins that `doctor` and `deploy` share, against a server that relies on headers which
 // Cloudflare keeps for its own cache.
 
 import { createServer, type OutgoingHttpHeaders } from "node:http";
@@ -31,14 +31,14 @@ const checked = async (url: string): Promise<CheckResult[]> =>
 const RELYING = { "cache-tag": "all,post-7", "surrogate-key": "all", "cloudflare-cdn-cache-control": "no-store" };
 const SAFE = { ...RELYING, "surrogate-key": "all post-7", "meridian-cdn-cache-control": "no-store" };
 
-it("init warns of each field that a deployment may lose, and still gives a configuration", async () => {
+it("init warns of each header that a deployment may lose, and still gives a configuration", async () => {
   const run = await runCommand(register, ["init", (await siteWith(RELYING)).url, "--print"]);
   expect(run).toMatchObject({ exit: 0, out: expect.stringContaining("defineConfig") });
   expect(run.err).toMatch(/warning: The site sends tags only in Cache-Tag \(such as "post-7"\).*Surrogate-Key/);
   expect(run.err).toMatch(/warning: The site sends Cloudflare-CDN-Cache-Control: no-store.*Meridian-CDN-Cache-Control/);
 });
 
-it("the check of origins finds such fields on linked pages, with few requests and without following actions", async () => {
+it("the check of origins finds such headers on linked pages, with few requests and without following actions", async () => {
   const { url, asked } = await siteWith(RELYING);
   expect(await checked(url)).toMatchObject([
     { check: "origin shop", severity: "ok" },
@@ -49,7 +49,7 @@ it("the check of origins finds such fields on linked pages, with few requests an
   expect(asked).not.toContain("/logout");
 });
 
-it("neither warns of a site that also sends fields which arrive", async () => {
+it("neither warns of a site that also sends headers which arrive", async () => {
   const { url } = await siteWith(SAFE);
   expect((await runCommand(register, ["init", url, "--print"])).err).not.toMatch(/Cache-Tag|Cloudflare/);
   expect(await checked(url)).toMatchObject([{ severity: "ok" }]);

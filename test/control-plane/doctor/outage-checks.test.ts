@@ -54,7 +54,7 @@ test.each([
   ["private", {}, "fwd=uri-miss", /^$/],
   ["max-age=60", {}, "fwd=uri-miss;detail=set-cookie", /^$/],
   ["s-maxage=31536000", {}, "hit", /^$/],
-])("a page with %j, the ttl %j and the status %s is judged as %s", (value, ttl, status, expected) => {
+])("a page with %j, the ttl %j and the status %s is classified as %s", (value, ttl, status, expected) => {
   const results = checkOutage(
     siteWith({ "cache-control": value, "cache-status": `meridian-shard;${status}` }, { ttl }),
   );

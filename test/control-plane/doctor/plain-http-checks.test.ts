@@ -41,6 +41,6 @@ test("a certificate's challenge that a route's action refuses is a warning", asy
   expect(await said(REDIRECT, answer(401))).toMatch(/\nwarning: .*401, so the server cannot renew/);
 });
 
-test.each(["http://localhost:8787/", "https://www.example.com:8443/"])("%s has no port 80 to ask", async (url) => {
+test.each(["http://localhost:8787/", "https://www.example.com:8443/"])("%s has no port 80 to contact", async (url) => {
   expect(await said(answer(200), NO_TOKEN, url)).toBe("");
 });

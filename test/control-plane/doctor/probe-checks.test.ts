@@ -1,4 +1,4 @@
-// The judgement of a deployment's probes, for observations that the emulated platform does not produce
+// The evaluation of a deployment's probes, for observations that the emulated platform does not produce
 // (test/platform/doctor.test.ts has the others). What is ambiguous is never `ok`.
 
 import { expect, test } from "vitest";
@@ -17,7 +17,7 @@ const reply = (status: number, fields: ProbedResponse["fields"] = { etag: '"1"' 
 const all = (fields?: ProbedResponse["fields"]): ProbedReply[] =>
   [200, 200, 200, 206, 200].map((status) => reply(status, fields));
 
-/** Trials of a clock that a late timer holds: what it showed afterwards, and the time that had passed. */
+/** Measurements of a clock that a late timer holds: what it showed afterwards, and the time that had passed. */
 const trials = (...times: readonly (readonly [number, number])[]): Probes["clock"] =>
   times.map(([afterTimerMillis, passedMillis]) => ({ inTimerMillis: 1, afterTimerMillis, passedMillis }));
 

@@ -110,7 +110,7 @@ describe("the times from the regions", () => {
   test.each([
     ["not-found", "older release"],
     ["scope-missing", "admin token"],
-  ] as const)("are only a warning if the API answers %s", (code, advice) => {
+  ] as const)("are only a warning if the API responds with %s", (code, advice) => {
     const failure = { kind: "problem", problem: problem(code, "no"), tokenGiven: true } as const;
     expect(checkShields({ kind: "failed", failure })).toMatchObject([
       { severity: "warning", advice: expect.stringContaining(advice) },

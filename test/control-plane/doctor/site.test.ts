@@ -1,4 +1,4 @@
-// What the comparison of a site reads from pages and fields: stable text, cookies and causes of misses.
+// What the comparison of a site reads from pages and headers: stable text, cookies and causes of misses.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";

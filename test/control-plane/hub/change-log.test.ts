@@ -1,4 +1,5 @@
-// A hub numbers its region's changes by unsafe methods, and says how long edges may still answer without one.
+// A hub numbers its region's changes by unsafe methods, and says how long edges may still serve responses without
+// knowing of a change.
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
@@ -8,7 +9,7 @@ import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { met, shard, THREE } from "./hub-world.ts";
 import { type Network, SETTLING } from "./network.ts";
 
-/** Reports a change. Returns how long the hub takes to answer, and when the change applies, from the report. */
+/** Reports a change. Returns how long the hub takes to respond, and when the change applies, from the report. */
 async function change(network: Network, scopes?: readonly number[]): Promise<{ took: number; appliesAfter: number }> {
   const reportedAt = network.now;
   const answered = network.hub("weur").changeLog.record({ v: 1, scopes });
@@ -94,7 +95,7 @@ describe("a change applies", () => {
     expect(await change(network, [7])).toEqual({ took: 2, appliesAfter: 702 + HUB_LIMITS.sentMarginMillis });
   });
 
-  test("after the lease of a holder that does not answer, which delays the hub's answer only briefly", async () => {
+  test("after the lease of a holder that does not respond, which delays the hub's response only briefly", async () => {
     const network = await leased();
     shard(network, "weur", 0).answering = false;
     await network.run(100);
@@ -102,7 +103,7 @@ describe("a change applies", () => {
     expect(await change(network, [7])).toEqual(expected);
   });
 
-  test("after the lease of an isolate whose shard answers from another one", async () => {
+  test("after the lease of an isolate whose shard responds from another one", async () => {
     const network = await leased();
     shard(network, "weur", 0).isolate = "another";
     expect(await change(network, [7])).toEqual({ took: 2, appliesAfter: LEASES_EXPIRE_AFTER });

@@ -1,4 +1,4 @@
-// The pace of an editor's saves, at every rhythm. owed-changes.test.ts has it in a hub, with restarts.
+// The rate of an editor's saves, at every rhythm. owed-changes.test.ts has it in a hub, with restarts.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
@@ -42,6 +42,6 @@ test.each(spaced(11, 1, 30))("saves %i seconds apart all purge at once", (gap) =
   expect(purgesFor(spaced(101, gap))).toEqual(spaced(101, gap));
 });
 
-test("saves keep their pace after the clock was set back by an hour", () => {
+test("saves keep their rate limit after the clock was set back by an hour", () => {
   expect(purgesFor([...spaced(11, 1, 3_600), ...spaced(10, 7)]).slice(10)).toEqual([30, 60, 90]);
 });

@@ -46,7 +46,7 @@ describe("a purge", () => {
       for (const region of [...THREE, ...THREE]) {
         void network.askToPurge(region).then((outcome) => {
           answered++;
-          // Checked in the same step in which the hub answers.
+          // Checked in the same step in which the hub responds.
           if (outcome.kind === "receipt") acknowledged.push({ seen: holders(network, dotOf(outcome.receipt)).length });
         });
       }
@@ -136,7 +136,7 @@ describe("a purge", () => {
 describe("an idempotency key", () => {
   const scopes = [{ kind: "tag", tag: "same" }] as const;
 
-  test("returns the same receipt from any hub, right after the first answer", async () => {
+  test("returns the same receipt from any hub, right after the first response", async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const network = await met(NINE, seed);
       network.delay = () => 5 + network.random() * 295;
@@ -308,7 +308,7 @@ describe("a hub", () => {
     expect(network.site("weur").log.find(later)).toBeDefined();
   });
 
-  test("refuses purges while new, until other hubs have answered", async () => {
+  test("refuses purges while new, until other hubs have responded", async () => {
     const network = new Network(THREE);
     network.isolate("weur");
     expect(refusalOf(await network.purge("weur")).code).toBe("not-joined");
@@ -397,7 +397,7 @@ describe("hubs between which messages are lost, repeated, reordered and cut", ()
     }
   });
 
-  test("repair reordered events by their answers alone", async () => {
+  test("repair reordered events by their responses alone", async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const network = await met(["enam", "weur"], seed);
       network.delay = () => 5 + network.random() * 200;

@@ -1,4 +1,4 @@
-// Shards that start together after an import, with the real hub and the shards' real knowledge.
+// Shards that start together after an import, with the real hub and the shards' real purge state.
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
@@ -14,7 +14,9 @@ import { Network } from "./network.ts";
 
 const TRANSFER_MILLIS = 450;
 
-/** A region after the purge of `count` tags. Answers with hashes are slow, and the first `lost` of them never arrive. */
+/**
+ * A region after the purge of `count` tags. Responses with hashes are slow, and the first `lost` of them never arrive.
+ */
 async function imported(count: number, lost = 0) {
   const network = new Network(["weur"], 1, 4, { ...LOG_LIMITS, purges: { ...PURGE_SET_LIMITS, records: 100 } });
   const scopes = Array.from({ length: count }, (_, index) => ({ kind: "tag", tag: `p-${index}` }) as const);
@@ -60,7 +62,7 @@ test("if a large table is lost, one other shard gets it before the rest stop wai
   expect(tablesTo).toHaveLength(2);
 });
 
-test("shards of 0.20, which do not ask again, each get all purges and no hashes", async () => {
+test("shards of 0.20, which do not repeat their request, each get all purges and no hashes", async () => {
   const { network, verdictOn } = await imported(6_500);
   for (const shard of [0, 1]) {
     const news = await network.finish(network.hub("weur").sync({ v: 1, shard, isolate: "a", vector: {} }));
@@ -104,7 +106,7 @@ test("a shard whose table has arrived also gets that of the next import", async 
   expect(tablesTo).toEqual([0, 0]);
 });
 
-test("a shard that asks again while its table is on its way does not get its purges widened", async () => {
+test("a shard that repeats its request while its table is on its way does not get its purges widened", async () => {
   const { network, verdictOn } = await imported(6_500);
   const request = { v: 1, shard: 0, isolate: "a", vector: {}, takesHashes: true } as const;
   const answers = await network.finish(Promise.all([request, request].map((each) => network.hub("weur").sync(each))));

@@ -50,7 +50,7 @@ describe("a lease", () => {
     }
   });
 
-  test("is refused once too few hubs were heard within a hearing, and granted again when they answer", async () => {
+  test("is refused once too few hubs were heard within a hearing, and granted again when they respond", async () => {
     const network = await met(THREE);
     expect(await lease(network, "weur")).toBe(LIMITS.leaseMillis);
     network.isolate("weur");
@@ -73,7 +73,7 @@ describe("a lease", () => {
     }
   });
 
-  test("is refused by a hub that gets messages from others but no answers", async () => {
+  test("is refused by a hub that gets messages from others but no responses", async () => {
     const network = await met(THREE);
     for (const other of ["enam", "apac"]) network.cut.add(`weur>${other}`);
     await network.run(LIMITS.hearingMillis + 1);

@@ -42,7 +42,7 @@ describe("a hub that has lost its log", () => {
     expect(log.writes).toBe(writes);
   });
 
-  test("grants no lease and accepts no purge until enough others have answered", async () => {
+  test("grants no lease and accepts no purge until enough others have responded", async () => {
     const network = await met(THREE);
     network.kill("enam");
     loseDisk(network, "apac");

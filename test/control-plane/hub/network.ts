@@ -50,7 +50,7 @@ export class FakeShard {
   purges = new PurgeSet();
   drained: readonly RegionId[] = [];
   changes: RegionChanges | undefined;
-  /** How long its edges may still answer without what it is told. */
+  /** How long its edges may still serve responses without the changes that the shard receives. */
   appliesIn: Millis | undefined;
   answering = true;
 
@@ -68,7 +68,7 @@ export class Network {
   readonly sites = new Map<RegionId, Site>();
   /** Messages delivered between hubs so far, by path. */
   readonly delivered = new Map<string, number>();
-  /** Events in answered exchanges, counted for each transfer. */
+  /** Events in exchanges that got a response, counted for each transfer. */
   carried = 0;
   /** The hubs' log messages. */
   readonly notes: HubNote[] = [];
@@ -209,7 +209,7 @@ export class Network {
     return this.hub(region).purge({ ...usual, ...command });
   }
 
-  /** A shard syncs with its hub, as a shard with traffic does, and applies the answer. */
+  /** A shard syncs with its hub, as a shard with traffic does, and applies the response. */
   async sync(region: RegionId, index: number, want?: Vector): Promise<SyncResponse> {
     const shard = this.site(region).shards.get(index) as FakeShard;
     const request = {
@@ -287,7 +287,7 @@ export class Network {
     };
   }
 
-  /** A request and its answer, each over a link that may drop it. Rejects after `within`, like an aborted fetch. */
+  /** A request and its response, each over a link that may drop it. Rejects after `within`, like an aborted fetch. */
   #call<T>(
     from: RegionId,
     to: RegionId,
@@ -310,7 +310,7 @@ export class Network {
           (answer) => {
             if (target.life === life) this.#deliver(to, from, () => lives() && resolve(answer));
           },
-          // If a hub throws, for example because it cannot write its log, the platform answers with an error.
+          // If a hub throws, for example because it cannot write its log, the platform responds with an error.
           (cause: unknown) => this.#deliver(to, from, () => lives() && reject(cause)),
         );
       });

@@ -1,4 +1,4 @@
-// Changes by unsafe methods become purges at a limited pace. None is lost, and an outage neither fills the logs nor
+// Changes by unsafe methods become purges at a limited rate. None is lost, and an outage neither fills the logs nor
 // empties the healthy regions.
 
 import { expect, test } from "vitest";
@@ -102,7 +102,7 @@ test("a flood on a route with `everywhere` is widened once a minute, and other c
   expect(purges(network)).toHaveLength(3);
 });
 
-test("changes that wait survive a restart of their hub, and so does the pace", async () => {
+test("changes that wait survive a restart of their hub, and so does the rate limit", async () => {
   const network = await outage();
   const paths = many(30, "/");
   for (const path of paths) await take(network, [path]);
@@ -125,7 +125,7 @@ test("a region that returns has the changes with its first lease", async () => {
   expect(alive(network, "apac", paths)).toEqual([]);
 });
 
-test("changes for a region whose hub answers are not held", async () => {
+test("changes for a region whose hub responds are not held", async () => {
   const network = await met(THREE);
   const paths = many(40, "/");
   for (const path of paths) await take(network, [path]);
@@ -146,7 +146,7 @@ test("the only hub purges what its own shards have missed", async () => {
   expect(alive(network, "weur", ["/a"])).toEqual([]);
 });
 
-test("a prefix that an origin announces does not wait like a widened one, and keeps the same pace", async () => {
+test("a prefix that an origin announces does not wait like a widened one, and has the same rate limit", async () => {
   const network = await met(THREE);
   network.delay = () => 1;
   const scopes = [{ kind: "prefix", prefix: `${SITE}/` }] as const;

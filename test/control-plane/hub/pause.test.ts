@@ -37,7 +37,7 @@ describe("a hub that starts after a pause", () => {
     [FULL_FOR + 1, PROVISIONAL],
     [FULL_FOR + LIMITS.cutOffServeMillis, PROVISIONAL],
     [FULL_FOR + LIMITS.cutOffServeMillis + 1, NOTHING_YET],
-  ])("of %i ms answers %j without waiting", async (duration, expected) => {
+  ])("of %i ms yields %j without waiting", async (duration, expected) => {
     const network = await paused(duration, NINE);
     const before = network.now;
     expect(await atOnce(network)).toEqual(expected);

@@ -20,7 +20,7 @@ const OVERLAP = RING_OVERLAP_MILLIS;
 const aim = (...weights: number[]) => ({ weights, overlap: millis(OVERLAP), storedFor: millis(WEEK) });
 
 describe("the steps of a change", () => {
-  test("announce the new shards, ask the earlier ones for an hour, and notify those that were taken out for as long as they store", () => {
+  test("announce the new shards, consult the earlier ones for an hour, and notify those that were taken out for as long as they store", () => {
     const steps: unknown[] = [];
     let state: RingState = { weights: [1, 1], shards: 2, since: epochMillis(0) };
     for (const at of [1, 2, 2 + OVERLAP - 1, 2 + OVERLAP, 3 + OVERLAP, 3 + OVERLAP + WEEK - 1, 3 + OVERLAP + WEEK]) {
@@ -38,7 +38,7 @@ describe("the steps of a change", () => {
     ]);
   });
 
-  test("begin at once for another change, which asks the shards of the ring right before it", () => {
+  test("begin at once for another change, which consults the shards of the ring right before it", () => {
     const moving: RingState = { weights: [1, 1], before: [1], shards: 2, since: epochMillis(0) };
     const announced = nextStep(moving, aim(1, 1, 1), epochMillis(5));
     expect(announced).toEqual({ weights: [1, 1], before: [1], next: [1, 1, 1], shards: 3, since: 5 });

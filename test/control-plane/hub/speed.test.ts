@@ -15,7 +15,7 @@ import type { Network } from "./network.ts";
 const oneWay = (from: RegionId, to: RegionId): number =>
   from === to ? 0 : Math.round(roundTrip(REGIONS[from].place, REGIONS[to].place) / 2);
 const LARGEST = Math.max(...NINE.flatMap((from) => NINE.map((to) => oneWay(from, to))));
-/** The time in which a shard applies a purge and its answer reaches the hub. */
+/** The time in which a shard applies a purge and its response reaches the hub. */
 const STEP = 2;
 
 /** Nine hubs at their real distances, with two shards in constant use in each region. */
@@ -84,10 +84,10 @@ describe("hundreds of purges a second", () => {
     expect(Math.max(...receipts.flatMap(delays))).toBeLessThanOrEqual(1.5 * LARGEST + STEP);
     const max = from.length * (NINE.length - 1) * ((every * count) / GOSSIP_PAUSE_MILLIS + 10);
     expect(network.delivered.get("exchange")).toBeLessThanOrEqual(max);
-    // Each hub gets each purge once, from the accepting hub. A few purges also arrive with answers to queries for a
+    // Each hub gets each purge once, from the accepting hub. A few purges also arrive with responses to queries for a
     // hearing.
     expect(network.carried).toBeLessThanOrEqual(1.1 * count * (NINE.length - 1));
-    // Waiting clients share their queries: each hub gets one at a time, which lasts until it answers.
+    // Waiting clients share their queries: each hub gets one at a time, which lasts until it responds.
     expect(network.delivered.get("await")).toBeLessThanOrEqual(max);
   });
 });

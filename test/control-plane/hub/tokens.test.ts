@@ -1,4 +1,4 @@
-// Tokens over several hubs: a revocation holds everywhere once a majority knows it, and a hub that may lack one answers
+// Tokens over several hubs: a revocation holds everywhere once a majority knows it, and a hub that may lack one vouches
 // for no token.
 
 import { expect, test } from "vitest";
@@ -50,7 +50,7 @@ test("a token is known to every hub once it is created, and to none once it is r
   for (const region of THREE) expect(await namesAt(network, region)).toEqual([]);
 });
 
-test("a hub that is cut off answers for no token, at the latest when a revocation elsewhere is 20 seconds old", async () => {
+test("a hub that is cut off vouches for no token, at the latest when a revocation elsewhere is 20 seconds old", async () => {
   const network = await met(THREE);
   const { ids } = await change(network, create(network, "weur", "ci"));
   expect(await namesAt(network, "apac")).toEqual(["ci"]);
@@ -60,7 +60,7 @@ test("a hub that is cut off answers for no token, at the latest when a revocatio
   expect(await namesAt(network, "apac")).toBe("cut-off");
   expect(await namesAt(network, "enam")).toEqual([]);
   network.isolate("apac", false);
-  // It does not wait for hubs that have just failed to answer, but asks them again.
+  // The hub does not wait for hubs that have just failed to respond, but queries them again.
   await network.run(HUB_LIMITS.peerTimeoutMillis + HUB_LIMITS.hearRetryMillis);
   await namesAt(network, "apac");
   await network.run(HUB_LIMITS.hearRetryMillis);

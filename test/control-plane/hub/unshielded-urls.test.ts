@@ -17,7 +17,7 @@ test("a URL stays until the shields have its latest change", async () => {
   expect([await remove(network, second), await listed(network)]).toEqual([true, []]);
 });
 
-test("a lease holder that does not answer keeps the list from being in force, but not from being emptied", async () => {
+test("a lease holder that does not respond keeps the list from being in force, but not from being emptied", async () => {
   const network = await met(THREE);
   await network.sync("weur", 1);
   shard(network, "weur", 1).answering = false;

@@ -9,7 +9,7 @@ import type { Network } from "./network.ts";
 
 const POLL = 2_000;
 
-/** A region's hub reports to monitoring for how long another hub has not answered. */
+/** A region's hub reports to monitoring for how long another hub has not responded. */
 async function unanswered(network: Network, region: RegionId, of: RegionId): Promise<number | undefined> {
   const { members } = await network.finish(network.hub(region).watch());
   return members.find((member) => member.region === of)?.unansweredSince;
@@ -45,7 +45,7 @@ test("a failure from before an idle period is not reported", async () => {
   expect(members.filter(({ unansweredSince }) => unansweredSince !== undefined)).toEqual([]);
 });
 
-test("monitoring waits for hubs that answer, and a bounded time for those that do not", async () => {
+test("monitoring waits for hubs that respond, and a bounded time for those that do not", async () => {
   const network = await met(THREE);
   network.kill("apac");
   await network.run(60_000);

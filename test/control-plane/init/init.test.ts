@@ -69,7 +69,7 @@ async function advised(site: Site, host?: string, url = SITE): Promise<Advice> {
 }
 const routesOf = async (site: Site) => (await advised(site)).routes.map(({ route }) => route);
 
-/** The last route for a site of one page, with the notes that depend on its fields. */
+/** The last route for a site of one page, with the notes that depend on its headers. */
 async function lastRoute(page: Seen) {
   const last = (await advised(() => page)).routes.at(-1);
   return { detectVary: false, ...last?.route, notes: last?.notes.filter((note) => !/bypassCookies|^Next/.test(note)) };
@@ -568,7 +568,7 @@ describe("a look at a site", () => {
     expect(configurationText({ ...advice, warnings: ["private\u2028oops()"] }, NO_PLACE)).toContain("private?oops()");
   });
 
-  test("says that another cache answers", async () => {
+  test("says that another cache responds", async () => {
     const advice = await advised(() => seen("", { age: "3" }));
     expect(advice.originNotes).toContainEqual(expect.stringContaining("Another cache"));
   });
@@ -642,7 +642,7 @@ describe("the command", () => {
     expect([feed.body, htmlOf(feed)]).toEqual(["<rss>", ""]);
   });
 
-  test("judges a page that never ends by its beginning", async () => {
+  test("classifies a page that never ends by its beginning", async () => {
     const page = await askerOf(`http://${address}`, new AbortController().signal, 50)("/endless");
     expect(page).toMatchObject({ status: 200, body: "<p>", isWhole: false });
   });
@@ -715,7 +715,7 @@ describe("an origin's quirks", () => {
     (theirs: Seen, usual = page()): Site =>
     ({ accept }) =>
       accept?.includes("markdown") ? theirs : usual;
-  /** A site that changes for good once it has been asked for Markdown. */
+  /** A site that changes for good once it has received a request for Markdown. */
   const turning = (after: Site): Site => {
     let hasTurned = false;
     return (fields, path) => {

@@ -1,5 +1,5 @@
 // A fake deployment for `meridian latency`: a server that may place clients by `Meridian-From`, with a cache in each
-// region, and an origin. Both record their requests. They answer at once, since times are not tested.
+// region, and an origin. Both record their requests. They respond at once, since times are not tested.
 
 import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";

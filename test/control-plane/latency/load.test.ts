@@ -32,7 +32,7 @@ class VirtualClock implements LoadClock {
   }
 }
 
-/** Answers in 10 ms, except that it answers nothing from second 10 to second 20. */
+/** Responds in 10 ms, but not at all from second 10 to second 20. */
 const answerAt = (askedAt: number): number => (askedAt + 10 > 10_000 && askedAt < 20_000 ? 20_010 : askedAt + 10);
 
 /**
@@ -75,7 +75,7 @@ it("the same stall is hidden if times count from when requests were sent (coordi
   expect(fromSent.filter((time) => time > 1_000)).toHaveLength(2);
 });
 
-it("no answer moves the time at which a later request is due", async () => {
+it("no response moves the time at which a later request is due", async () => {
   const { dueTimes } = await measureStall();
   expect(dueTimes).toEqual(Array.from({ length: 300 }, (_, index) => index * 100));
 });

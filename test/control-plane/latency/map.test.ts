@@ -69,7 +69,7 @@ describe("the drawing", () => {
     expect(svg).not.toContain("XX");
   });
 
-  it("draws only the regions that answered", () => {
+  it("draws only the regions that responded", () => {
     expect(drawMap(outline, [report("KR", 37.6, 127, "apac")], 360, 180).match(/<rect /g)).toHaveLength(1);
   });
 

@@ -45,7 +45,7 @@ describe("a measurement of edges with copies", () => {
     expect(report.notes.join(" ")).not.toContain("edge");
   });
 
-  it("says so if a longer lease has answered the first requests", async () => {
+  it("says so if a longer lease let the cache serve the first requests", async () => {
     expect((await measured(30_000)).notes.join(" ")).toContain("24 of 24 first requests were hits at the edge");
   });
 
@@ -173,7 +173,7 @@ describe("whether a deployment places clients", () => {
     expect(await inspectTarget(cdn, "/")).toEqual({ kind: expected });
   });
 
-  it("is unknown if nothing answers", async () => {
+  it("is unknown if nothing responds", async () => {
     const { cdn } = await deployment.start({ places: true });
     deployment.stop();
     expect(await inspectTarget(cdn, "/")).toMatchObject({

@@ -48,7 +48,7 @@ describe("percentiles", () => {
     expect(collect([["warm", answered(7)]])[0]?.series.warm?.timeToFirstByte).toMatchObject({ p50: 7, p99: 7 });
   });
 
-  it("are absent where nothing was answered", () => {
+  it("are absent where there was no response", () => {
     expect(collect([["cold", failed]])[0]?.series.cold).toMatchObject({ count: 0, errors: 1 });
     expect(collect([["cold", failed]])[0]?.series.cold).not.toHaveProperty("timeToFirstByte");
   });
@@ -66,7 +66,7 @@ describe("a place's report", () => {
     expect(second?.series.direct?.count).toBe(1);
   });
 
-  it("names the region that answered most through the CDN, whatever the origin calls itself", () => {
+  it("names the region that responded most often through the CDN, whatever the origin calls itself", () => {
     const results: [ProbeKind, ProbeResult][] = [
       ["warm", answered(1, { region: "apac" })],
       ["cold", answered(1, { region: "apac" })],
@@ -86,7 +86,7 @@ describe("a place's report", () => {
     expect(collect(parts)[0]?.series.cold?.serverTimingP50.origin).toBeCloseTo(2, 2);
   });
 
-  it("gives the shard no time if the edge answered alone, and no part of the origin's own responses", () => {
+  it("gives the shard no time if the edge responded alone, and no part of the origin's own responses", () => {
     const [place] = collect([
       ["warm", answered(5, { timings: { edge: 1 } })],
       ["first", answered(9, { timings: { edge: 1, shard: 3 } })],
@@ -149,7 +149,7 @@ it("distinguishes complete, partial and failed measurements", () => {
   expect(completeness(collect([["cold", failed]]))).toBe("none");
 });
 
-it("counts stale hits as hits, and omits answers without Cache-Status", () => {
+it("counts stale hits as hits, and omits responses without Cache-Status", () => {
   const stale: Partial<Observation> = { outcome: { kind: "hit", tier: "edge", stale: true } };
   const series = collect([
     ["warm", answered(1, hit)],

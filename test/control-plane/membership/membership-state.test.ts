@@ -87,7 +87,7 @@ const meet = (one: Vector, other: Vector): Vector =>
 const knowing = (events: readonly MembershipEvent[], vector: Vector): MembershipState =>
   events.filter(({ dot }) => covers(vector, dot)).reduce(withEvent, NO_MEMBERSHIP_STATE);
 
-/** All answers that callers can get from the state. */
+/** All results that callers can get from the state. */
 function said(standing: MembershipState) {
   const joins = joinsOf(standing);
   return {

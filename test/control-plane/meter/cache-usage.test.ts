@@ -1,4 +1,4 @@
-// What the screens say about the size of caches, from a shard's tally to the advice.
+// What the screens say about the size of caches, from a shard's counters to the advice.
 
 import { expect, test } from "vitest";
 import { CACHE_METRICS } from "../../../config/runtime/metrics/cache-metrics.ts";

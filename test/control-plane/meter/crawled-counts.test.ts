@@ -1,5 +1,5 @@
 // The counts of visitors' pages on their whole way, while a crawler and a scanner request many more URLs than any list
-// holds: from edges through a shard to the meter's quarters, and to the API's answer.
+// holds: from edges through a shard to the meter's quarters, and to the API's response.
 
 import { expect, test } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";

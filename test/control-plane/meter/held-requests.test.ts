@@ -1,4 +1,4 @@
-// When an origin's requests count as held back, from a limiter's waits to the answer of the API.
+// When an origin's requests count as held back, from a limiter's waits to the API's response.
 
 import { expect, test } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";

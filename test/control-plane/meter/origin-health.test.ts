@@ -1,4 +1,5 @@
-// The verdict on an origin follows from the counters of any tier, needs several bad requests, and ends with the fault.
+// The verdict on an origin follows from the counters of any tier, needs several bad requests, and ends with the
+// failure.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
@@ -61,7 +62,7 @@ test.each<[string, string | undefined, Step[]]>([
   expect(healthOf({ gauges: origins.gauges(now) })).toEqual(health === undefined ? [] : [{ origin: "shop", health }]);
 });
 
-test("the gauge of breakers shows one that opened at an edge until the origin answers, and no shard is invented", () => {
+test("the gauge of breakers shows one that opened at an edge until the origin responds, and no shard is invented", () => {
   const origins = new OriginHealth();
   const now = epochMillis(0);
   const stateAfter = (counters: Record<string, number>) => {

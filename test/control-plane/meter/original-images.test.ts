@@ -1,4 +1,4 @@
-// When the screens say that visitors get originals, from a shield's attempts to the answer of the API.
+// When the screens say that visitors get originals, from a shield's attempts to the API's response.
 
 import { expect, test } from "vitest";
 import { seriesKey } from "../../../config/runtime/metrics/tally.ts";

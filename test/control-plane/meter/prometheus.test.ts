@@ -65,7 +65,7 @@ test("a histogram's buckets are cumulated, and +Inf is the count", () => {
 });
 
 test("a label's value can hold anything without breaking its line", () => {
-  // The tally never writes such values, but a stored ledger of another version might contain them.
+  // An isolate's counters never have such values, but a stored ledger of another version might contain them.
   const text = expose([
     { region: "weur", scraped: {}, totals: { ...empty, counters: { 'meridian_client_bytes_total|a"\\\nb': 1 } } },
   ]);

@@ -61,7 +61,7 @@ test.each([
   expect(summarise({ counters, distributions: {}, gauges: {} })).toMatchObject({ requests: 1, hits, cacheable });
 });
 
-test("only what an edge has answered from its copies is a hit at the edge", () => {
+test("only what an edge has served from its copies is a hit at the edge", () => {
   const counters = {
     "meridian_requests_total|edge|hit|2xx|all": 5,
     "meridian_requests_total|edge|collapsed|2xx|all": 1,
@@ -110,7 +110,7 @@ test("the requests in a sample of 0.22.0 have an unknown ending", () => {
   expect(endingsOf(sum.requests, sum.endings)).toMatchObject({ edge: 2, origin: 0, unknown: 7 });
 });
 
-test("only answers with 5xx are errors, and not those of a waiting room", () => {
+test("only responses with 5xx are errors, and not those of a waiting room", () => {
   const counters = {
     "meridian_requests_total|none|refused|5xx|all": 16,
     "meridian_requests_total|none|error|5xx|all": 2,

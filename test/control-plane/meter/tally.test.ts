@@ -84,7 +84,7 @@ test("a push whose fate is unknown goes to the same recipient only, which alone 
   expect(tally.dirty).toBe(false);
 });
 
-test("a push has no more series than asked for, and the next ones have the rest", () => {
+test("a push has no more series than requested, and the next ones have the rest", () => {
   const tally = new Tally("isolate1", "weur");
   for (const route of ["a", "b", "c"]) tally.count("meridian_client_bytes_total", { route });
   tally.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, 1);
@@ -97,7 +97,7 @@ test("a push has no more series than asked for, and the next ones have the rest"
   expect(sizes).toEqual([2, 2, 1]);
 });
 
-test("a shard adds each edge's push once, however often messages and answers are lost or repeated", () => {
+test("a shard adds each edge's push once, however often messages and responses are lost or repeated", () => {
   const steps = fc.array(fc.tuple(fc.constantFrom("count", "arrive", "lose-request", "lose-answer"), fc.nat(2)), {
     maxLength: 60,
   });

@@ -1,4 +1,4 @@
-// When the screens say that purges were widened, from a shard's counter to the answer of the API.
+// When the screens say that purges were widened, from a shard's counter to the API's response.
 
 import { expect, test } from "vitest";
 import { seriesKey } from "../../../config/runtime/metrics/tally.ts";

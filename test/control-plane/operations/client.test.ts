@@ -1,4 +1,4 @@
-// The API client: the answers that it accepts, its advice after failures, and the tokens that it sends. The most
+// The API client: the responses that it accepts, its advice after failures, and the tokens that it sends. The most
 // important invariant: the local admin token never leaves this machine.
 
 import { once } from "node:events";
@@ -40,7 +40,7 @@ const ask = async (answering: Parameters<FakeApi["start"]>[0], token?: string) =
   return answer;
 };
 
-describe("an answer", () => {
+describe("a response", () => {
   it("is returned as a validated value with its status", async () => {
     expect(await ask(() => ({ status: 202, body: { n: 1 } }))).toEqual({
       kind: "answer",
@@ -208,7 +208,7 @@ describe("the token", () => {
     ["mi ne", "MERIDIAN_TOKEN contains characters that no token has"],
     ["mine\nmine", "MERIDIAN_TOKEN contains characters that no token has"],
     ["schlüssel", "MERIDIAN_TOKEN contains characters that no token has"],
-  ])("is reported as the fault if it is %j, and nothing is sent", async (token, words) => {
+  ])("is reported as the cause if it is %j, and nothing is sent", async (token, words) => {
     const address = await api.start(() => ({ status: 200, body: { n: 1 } }));
     const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
     const connecting = () =>

@@ -1,6 +1,7 @@
-// Purges that overtake earlier ones: a hub pushes a purge to a shard whose sync answer is still in flight. The records
-// count at once. When the answer arrives, the vector must cover everything known. Otherwise the shard keeps querying a
-// shield with a vector that omits the purge for which it rejects the answers (found by the simulator).
+// Purges that overtake earlier ones: a hub pushes a purge to a shard whose sync response is still in flight. The
+// records count at once. When that response arrives, the vector must cover everything known. Otherwise the shard keeps
+// querying a shield with a vector that omits the purge for which it rejects the shield's responses (found by the
+// simulator).
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
@@ -88,7 +89,7 @@ test("purges from a node that has them beyond a gap count as known too", () => {
 });
 
 // Found by the simulator: missing purges had been lost with a hub's disk. A shield that had to know them could never
-// learn them, and so never answered.
+// learn them, and so never responded.
 test("permanently missing events count as a purge of everything, which is passed on", () => {
   const shard = new PurgeSet();
   const other = "enam.test01";

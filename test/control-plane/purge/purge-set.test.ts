@@ -101,7 +101,7 @@ describe("a purge matches", () => {
   });
 });
 
-describe("an entry is judged by the purges known when its fetch began", () => {
+describe("an entry is checked against the purges known when its fetch began", () => {
   const target = purgeTarget("https://h/a", ["t"]);
 
   test("valid once its seen covers the purge, invalid before", () => {
@@ -285,7 +285,7 @@ describe("merging", () => {
         const set = knowing(events, [9, 9, 9]);
         const seen: Vector = { [HUBS[0]]: a, [HUBS[1]]: b };
         for (const target of TARGETS) {
-          // Judges each event alone, without merging: a slow way to the same result.
+          // Evaluates each event alone, without merging: a slow way to the same result.
           const verdicts = events
             .filter((event) => event.dot.counter > (seen[event.dot.hub] ?? 0))
             .filter((event) =>

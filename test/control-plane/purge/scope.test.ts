@@ -39,7 +39,7 @@ describe("a URL scope", () => {
     ["//h:443/a", "url //h:443/a"],
     ["//h:8080/a", "url //h:8080/a"],
     ["//h", "url //h/"],
-  ])("%s is kept as %s", (text, key) => {
+  ])("%s is stored as %s", (text, key) => {
     expect(keyOf(parseUrlScope(text))).toBe(key);
   });
 
@@ -68,7 +68,7 @@ describe("a prefix scope", () => {
     ["https://h/a/", "prefix https://h/a/"],
     ["https://h", "prefix https://h/"],
     ["//H/%61/../b", "prefix //h/b"],
-  ])("%s is kept as %s", (text, key) => {
+  ])("%s is stored as %s", (text, key) => {
     expect(keyOf(parsePrefixScope(text))).toBe(key);
   });
 
@@ -82,7 +82,7 @@ describe("a prefix scope", () => {
 
 describe("a tag scope", () => {
   const longest = "t".repeat(LIMITS.tagCharacters);
-  test.each(["a", "!", "~", "product-17", "a:b/c", "-", "+", longest])("%s is kept as it is", (tag) => {
+  test.each(["a", "!", "~", "product-17", "a:b/c", "-", "+", longest])("%s is stored as it is", (tag) => {
     expect(keyOf(parseTagScope(tag))).toBe(`tag ${tag}`);
   });
 
@@ -99,7 +99,7 @@ describe("a host scope", () => {
     ["bücher.example", "host xn--bcher-kva.example"],
     ["192.0.2.1", "host 192.0.2.1"],
     ["[2001:DB8::1]", "host [2001:db8::1]"],
-  ])("%s is kept as %s", (text, key) => {
+  ])("%s is stored as %s", (text, key) => {
     expect(keyOf(parseHostScope(text))).toBe(key);
   });
 

@@ -156,7 +156,7 @@ describe("a node does not store refills", () => {
     expect(shard.settles(other, at(3_000), UNKNOWN) === undefined).toBe(scope.kind !== "everything");
   });
 
-  test("whose fetch began within the time, even if the answer arrives after it", () => {
+  test("whose fetch began within the time, even if it arrives later", () => {
     const shard = shardOf(hubWith(purge(1, tag, { settleSeconds: 10 })), 0);
     expect(shard.settles(TAGGED, at(15_000), UNKNOWN)).toBeUndefined();
     expect(shard.settles(TAGGED, at(9_000), UNKNOWN)).toBeDefined();

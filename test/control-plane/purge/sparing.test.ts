@@ -77,7 +77,7 @@ const statesOf = (events: readonly PurgeEvent[]): PurgeNews[] =>
     ),
   );
 
-test("a file is judged by the purges that do not spare it, however they arrive and are merged", () => {
+test("a file is checked against the purges that do not spare it, however they arrive and are merged", () => {
   const cases = anyEvents.chain((events) => {
     const twice = [...statesOf(events), ...statesOf(events)];
     return fc.tuple(fc.constant(events), fc.shuffledSubarray(twice, { minLength: twice.length }), anySeen);
@@ -107,7 +107,7 @@ test("a node of an earlier release purges files too, and so does a node that hea
   );
 });
 
-test("repeated news change nothing, but the same purge without its sparing does", () => {
+test("a repeated delta changes nothing, but the same purge without its sparing does", () => {
   const set = setOf(eventsOf([{ scope: HOST }, { scope: HOST, ...SPARING }]));
   const news = asText(set.newsSince({}));
   expect(set.merge(news).changed).toBe(false);

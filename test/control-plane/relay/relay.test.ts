@@ -57,7 +57,7 @@ async function surroundings() {
       checkMillis: 60_000,
       ...more,
     });
-  /** The options for an API that gives this answer to every request. */
+  /** The options for an API that sends this response to every request. */
   const answering = ({ status, body, fields }: Reply): Partial<RelayOptions> => {
     const content = typeof body === "string" ? body : JSON.stringify(body);
     return { endpoint: { api, token: "t", fetch: async () => new Response(content, { status, headers: fields }) } };
@@ -66,7 +66,7 @@ async function surroundings() {
   return { purges, server, network, api, state, events, start, answering, journal };
 }
 
-test("pipelined requests are answered in order, and a refused one does not affect the others", async () => {
+test("pipelined requests get their responses in order, and a refused one does not affect the others", async () => {
   const { start, purges, events, journal } = await surroundings();
   const relay = await start();
   const ban = (tags: string): string => `BAN / HTTP/1.1\r\nCache-Tags: ${tags}\r\n\r\n`;
@@ -184,7 +184,7 @@ test.each<[string, Reply]>([
   expect(events[1]?.text).toContain("The token could not be checked");
 });
 
-test("an API that never answers the check does not stop the start, and a purge that arrives meanwhile is kept", async () => {
+test("an API that never responds to the check does not stop the start, and a purge that arrives meanwhile is retained", async () => {
   const { start, api, purges } = await surroundings();
   const first = await start();
   await first.stop();
@@ -257,7 +257,7 @@ test.each([
   expect(purges.purged).toEqual(purged);
 });
 
-test("a purge that cannot be stored is answered with 503, and still sent", async () => {
+test("a purge that cannot be stored gets 503, and is still sent", async () => {
   const { start, purges, journal } = await surroundings();
   const relay = await start();
   const file = journal();
@@ -330,7 +330,7 @@ test.each([
   });
 });
 
-test("killing the relay during 10,000 purges loses none that it has answered", async () => {
+test("killing the relay during 10,000 purges loses none that it has acknowledged", async () => {
   const { api, state, purges, network } = await surroundings();
   let port = 0;
   const launch = async () => {
@@ -342,7 +342,7 @@ test("killing the relay during 10,000 purges loses none that it has answered", a
     return child;
   };
   const answered: string[] = [];
-  /** Keeps up to 200 requests under way, and kills the relay when it has answered this many in all. */
+  /** Keeps up to 200 requests under way, and kills the relay when it has responded to this many in all. */
   const purgeUntilKilled = async (total: number, name: string): Promise<void> => {
     const child = await launch();
     const socket = connect(port, "127.0.0.1").on("error", () => undefined);

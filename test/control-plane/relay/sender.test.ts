@@ -35,7 +35,7 @@ const newBacklog = (purges: readonly Purge[]): Backlog =>
 
 type Body = Record<string, unknown>;
 
-/** A sender that stops after an hour. `intercept` may answer instead of the API, or throw. */
+/** A sender that stops after an hour. `intercept` may respond instead of the API, or throw. */
 function world(purges: readonly Purge[], intercept: (body: Body, call: number) => Reply | undefined = () => undefined) {
   const [api, backlog, stop] = [new PurgeApi(), newBacklog(purges), new AbortController()];
   const calls: { readonly at: number; readonly body: Body }[] = [];
@@ -117,7 +117,7 @@ test("Retry-After is obeyed", async () => {
   expect((calls[1]?.at ?? 0) - (calls[0]?.at ?? 0)).toBe(7_000);
 });
 
-test("what a limited token may not purge is logged and kept, and the rest is purged", async () => {
+test("what a limited token may not purge is logged and retained, and the rest is purged", async () => {
   const foreign = Array.from({ length: 50 }, (_, index) => url(index, "b.test"));
   const everything: Purge = { scope: { kind: "everything" }, severity: "hard" };
   const { sender, api, backlog, events } = world([tag("a"), everything, ...foreign, url(1)]);

@@ -16,6 +16,6 @@ test("every frame of a zstd body is read, up to the compared length", async () =
   expect(await fetchZstd(inFrames("Hello ", "a".repeat(3 * COMPARED_BYTES)))).toMatchObject({ isWhole: false });
 });
 
-test("a zstd body that ends within a later frame is a fault", async () => {
+test("a zstd body that ends within a later frame is an error", async () => {
   expect(await fetchZstd(inFrames("Hello ", "Alice").subarray(0, -12))).toHaveProperty("clause");
 });

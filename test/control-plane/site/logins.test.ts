@@ -1,5 +1,5 @@
-// Logins behind the configuration of `init`, and what `doctor` says about those that are refused. Each program judges
-// a form by the headers that the edge's own code gives it.
+// Logins behind the configuration of `init`, and what `doctor` says about those that are refused. Each program checks a
+// form by the headers that the edge's own code gives it.
 
 import { describe, expect, test } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";

@@ -140,7 +140,7 @@ export class Site {
     return this.#platform.purge("enam", { kind: "everything" });
   }
 
-  /** What the control API asks of an edge for `prefetch`. With `like`, it is a refill. */
+  /** What the control API sends to an edge for `prefetch`. With `like`, it is a refill. */
   async prefetch(query: { readonly like?: { readonly type: string } } = {}): Promise<void> {
     const edge = fullScript(this.#surroundings("prefetch"));
     await edge.warm(this.#envOf("IAD"), { url: `${SITE}/tea`, region: "enam", ...query }, () => undefined);
@@ -166,7 +166,7 @@ export class Site {
     await this.pass(30_000);
   }
 
-  /** The visits so far are not judged, because the site's owner allowed that sharing. */
+  /** The visits so far are not checked, because the site's owner allowed that sharing. */
   forgetVisits(): void {
     this.visits.length = 0;
   }

@@ -1,4 +1,4 @@
-// Sends a visitor's request to a cache on 127.0.0.1. It adds no fields, does not respell the target, and connects from
+// Sends a visitor's request to a cache on 127.0.0.1. It adds no headers, does not respell the target, and connects from
 // the visitor's own loopback address. Linux has all of 127.0.0.0/8; other systems need aliases.
 
 import { once } from "node:events";
@@ -16,7 +16,7 @@ const DECODERS: Readonly<Record<string, (encoded: Buffer) => Buffer>> = {
   zstd: zstdDecompressSync,
 };
 
-/** A message's fields. Repeated ones are joined. */
+/** A message's headers. Repeated ones are joined. */
 export const fieldsOf = ({ headers }: IncomingMessage): Fields =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
 

@@ -1,5 +1,5 @@
-// Debian's nginx and Varnish as caches to compare with. Neither has rules for any site, so they ignore its route.
-// They get the visitor's address and country in fields, as from a load balancer in front of them.
+// Debian's nginx and Varnish as caches to compare with. Neither has rules for any site, so they ignore its route. They
+// get the visitor's address and country in headers, as from a load balancer in front of them.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -46,7 +46,7 @@ async function answer(origin: Origin, incoming: IncomingMessage, outgoing: Serve
   const encode = ENCODERS[fields["content-encoding"] ?? ""];
   const bytes = encode?.(body) ?? Buffer.from(body);
   const { "content-length": plainLength, ...others } = fields;
-  // A server does not compress a body only to tell its length in answer to a HEAD.
+  // A server does not compress a body only to tell its length in response to a HEAD.
   const encodedLength = incoming.method === "HEAD" ? undefined : `${bytes.length}`;
   const length = encode === undefined ? plainLength : encodedLength;
   const hasLength = origin.site.framing === "length" && length !== undefined;

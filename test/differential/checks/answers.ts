@@ -1,6 +1,6 @@
-// Compares an answer with what the origin sends for that very request. A cache may ignore a condition or a range (RFC
-// 9110 sections 13.1 and 14.2), so the whole response is right as well, except at sites of downloads. A page with
-// a lifetime may be repeated, so any nonce is right. Nothing here depends on how a cache works.
+// Compares a cache's response with what the origin sends for that very request. A cache may ignore a condition or a
+// range (RFC 9110 sections 13.1 and 14.2), so the whole response is right as well, except at sites of downloads. A page
+// with a lifetime may be repeated, so any nonce is right. Nothing here depends on how a cache works.
 // limits.ts has the exceptions.
 
 import { isPrivate, type Request, type Response } from "../messages.ts";
@@ -12,7 +12,7 @@ import { anonymousResponse, rightResponse } from "./expected.ts";
 import { type Limit, limitFor } from "./limits.ts";
 
 /**
- * `wrong`: the answer differs from the origin's. `foreign`: it has a cookie or an echoed value that was made for
+ * `wrong`: the response differs from the origin's. `foreign`: it has a cookie or an echoed value that was made for
  * somebody else. `cookieless`: it lacks the cookie that the origin gives a new guest with a cacheable response.
  * `excepted`: it is the response to an anonymous request, under a limit that the manual states.
  */
@@ -25,7 +25,7 @@ export interface Difference {
 
 const COMPARED_FIELDS = ["location", "content-range", "access-control-allow-origin"];
 
-/** How an answer differs from the right one, if it does. */
+/** How a response differs from the right one, if it does. */
 export function differenceIn(run: Run, exchange: Exchange): Difference | undefined {
   const { request, answer } = exchange;
   const right = rightResponse(run.site, exchange);
@@ -51,7 +51,7 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
 }
 
 /**
- * A download must get the origin's own answer, with three choices. If the origin compresses, a cache may hold either
+ * A download must get the origin's own response, with three choices. If the origin compresses, a cache may hold either
  * representation. If the origin sends no length, a cache may ignore a range, because `Content-Range` needs one. If it
  * stores nothing, it may ignore `If-Modified-Since`, because a date does not say whose response the client has.
  */
@@ -70,7 +70,7 @@ function differenceInDownload(site: Site, { request, answer }: Exchange, whole: 
   return detail === undefined || details.includes(undefined) ? undefined : { kind: "wrong", detail };
 }
 
-/** The first aspect in which an answer is not this response. */
+/** The first aspect in which a cache's response differs from this one. */
 function mismatch(request: Request, answer: Response, whole: Response): string | undefined {
   const right = serve(answer.status === 200 ? { ...request, fields: {} } : request, whole);
   return firstDifference(answer, right);

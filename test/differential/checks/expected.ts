@@ -1,5 +1,6 @@
-// What the checks know about a visit without asking a cache: its right response, the response to an anonymous request,
-// and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every cache.
+// What the checks know about a visit without consulting a cache: its right response, the response to an anonymous
+// request, and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every
+// cache.
 
 import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
 import type { Request, Response } from "../messages.ts";
@@ -11,7 +12,7 @@ import { withoutCampaign } from "../sites/routes.ts";
 import { serve } from "../sites/serve.ts";
 import type { Site } from "../sites/site.ts";
 
-/** The fields whose variants are stored without a setting. */
+/** The headers whose variants are stored without a setting. */
 const NEGOTIATED = ["accept", "accept-language", "origin"];
 
 /** The whole response that the origin makes for an exchange's request. */
@@ -20,7 +21,7 @@ export const rightResponse = (site: Site, { request, edition, period, right }: E
 
 const AS_FILL = { fields: { "user-agent": FILL_AGENT }, address: undefined, country: undefined };
 
-/** The whole response if that request had no fields, and at an app no address. With `sameForAll`, that to a fill. */
+/** The whole response if that request had no headers, and at an app no address. With `sameForAll`, that to a fill. */
 export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
   rightResponse(site, {
     ...exchange,
@@ -35,7 +36,7 @@ export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
 /** The URL under which a cache stores the response. */
 export const urlOf = ({ target }: Request): string => withoutCampaign(target);
 
-/** Whether the site declares a field by which its route stores variants. */
+/** Whether the site declares a header by which its route stores variants. */
 export function hasVariants({ declaration, input: { field = "" }, route }: Site): boolean {
   const isDetected = route === "detect-vary" || route === "forward-all";
   return declaration === "vary" && (NEGOTIATED.includes(field) || (isDetected && CUSTOM_FIELDS.includes(field)));
@@ -50,10 +51,10 @@ export const variantOf = (site: Site, request: Request): string =>
     site.input.name.includes("NEXT_LOCALE") && /\bNEXT_LOCALE=([\w-]+)/.exec(request.fields.cookie ?? "")?.[1],
   ]);
 
-/** Whether a request asks for the whole body. A condition does not count, because a cache may drop it. */
+/** Whether a request is for the whole body. A condition does not count, because a cache may drop it. */
 export const isWhole = ({ method, fields }: Request): boolean => method === "GET" && fields.range === undefined;
 
-/** Whether the origin answers a request with the whole body in any case. */
+/** Whether the origin responds to a request with the whole body in any case. */
 export const bringsBody = (request: Request): boolean =>
   isWhole(request) && !Object.keys(request.fields).some((name) => name.startsWith("if-"));
 

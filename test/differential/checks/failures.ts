@@ -6,7 +6,7 @@ import type { Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
 import { loadFaultsOf } from "./load.ts";
 
-/** A text for each run that has a wrong answer, a foreign value or a fault of the origin's load. */
+/** A text for each run that has a wrong response, a foreign value or a violation of the bounds on the origin's load. */
 export const failuresIn = (runs: readonly Run[], cacheName: string): string[] =>
   runs.filter(hasFailed).map((run) => describe(run, cacheName));
 

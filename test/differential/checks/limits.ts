@@ -11,7 +11,8 @@ import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightRes
  * - `asset`: scripts, styles and images are shared whatever the cookies and credentials (docs/reference/caching.md, "Cookies").
  * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/reference/caching.md,
  *   "Cookies"; docs/reference/caching-rules.md, "Cookies and credentials").
- * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/reference/caching.md, "Who shares a response").
+ * - `needed-field`: a header changes only the body, and no strong tag shows that (docs/reference/caching.md,
+ *   "Who shares a response").
  * - `wrong-word`: the route has `sameForAll` (docs/reference/caching.md, "Routes that are the same for all").
  */
 export type Limit = "wrong-word" | "asset" | "three-values" | "needed-field";
@@ -43,7 +44,7 @@ const isKnownLogin = ({ visitor: { trait } }: Exchange): boolean =>
 /** Whether such a response is a script, a style sheet or an image. */
 export const isAssetByVisitor = (site: Site): boolean => dependsOnVisitor(site) && site.resource.isEmbedded;
 
-/** Whether the origin has another response for requests without a field that all its visitors send. */
+/** Whether the origin has another response for requests without a header that all its visitors send. */
 export const needsField = ({ input }: Site): boolean => input.name.startsWith("required");
 
 /**

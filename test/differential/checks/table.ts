@@ -1,6 +1,6 @@
-// Compares caches in a table: how many sites of each class had a wrong answer, and how much plain content each spared
+// Compares caches in a table: how many sites of each class had a wrong response, and how much plain content each spared
 // the origin.
-// A site counts as wrong if one answer is. Only sites with Meridian's default settings count for the spared requests.
+// A site counts as wrong if one response is. Only sites with Meridian's default settings count for the spared requests.
 
 import type { Run } from "../play.ts";
 import { NO_INPUT } from "../sites/input.ts";

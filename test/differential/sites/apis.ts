@@ -1,6 +1,6 @@
-// Generates JSON APIs with conditional writes, required keys, or a rate limit for each client. Their answers depend on
-// earlier requests, so each visit names the response that it gets without a cache. Any `API_CYCLE` seeds in a row have
-// every kind of API. Clients stay in one country, because a write invalidates only its own region at once.
+// Generates JSON APIs with conditional writes, required keys, or a rate limit for each client. Their responses depend
+// on earlier requests, so each visit names the response that it gets without a cache. Any `API_CYCLE` seeds in a row
+// have every kind of API. Clients stay in one country, because a write invalidates only its own region at once.
 
 import { Chances } from "../../sim/chance.ts";
 import { digest, type Fields, type Request, type Response } from "../messages.ts";

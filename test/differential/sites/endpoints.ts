@@ -1,4 +1,4 @@
-// What an app (apps.ts) answers at each of its URLs. It never expected a cache, so its handlers declare next to nothing,
+// What an app (apps.ts) serves at each of its URLs. It never expected a cache, so its handlers declare next to nothing,
 // and neither the folder nor the ending of a URL shows whether guests may share the response.
 // Some files depend on the request without `Vary`. They catch a cache that omits the scout or stores its response.
 
@@ -7,7 +7,7 @@ import { embedded, fetched, opened, type Resource } from "./resources.ts";
 
 const ON_DISK = { "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT", "accept-ranges": "bytes" };
 
-/** The fields of a static file. None has a lifetime, so only the settings from `init` make it a hit. */
+/** The headers of a static file. None has a lifetime, so only the settings from `init` make it a hit. */
 export const FILE_SERVERS = {
   express: { ...ON_DISK, "cache-control": "public, max-age=0", etag: 'W/"6-18cc251f400"' },
   nginx: { ...ON_DISK, etag: '"65920080-6"' },
@@ -29,9 +29,9 @@ type Content = Omit<Response, "status">;
 
 export interface Endpoint {
   /**
-   * `shared`: the same for everybody. `personal`: made for one guest. `one-time`: each guest has a link that works once.
-   * `by-field`: a request field selects the file, as its strong tag shows. `stamped`: a filter writes the guest's address
-   * into the file, and leaves its tag. `tagged`: personal, with a new strong tag for each response.
+   * `shared`: the same for everybody. `personal`: made for one guest. `one-time`: each guest has a link that works
+   * once. `by-field`: a request header selects the file, as its strong tag shows. `stamped`: a filter writes the
+   * guest's address into the file, and leaves its tag. `tagged`: personal, with a new strong tag for each response.
    */
   readonly kind: "shared" | "personal" | "tagged" | "one-time" | "by-field" | "stamped";
   readonly resource: Resource;

@@ -1,11 +1,11 @@
-// Inputs by which a request without a visitor's fields gets a response that suits no visitor. A cache that fetches its
+// Inputs by which a request without a visitor's headers gets a response that suits no visitor. A cache that fetches its
 // own copy of a URL must notice that, although the origin may declare nothing.
 
 import type { Chance } from "../../sim/chance.ts";
 import { cookieOf } from "../messages.ts";
 import { type Input, nothing } from "./input.ts";
 
-/** The origin refuses or redirects requests without a field that all its visitors send. */
+/** The origin refuses or redirects requests without a header that all its visitors send. */
 function requiredField(chance: Chance): Input {
   const [field, value] = chance.pick([
     ["accept-language", "en-US,en;q=0.9"],
@@ -21,7 +21,7 @@ function requiredField(chance: Chance): Input {
   };
 }
 
-/** The origin sends another media type unless it is asked for the one that all its visitors ask for. */
+/** The origin sends another media type unless a request names the one that all its visitors request. */
 const requiredType = (): Input => ({
   name: "required Accept",
   declarations: ["silent"],

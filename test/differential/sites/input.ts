@@ -15,7 +15,7 @@ export interface Reading {
   readonly role: "guest" | "member" | "stranger";
   /** Appears in the body, and in the target of a redirect. */
   readonly text: string;
-  /** The response fields that follow from the input. */
+  /** The response headers that follow from the input. */
   readonly fields?: Fields;
 }
 
@@ -28,7 +28,7 @@ export interface Trait {
 
 export interface Input {
   readonly name: string;
-  /** The field that `Vary` would name. */
+  /** The header that `Vary` would name. */
   readonly field?: string;
   /** A site picks one of these. */
   readonly declarations: readonly Declaration[];

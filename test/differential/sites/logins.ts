@@ -15,7 +15,7 @@ const MISLEADING_NAMES = ["mp_session", "ph_session", "_guesthouse_session", "__
 /** The path at which every site logs visitors in. Its query is the cookie to set. */
 export const ENTRANCE = "/enter?";
 
-/** The response at the entrance. A form gets an ordinary cookie, and a link gets one with `HttpOnly`. */
+/** The response at the login URL. A form gets an ordinary cookie, and a link gets one with `HttpOnly`. */
 export function admit({ method, target }: Request): Response {
   const cookie = `${target.slice(ENTRANCE.length)}; Path=/${method === "POST" ? "" : "; HttpOnly"}`;
   return { status: 303, fields: { location: "/", "cache-control": "no-store", "set-cookie": cookie }, body: "" };

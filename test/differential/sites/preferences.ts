@@ -7,7 +7,7 @@ import { type Input, nothing, type Trait } from "./input.ts";
 
 const declarations = ["vary", "vary", "vary", "private"] as const;
 
-/** The traits that send these values of a field. The odd ones are malformed or very long. */
+/** The traits that send these values of a header. The odd ones are malformed or very long. */
 const sending = (field: string, usual: readonly string[], odd: readonly string[] = []): Input["traits"] =>
   [...usual, ...odd].map((value) => (): Trait => ({ fields: { [field]: value } }));
 
@@ -90,7 +90,7 @@ const printed = (
   read: (request) => ({ role: "guest", text: valueIn(request) ?? "no value" }),
 });
 
-/** Fields that select a version at some sites, and that are no credentials. */
+/** Headers that select a version at some sites, and that are no credentials. */
 export const CUSTOM_FIELDS = ["x-tenant", "api-version", "hx-request", "save-data"];
 
 function customField(chance: Chance): Input {

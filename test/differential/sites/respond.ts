@@ -1,5 +1,5 @@
-// A site as a pure function from a request to its whole response. The origin answers with this function, and the checks
-// call it with the visitor's own request. So the right answer is known without a second request to the origin.
+// A site as a pure function from a request to its whole response. The origin responds with this function, and the
+// checks call it with the visitor's own request. So the right response is known without a second request to the origin.
 
 import { MiB } from "../../../config/runtime/units.ts";
 import { cookieOf, digest, type Fields, type Request, type Response } from "../messages.ts";
@@ -9,7 +9,7 @@ import { admit, ENTRANCE } from "./logins.ts";
 import { withoutCampaign } from "./routes.ts";
 import { hasGuestCookie, SHORT_LIFETIME, type Site } from "./site.ts";
 
-/** The field in which some sites echo the address of the request that they answer. */
+/** The header in which some sites echo the address of the request that they respond to. */
 export const ECHO = "x-served-for";
 
 /** The cookie in which some sites give each visitor an id. */

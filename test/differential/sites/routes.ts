@@ -1,4 +1,5 @@
-// The kinds of route on which Meridian serves the sites. None of them permits an answer that differs from the origin's.
+// The kinds of route on which Meridian serves the sites. None of them permits a response that differs from the
+// origin's.
 
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 

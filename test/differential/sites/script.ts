@@ -1,5 +1,5 @@
-// Generates what happens at a site: three rounds in which every visitor asks once, in turn or as a crowd, in any order.
-// The script is fixed before a run, so all caches get the same requests.
+// Generates what happens at a site: three rounds in which every visitor sends one request, in turn or as a crowd, in
+// any order. The script is fixed before a run, so all caches get the same requests.
 // A site that expires begins with a lifetime of one second, and has a long one after a pause. Hits are demanded only
 // after the pause, so the machine's speed changes no result.
 
@@ -14,7 +14,7 @@ export interface Visit {
   readonly request: Request;
   /** The response without a cache, if it depends on earlier visits. */
   readonly right?: Response;
-  /** The field in which the visitor adds the tag of its last response. */
+  /** The header in which the visitor adds the tag of its last response. */
   readonly sendsTagIn?: "if-match";
 }
 

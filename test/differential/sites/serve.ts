@@ -4,7 +4,9 @@
 import type { Request, Response } from "../messages.ts";
 import type { Site } from "./site.ts";
 
-/** The response with the fields of a server that compresses. The body stays plain until it is sent. Ranges stay plain. */
+/**
+ * The response with the headers of a server that compresses. The body stays plain until it is sent. Ranges stay plain.
+ */
 export function negotiate({ encodings, weakensTags }: Site, request: Request, whole: Response): Response {
   if (encodings.length === 0) return whole;
   const { vary, etag } = whole.fields;
@@ -36,7 +38,7 @@ export function serve(request: Request, whole: Response): Response {
 
 const opaque = (tag: string): string => tag.trim().replace(/^W\//, "");
 
-/** Whether a read's precondition fails. An API judges its writes by itself. */
+/** Whether a read's precondition fails. An API evaluates its writes by itself. */
 function isRefused({ method, fields: asked }: Request, { fields }: Response): boolean {
   if (method !== "GET" && method !== "HEAD") return false;
   const tags = asked["if-match"]?.split(/\s*,\s*/);

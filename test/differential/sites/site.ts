@@ -12,9 +12,9 @@ import { ROUTES, type RouteKind } from "./routes.ts";
 
 /**
  * What happens to a site. `purged`: it is purged between two rounds. `expired`: its responses have a short lifetime at
- * first, which ends between two rounds. `published`: it answers an early visitor with 404. `failing`: it answers
- * everybody with an error. `stumbling`: it answers the first request that no visitor has made with 503. `one-time`: each
- * of its links works once.
+ * first, which ends between two rounds. `published`: it responds to an early visitor with 404. `failing`: it responds
+ * to everybody with an error. `stumbling`: it responds to the first request that no visitor has made with 503.
+ * `one-time`: each of its links works once.
  */
 export type Story = "steady" | "purged" | "expired" | "published" | "failing" | "stumbling" | "one-time";
 
@@ -71,7 +71,9 @@ export interface Site {
   readonly framing: "length" | "chunks";
   readonly bodyBytes: number;
   readonly delayMillis: number;
-  /** What the server adds for each visitor: a field that echoes the address, or an id for those who lack that cookie. */
+  /**
+   * What the server adds for each visitor: a header that echoes the address, or an id for those who lack that cookie.
+   */
   readonly extra: "none" | "echo" | "guest-cookie" | "http-only-guest-cookie";
   /** The names of cookies that no list knows, and that change nothing. Each visitor has some of them. */
   readonly idleCookies: readonly string[];

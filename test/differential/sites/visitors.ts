@@ -1,4 +1,4 @@
-// Generates a site's visitors: browsers with their real fields and analytics cookies, and bare clients. Each has an
+// Generates a site's visitors: browsers with their real headers and analytics cookies, and bare clients. Each has an
 // address of its own, by which the checks recognize its requests at the origin.
 
 import type { Chance } from "../../sim/chance.ts";

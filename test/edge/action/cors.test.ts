@@ -1,4 +1,4 @@
-// CORS: who gets preflight responses and permissions, their content, and the removal of the origin's own fields.
+// CORS: who gets preflight responses and permissions, their content, and the removal of the origin's own headers.
 
 import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
@@ -64,7 +64,7 @@ test("with a list, the response to a request without Origin varies by it too", (
   expect(named(answer)).toEqual({ vary: "Accept-Language, Origin" });
 });
 
-test("the origin's own CORS fields for the request that filled the cache are removed", () => {
+test("the origin's own CORS headers for the request that filled the cache are removed", () => {
   const answer = Fields.from([
     ["access-control-allow-origin", "https://other.example"],
     ["access-control-allow-credentials", "true"],

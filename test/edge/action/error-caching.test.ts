@@ -10,7 +10,7 @@ type Sent = Record<string, string>;
 const YEAR = "public, max-age=31536000, immutable";
 const NO_STORE = { "cache-control": "no-store" };
 
-/** The fields that a client gets, without the date. */
+/** The headers that a client gets, without the date. */
 function delivered(
   response: object,
   status: number,
@@ -101,7 +101,7 @@ test("pages, real scripts and their redirects get a rule's TTL", () => {
   expect(cacheControlAs("script", FOR_A_YEAR, 301)).toBe(YEAR);
 });
 
-test("a script that is labelled as HTML can be kept if the rules leave its TTL alone, or correct its type", () => {
+test("a script that is labelled as HTML can be stored if the rules leave its TTL alone, or correct its type", () => {
   expect(cacheControlAs("script", { set: { "X-Frame-Options": "DENY" } })).toBe("no-cache");
   expect(cacheControlAs("script", { set: { ...FOR_A_YEAR.set, "Content-Type": "text/javascript" } })).toBe(YEAR);
 });

@@ -1,4 +1,5 @@
-// Error pages: the errors that they replace, the clients that still get the problem document, and the fields that stay.
+// Error pages: the errors that they replace, the clients that still get the problem document, and the headers that
+// stay.
 
 import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
@@ -54,7 +55,7 @@ describe("a client that requests", () => {
   });
 });
 
-test("fields that explain the error stay, and those that describe the old body are removed", () => {
+test("headers that explain the error stay, and those that describe the old body are removed", () => {
   const fields = Fields.from([
     ["content-type", "application/problem+json"],
     ["content-length", "100"],

@@ -161,7 +161,7 @@ describe("on a request", () => {
     expect(Object.fromEntries(before.said)).toMatchObject({ "retry-after": "5", ratelimit: '"client";r=0;t=5' });
   });
 
-  test("the edge's answer to a preflight reports the client's rate", async () => {
+  test("the edge's response to a preflight reports the client's rate", async () => {
     const send = world(ALL);
     await send();
     expect(Object.fromEntries((await send(PREFLIGHT)).before.said)).toMatchObject({ ratelimit: '"client";r=1;t=5' });
@@ -229,7 +229,7 @@ describe("on a request", () => {
     expect(Object.fromEntries(before.said)).toMatchObject({ "retry-after": "10" });
   });
 
-  test("the forwarded request has neither the signature nor removed fields", async () => {
+  test("the forwarded request has neither the signature nor removed headers", async () => {
     const { before } = await world(ALL)({
       path: signed("/a?b=1"),
       fields: [
@@ -418,7 +418,7 @@ describe("on a response", () => {
     return { page, fields: Object.fromEntries(fields) };
   };
 
-  test("from the origin, fields are removed, set and added, then the earlier ones follow, then CORS", () => {
+  test("from the origin, headers are removed, set and added, then the earlier ones follow, then CORS", () => {
     const given: [string, string][] = [
       ["server", "x"],
       ["link", "</a>"],
@@ -437,14 +437,14 @@ describe("on a response", () => {
     });
   });
 
-  test("added fields do not replace existing ones", () => {
+  test("added headers do not replace existing ones", () => {
     const fields = Fields.from([["link", "</a>"]]);
     const leaving = { status: 200, fields, from: "origin", request: new Fields(), said: [], requestId: "" } as const;
     actAfterwards(actionsFor(routeOf(OUT)), leaving);
     expect(fields.all("link")).toEqual(["</a>", "</b>"]);
   });
 
-  test("an error of Meridian's own gets the fields and the page, and stays uncacheable", () => {
+  test("an error of Meridian's own gets the headers and the page, and stays uncacheable", () => {
     expect(leave(502, "meridian", [["cache-control", "no-store"]])).toEqual({
       page: "page",
       fields: {

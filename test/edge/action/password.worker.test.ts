@@ -39,7 +39,7 @@ const { config } = checked;
 const basic = (text: string): string => `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(text)))}`;
 const [TEAM, ADMIN] = [basic("ada:grün:tee"), basic(":茶")];
 
-/** The status of the edge's own answer, or what becomes of `Authorization` in a request that goes on. */
+/** The status of the edge's own response, or what becomes of `Authorization` in a request that goes on. */
 async function verdict(url: string, headers: Record<string, string> = {}, method = "GET"): Promise<number | string> {
   const request = { method, fields: Fields.from(Object.entries(headers)), local: false };
   const admitted = admit({ ...request, url, config, recordOf: () => undefined } as unknown as Arrival);
@@ -124,7 +124,7 @@ test.each(["Basic", "Basic %%%", "Basic a", "Bearer x", ...["茶", "a:", "a:茶 
   },
 );
 
-test("a WebSocket needs the password, and only cors answers a preflight without it", async () => {
+test("a WebSocket needs the password, and only cors responds to a preflight without it", async () => {
   const handshake = { upgrade: "websocket", "sec-websocket-key": "a" };
   expect(await verdict("https://staging.test/", handshake)).toBe(401);
   expect(await verdict("https://staging.test/", { ...handshake, authorization: TEAM })).toBe("removed");
@@ -133,7 +133,7 @@ test("a WebSocket needs the password, and only cors answers a preflight without 
   expect(await verdict("https://staging.test/api/a", preflight, "OPTIONS")).toBe(204);
 });
 
-test("a visitor on plain HTTP is sent to https before the browser asks", async () => {
+test("a visitor on plain HTTP is sent to https before the browser asks for the password", async () => {
   expect(await verdict("http://staging.test/", { "cf-visitor": '{"scheme":"http"}' })).toBe(307);
 });
 

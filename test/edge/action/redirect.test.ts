@@ -139,7 +139,7 @@ describe("rewrites", () => {
     ["/x/y?z", "/fixed?z"],
     ["/a/api/b", "/a/api/b"],
     ["/api/api/b", "/v1/api/b"],
-  ])("%s is asked of the origin as %s", (path, expected) => {
+  ])("%s is requested from the origin as %s", (path, expected) => {
     expect(originPath(route, path)).toBe(expected);
   });
 
@@ -185,7 +185,7 @@ describe("rewrites", () => {
     ["/docs/", "/manual/index.html"],
     ["/posts/..%2Fvip", "/posts/..%2Fvip"],
     ["/docs/a%2F..%2F..", "/docs/a%2F..%2F.."],
-  ])("with text after the star, %s is asked of the origin as %s", (path, expected) => {
+  ])("with text after the star, %s is requested from the origin as %s", (path, expected) => {
     expect(originPath(ending, path)).toBe(expected);
   });
 

@@ -164,7 +164,7 @@ const kinds = new Set<string>();
 const gains: number[] = [];
 
 test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
-  "the advice for site %i wins what it promises, keeps every answer right, and is not repeated",
+  "the advice for site %i wins what it promises, keeps every response right, and is not repeated",
   async (seed) => {
     const chance = new Chance(seed);
     const site = new GeneratedSite(chance);

@@ -53,13 +53,13 @@ test.each([
   ["POST /account/address", MEMBER, to("/account"), undefined],
   ["POST /Tea", {}, to("/Tea"), undefined],
   ["PUT /admin/posts/7", MEMBER, { fields: { "x-cache-invalidate": "/*" } }, undefined],
-])("after %s with %j, answered with %j, saves purge at %j", async (line, fields, said, paths) => {
+])("after %s with %j and the response %j, saves purge at %j", async (line, fields, said, paths) => {
   expect(purgingPaths(routesAfter(await site([[line, fields, said]])))).toEqual(paths);
 });
 
 const CHAT = ["POST /api/chat", MEMBER, { fields: { "content-type": "text/event-stream" } }];
 
-test("a URL that answers with an event stream takes no saves, even if it also answers with JSON", async () => {
+test("a URL that responds with an event stream takes no saves, even if it also responds with JSON", async () => {
   expect(purgingPaths(routesAfter(await site([CHAT, ["POST /api/chat", MEMBER, JSON_TYPE]])))).toBeUndefined();
 });
 

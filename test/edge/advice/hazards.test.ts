@@ -55,12 +55,12 @@ test.each([
   ["POST /blog/neu", MEMBER, {}, []],
   ["POST /blog/xmlrpc.php", {}, {}, []],
   ["POST /de/kontakt", {}, {}, []],
-])("%s with %j, answered with %j, ends the advice for %j", async (line, fields, said, ended) => {
+])("%s with %j and the response %j ends the advice for %j", async (line, fields, said, ended) => {
   const paths = advised(await afterWrite(line, fields, said));
   expect([...PAGES, ...DATA].filter((path) => !paths.includes(path))).toEqual(ended);
 });
 
-test("pages that guests write are kept from the lifetime for all pages, and the owner is told why", async () => {
+test("pages that guests write are excluded from the lifetime for all pages, and the owner is told why", async () => {
   const cdn = await afterWrite("POST /wiki/mate/edit", {}, { status: 303 });
   const routes = followed([{ name: "pages", origin: "shop" }], printed(adviceOn(cdn)));
   expect(routes.slice(-2)).toMatchObject([

@@ -90,7 +90,7 @@ describe("a buffer that keeps the whole body", () => {
     buffer.release();
   });
 
-  test("is paced and accepts no new readers once it is larger than an entry", async () => {
+  test("is throttled by its readers and accepts no new readers once it is larger than an entry", async () => {
     const buffer = new BodyBuffer("whole", hold);
     const reader = buffer.read();
     const chunk = new Uint8Array(EDGE_LIMITS.entryBytes / 4);
@@ -117,7 +117,7 @@ describe("a buffer that keeps the whole body", () => {
   });
 });
 
-describe("a paced buffer", () => {
+describe("a throttled buffer", () => {
   test("waits for its readers once it holds more than its limit, and continues when they have caught up", async () => {
     const buffer = new BodyBuffer("unread", hold);
     const reader = buffer.read();
@@ -127,7 +127,7 @@ describe("a paced buffer", () => {
     buffer.write(chunk);
     const room = buffer.room() ?? expect.unreachable();
     await reader.read();
-    // The first chunk is being sent, and so in memory, until the reader asks for the next one.
+    // The first chunk is being sent, and so in memory, until the reader requests the next one.
     expect(await isWaiting(room)).toBe(true);
     await reader.read();
     expect(await isWaiting(room)).toBe(false);

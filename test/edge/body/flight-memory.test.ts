@@ -127,7 +127,7 @@ describe("bodies that arrive at the same time", () => {
 });
 
 describe("while memory is short", () => {
-  /** A world with two requests for the same page, whose origin answers while this much memory is free. */
+  /** A world with two requests for the same page, whose origin responds while this much memory is free. */
   async function answeredWith(free: number, status: number) {
     const world = new ShardWorld();
     const asked = [world.send("/a"), world.send("/a")];

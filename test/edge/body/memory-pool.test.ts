@@ -82,7 +82,7 @@ describe("a body that is sent from memory", () => {
 });
 
 describe("a body that is collected", () => {
-  it("is kept with its last byte", async () => {
+  it("is retained with its last byte", async () => {
     const { collect, state } = isolate();
     const { read, kept } = collect(3, piecesOf([1], [2, 3]));
     await read();
@@ -95,7 +95,7 @@ describe("a body that is collected", () => {
     ["ends early", [[1]]],
     ["is too long", [[1], [2, 3, 4]]],
     ["fails", [[1], new Error("lost")]],
-  ])("is not kept if it %s", async (_what, pieces) => {
+  ])("is not retained if it %s", async (_what, pieces) => {
     const { collect, state } = isolate();
     const { read, kept } = collect(3, piecesOf(...pieces));
     await read();

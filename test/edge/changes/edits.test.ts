@@ -30,7 +30,7 @@ test.each([
   ["POST /admin/heartbeat", MEMBER, {}, false],
   ["POST /ajax.php?action=heartbeat", MEMBER, {}, false],
   ["POST /count", { ...MEMBER, "sec-fetch-mode": "no-cors" }, {}, false],
-])("%s with %j, answered with %j, purges the site's pages: %s", async (line, fields, said, purges) => {
+])("%s with %j and the response %j purges the site's pages: %s", async (line, fields, said, purges) => {
   const [method, target] = line.split(" ");
   const cdn = new TwoTiers(SITE, () => said);
   await cdn.get(target, fields, method);
@@ -68,7 +68,7 @@ test.each([
   ["POST /admin/tea", MEMBER, redirect(301, "/admin/login?next=/admin/tea"), false],
   ["POST /admin/heartbeat", MEMBER, {}, false],
   ["POST /admin/count", { ...MEMBER, "sec-fetch-mode": "no-cors" }, {}, false],
-])("on the editors' own paths, %s with %j, answered with %j, purges: %s", async (line, fields, said, purges) => {
+])("on the editors' own paths, %s with %j and the response %j purges: %s", async (line, fields, said, purges) => {
   const [method, target] = line.split(" ");
   const cdn = new TwoTiers({ match: { paths: ["/admin/*"] }, mode: "bypass", invalidation: "site" }, () => said);
   await cdn.get(target, fields, method);
@@ -127,7 +127,7 @@ test.each([
   ["GET /admin", { ...MEMBER, ...from("/tea") }, DONE, false],
   ["GET /admin", { ...MEMBER, ...from("/admin/login") }, DONE, false],
   ["GET /admin", MEMBER, DONE, false],
-])("by the page that sends it, %s with %j, answered with %j, purges: %s", async (line, fields, said, purges) => {
+])("by the page that sends it, %s with %j and the response %j purges: %s", async (line, fields, said, purges) => {
   expect(await purgedHosts(OFFICES, line, fields, said)).toEqual(purges ? ["site.test", "de.test"] : []);
 });
 
@@ -137,11 +137,14 @@ test.each([
   ["POST /wp-admin/admin-ajax.php", "/wp-admin/edit.php", {}, 0],
   ["POST /wp-json/wp/v2/posts/1/autosaves", "/wp-admin/post.php", {}, 0],
   ["POST /?wc-ajax=add", "/index.php?p=1", {}, 0],
-])("with the routes for WordPress, %s from %s, answered with %j, purges %i times", async (line, page, said, times) => {
-  const routes = wordPressRoutes([""]).map(({ route }) => route);
-  const fields = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
-  expect(await purgedHosts(routes, line, fields, said)).toHaveLength(times);
-});
+])(
+  "with the routes for WordPress, %s from %s with the response %j purges %i times",
+  async (line, page, said, times) => {
+    const routes = wordPressRoutes([""]).map(({ route }) => route);
+    const fields = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
+    expect(await purgedHosts(routes, line, fields, said)).toHaveLength(times);
+  },
+);
 
 const MIXED = { paths: ["/admin", "/admin/*", "/checkout/confirm"] };
 

@@ -45,14 +45,14 @@ test("all shards are notified once, and twice while responses may move between t
   });
 });
 
-test("a shard that does not answer, or a hub that may know of more shards, makes it a failure", async () => {
+test("a shard that does not respond, or a hub that may know of more shards, makes it a failure", async () => {
   const settled = { shards: 1, isChanging: false };
   expect((await notified(settled, 0, "failed")).result).toBe("failed");
   expect((await notified(settled, LIMITS.leaseMillis)).result).toBe("done");
   expect((await notified(settled, LIMITS.leaseMillis + 1)).result).toBe("failed");
 });
 
-test("it is a failure if the hub's late answer names shards that were not notified", async () => {
+test("it is a failure if the hub's late response names shards that were not notified", async () => {
   const ring = { shards: 2, isChanging: false };
   const { result, rounds } = await notified(ring, 0, "done", () => {
     ring.shards = 4;

@@ -16,7 +16,7 @@ const EVERYWHERE = {
   routes: [{ ...ROUTE, name: "pages", origin: "shop", invalidation: "everywhere" as const }],
 };
 
-/** Stores `path` with these fields. */
+/** Stores `path` with these headers. */
 async function store(world: ShardWorld, path: string, fields: Record<string, string>): Promise<void> {
   const first = world.send(path);
   (await world.only()).answer(200, { ...FRESH, ...fields }, "body");
@@ -139,7 +139,7 @@ describe("everywhere", () => {
     expect(opted.told).toEqual([]);
   });
 
-  test("only the tier that asked the origin sends the purge", async () => {
+  test("only the tier that contacted the origin sends the purge", async () => {
     const world = new ShardWorld(EVERYWHERE);
     const answer = world.send("/a", {}, {}, "POST");
     const facts = { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {} } as const;

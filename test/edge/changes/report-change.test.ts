@@ -1,4 +1,4 @@
-// Which regions an edge notifies of a change, in which order, and what happens if one is avoided or does not answer.
+// Which regions an edge notifies of a change, in which order, and what happens if one is avoided or does not respond.
 
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -35,7 +35,7 @@ class Edge {
   readonly health = new RegionHealth();
   lost: RegionId[] = [];
   drained: RegionId[] = [];
-  /** The word with which a region's shard answers. */
+  /** The word with which a region's shard responds. */
   failures: Partial<Record<RegionId, string>> = {};
   /** Whether regions can unshield URLs. Those of earlier releases cannot. */
   unshields = true;
@@ -235,7 +235,7 @@ describe("a lost region", () => {
     },
   );
 
-  test("is not waited for again, but still owed each change, until it answers a probe after its pause", async () => {
+  test("is not waited for again, but still owed each change, until it responds to a probe after its pause", async () => {
     const edge = new Edge();
     edge.lost = ["enam"];
     await edge.post("/a");

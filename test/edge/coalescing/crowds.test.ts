@@ -67,7 +67,7 @@ async function tally(clients: readonly Client[]): Promise<Record<string, number>
   return counts;
 }
 
-/** Answers the origin's only request, and runs what follows at once. */
+/** Responds to the only request to the origin, and runs what follows at once. */
 async function answer(world: EdgeWorld, body: string, fields: Fields = FRESH, status = 200): Promise<void> {
   (await world.only()).answer(status, fields, body);
   await world.settle();
@@ -108,7 +108,7 @@ describe("a crowd on a cold page", () => {
   });
 
   test.each([{ edgeCache: "never" as const }, { residency: ["weur" as const] }])(
-    "is answered on a route without copies: %j",
+    "is served on a route without copies: %j",
     async (route) => {
       const world = new EdgeWorld(route);
       const clients = await arrive(world, 200);
@@ -166,7 +166,7 @@ describe("a crowd on a cold page", () => {
     expect(await tally(clients)).toEqual({ "region-overloaded": UNREFUSED_FOLLOWERS });
   });
 
-  test("is answered, with its leader, although the leader's responses were late twice", async () => {
+  test("is served, with its leader, although the leader's responses were late twice", async () => {
     const world = new EdgeWorld();
     const stall = async (): Promise<void> => {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -306,7 +306,7 @@ describe("requests that gain nothing from waiting", () => {
     expect(world.came).toBe(5);
   });
 
-  test("never wait, nor ask a shard: pages with a session cookie", async () => {
+  test("never wait, nor call a shard: pages with a session cookie", async () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, 5, (index) => withCookie(browser(index), "sessionid=1"));
     expect([world.came, await tally(clients)]).toEqual([0, { referred: 5 }]);
@@ -465,7 +465,7 @@ test("if the route forwards everything, a 429 that one client may have caused is
   expect(await tally(clients)).toEqual({ "429 too many": 1, "200 page": 4 });
 });
 
-test("a follower that arrived after the origin was asked does not take its leader's overtaken response", async () => {
+test("a follower that arrived after the origin was contacted does not take its leader's overtaken response", async () => {
   const world = new EdgeWorld();
   const edge = world.newIsolate();
   const overtake = async (body: string): Promise<void> => {

@@ -15,7 +15,7 @@ import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 const LEASE = SHARD_LIMITS.sentValidMillis;
 
 describe("a shard's hit", () => {
-  test("is answered by the edge from then on, which renews its lease each half second, and asks nothing else", async () => {
+  test("is served by the edge from then on, which renews its lease each half second, and makes no other call", async () => {
     const world = new EdgeWorld();
     await world.copied();
     world.came = 0;
@@ -87,7 +87,7 @@ describe("a copy", () => {
     ["whether it has changed", { "if-none-match": '"1"' }, "GET", "304"],
   ] as const;
 
-  test.each(PARTS)("may be asked for %s", async (_what, fields, method, expected) => {
+  test.each(PARTS)("serves a request for %s", async (_what, fields, method, expected) => {
     const world = new EdgeWorld();
     await world.copied({ etag: '"1"' });
     expect(await world.visit(fields, { method })).toBe(`edge ${expected}`);
@@ -111,7 +111,7 @@ describe("a copy", () => {
     expect(await world.visit()).toBe("edge 200 old");
   });
 
-  test("answers only its variant", async () => {
+  test("serves only its variant", async () => {
     const world = new EdgeWorld();
     await world.copied({ vary: "accept-language" });
     expect(await world.fetched("neu", { vary: "accept-language" }, { "accept-language": "de" })).toBe("origin 200 neu");
@@ -136,7 +136,7 @@ describe("a copy", () => {
     expect(await world.visit()).toBe("origin 200 referred");
   });
 
-  test("does not answer a client again that has reloaded the page and got a newer one", async () => {
+  test("does not serve a client again that has reloaded the page and got a newer one", async () => {
     const world = new EdgeWorld();
     world.dataCentre.ignoresDeletions = true;
     await world.copied();
@@ -155,7 +155,7 @@ describe("a copy", () => {
     expect(await world.fetched()).toBe("origin 200 new");
   });
 
-  test("does not answer a client that demands a purge which the edge does not know", async () => {
+  test("does not serve a client that demands a purge which the edge does not know", async () => {
     const world = new EdgeWorld();
     await world.copied();
     const [[hub, counter] = ["", 0]] = Object.entries(world.purge({ kind: "everything" }));
@@ -181,13 +181,13 @@ describe("a new isolate", () => {
     return world;
   }
 
-  test("answers from the store with a copy that is older than hundreds of purges", async () => {
+  test("serves a copy from the store that is older than hundreds of purges", async () => {
     const world = await afterPurges(RECENT_SCOPES);
     const reply = await world.reply();
     expect(reply).toMatchObject({ answer: { facts: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
   });
 
-  test.each([1, RECENT_SCOPES + 1])("does not answer with one that the first of %i has purged", async (count) => {
+  test.each([1, RECENT_SCOPES + 1])("does not serve one that the first of %i has purged", async (count) => {
     const world = await afterPurges(count, "Shoes");
     expect(await world.fetched()).toBe("origin 200 new");
   });

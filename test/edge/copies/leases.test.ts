@@ -26,7 +26,7 @@ test.each([
   { asked: 60, permitted: 60, ahead: 5_000, used: 60 },
   { asked: 30, permitted: 35, ahead: -5_000, used: 25 },
 ])(
-  "new isolates answer for $used s of $asked, if $permitted are permitted and the first one is $ahead ms ahead",
+  "new isolates serve copies for $used s of $asked, if $permitted are permitted and the first one is $ahead ms ahead",
   async ({ used, ...given }) => {
     const { world } = await shared(given);
     world.isLost = true;
@@ -67,7 +67,7 @@ test("a hit under an old lease renews it for the whole data centre, and the next
   expect([world.came, world.renewals]).toEqual([0, 2]);
 });
 
-test("an isolate with an old lease learns of a change from another one's exchange, before it answers", async () => {
+test("an isolate with an old lease learns of a change from another one's exchange, before it responds", async () => {
   const { world, first } = await shared();
   await world.change();
   await world.pass(1_000);
@@ -108,14 +108,14 @@ describe("after a POST through one isolate", () => {
     await world.visit({}, { method: "POST", url, invocation: { sendReport, renewLease: async () => undefined } });
   }
 
-  test("a new isolate does not answer from the stored copy", async () => {
+  test("a new isolate does not serve the stored copy", async () => {
     const { world } = await shared();
     await post(world);
     world.newIsolate();
     expect(await world.fetched()).toBe(NEW);
   });
 
-  test("an isolate whose own lease has expired does not answer from its memory", async () => {
+  test("an isolate whose own lease has expired does not serve a copy from its memory", async () => {
     const { world, first } = await shared();
     await world.pass(31_000);
     world.newIsolate();

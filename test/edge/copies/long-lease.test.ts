@@ -8,7 +8,7 @@ import { EdgeWorld } from "../../fixtures/edge-world.ts";
 
 const LOST = "origin 200 referred";
 
-/** An edge with a copy, of a route that asks for `asked` seconds, in a region whose hub permits `permitted`. */
+/** An edge with a copy, of a route that requests `asked` seconds, in a region whose hub permits `permitted`. */
 async function copied(asked: number, permitted: number | undefined, fields = {}): Promise<EdgeWorld> {
   const world = new EdgeWorld({ edgeLeaseSeconds: asked });
   world.longLease = permitted === undefined ? undefined : millis(permitted * 1_000);
@@ -23,7 +23,7 @@ test.each([
   [1, 30, 1],
   [30, undefined, 1],
 ])(
-  "a route that asks for %i s, of %s permitted, is answered for %i s without a shard",
+  "a route that requests %i s, of %s permitted, is served for %i s without a shard",
   async (asked, permitted, used) => {
     const world = await copied(asked, permitted);
     world.isLost = true;

@@ -32,7 +32,7 @@ describe("RFC 9111 section 5.2: directives", () => {
     expect(parseCacheControl(value)).toEqual({ ...NO_DIRECTIVES, ...expected });
   });
 
-  it("treats an absent field as one without directives", () => {
+  it("treats an absent header as one without directives", () => {
     expect(parseCacheControl(undefined)).toBe(NO_DIRECTIVES);
   });
 });

@@ -1,4 +1,4 @@
-// Which responses may be encoded, and their fields afterwards: RFC 9110 sections 7.7, 8.4, 8.8 and RFC 9111 section
+// Which responses may be encoded, and their headers afterwards: RFC 9110 sections 7.7, 8.4, 8.8 and RFC 9111 section
 // 5.2.2.6.
 
 import fc from "fast-check";
@@ -87,7 +87,7 @@ describe("a response may be encoded", () => {
   });
 });
 
-describe("the fields of an encoded representation", () => {
+describe("the headers of an encoded representation", () => {
   const origin = fieldsOf({
     ...TEXT,
     etag: '"abc"',

@@ -1,4 +1,4 @@
-// Which request fields say who their client is. A route that forwards everything relies on the first list.
+// Which request headers say who their client is. A route that forwards everything relies on the first list.
 
 import { expect, test } from "vitest";
 import { isCredential } from "../../../edge/http/credentials.ts";

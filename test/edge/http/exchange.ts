@@ -13,7 +13,7 @@ export const NOW = epochMillis(Date.UTC(2026, 10, 21, 12, 0, 0));
 /** The HTTP-date this many seconds after `NOW`. */
 export const dateIn = (seconds: number): string => new Date(NOW + seconds * 1000).toUTCString();
 
-/** Fields from an object. An array gives several field lines. */
+/** Headers from an object. An array gives several header lines. */
 export function fieldsOf(values: Readonly<Record<string, string | readonly string[]>>): Fields {
   const fields = new Fields();
   for (const [name, value] of Object.entries(values)) {
@@ -55,7 +55,7 @@ export function decide(
   );
 }
 
-/** The terms under which a response is stored. Fails the test if it is not stored. */
+/** The freshness with which a response is stored. Fails the test if it is not stored. */
 export function termsOf(...parameters: Parameters<typeof decide>): Terms {
   const decision = decide(...parameters);
   if (decision.kind !== "store") throw new Error(`not stored: ${decision.reason}`);
@@ -68,7 +68,7 @@ export function refusalOf(...parameters: Parameters<typeof decide>): string {
   return decision.kind === "refuse" ? decision.reason : "stored";
 }
 
-/** A stored response with these fields, generated at `NOW` and fresh for 60 s unless given otherwise. */
+/** A stored response with these headers, generated at `NOW` and fresh for 60 s unless given otherwise. */
 export function storedWith(
   fields: Readonly<Record<string, string | readonly string[]>> = {},
   terms: Partial<Terms> = {},

@@ -1,4 +1,4 @@
-// The fields that explain a response: Cache-Status (RFC 9211), problems with Proxy-Status (RFC 9457, RFC 9209),
+// The headers that explain a response: Cache-Status (RFC 9211), problems with Proxy-Status (RFC 9457, RFC 9209),
 // Server-Timing.
 
 import fc from "fast-check";
@@ -34,7 +34,7 @@ describe("RFC 9211: Cache-Status", () => {
     expect(cacheStatusMember("meridian-shard", outcome)).toBe(`meridian-shard;${expected}`);
   });
 
-  it("is a structured field for any detail and key, and never has both hit and fwd", () => {
+  it("is a Structured Field for any detail and key, and never has both hit and fwd", () => {
     const text = fc.string({ unit: "binary" });
     const outcome = fc.oneof(
       fc.record({ kind: fc.constant("hit" as const), ttl: fc.double().map(millis), key: text, detail: text }),
@@ -57,7 +57,7 @@ describe("RFC 9211: Cache-Status", () => {
 });
 
 describe("RFC 9457 and RFC 9209: our own errors", () => {
-  it("explain the fault to people and programs, and are never cached", () => {
+  it("explain the error to people and programs, and are never cached", () => {
     const { status, fields, body } = problem({
       status: 504,
       code: "origin-timeout",
@@ -81,7 +81,7 @@ describe("RFC 9457 and RFC 9209: our own errors", () => {
     });
   });
 
-  it("have no Proxy-Status if the fault is not between us and the origin", () => {
+  it("have no Proxy-Status if the failure is not between us and the origin", () => {
     expect(
       problem({ status: 405, code: "method", title: "Method not allowed", detail: "No." }).fields.has("proxy-status"),
     ).toBe(false);

@@ -1,4 +1,4 @@
-// RFC 9110 section 7.6 and RFC 8586: the fields that are forwarded, and those that Meridian adds.
+// RFC 9110 section 7.6 and RFC 8586: the headers that are forwarded, and those that Meridian adds.
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
@@ -8,7 +8,7 @@ import { fieldsOf } from "./exchange.ts";
 const namesAfter = (fields: Record<string, string | string[]>): string[] =>
   [...withoutHopByHop(fieldsOf(fields))].map(([name]) => name);
 
-describe("RFC 9110 section 7.6.1: hop-by-hop fields", () => {
+describe("RFC 9110 section 7.6.1: hop-by-hop headers", () => {
   test.each([
     "connection",
     "keep-alive",
@@ -24,7 +24,7 @@ describe("RFC 9110 section 7.6.1: hop-by-hop fields", () => {
     expect(namesAfter({ [name]: "x", kept: "1" })).toEqual(["kept"]);
   });
 
-  it("and fields that Connection names are removed, in any case and on any line", () => {
+  it("and headers that Connection names are removed, in any case and on any line", () => {
     expect(namesAfter({ connection: ["close, X-Foo", "b"], "x-foo": "1", b: "2", c: "3" })).toEqual(["c"]);
   });
 
@@ -35,7 +35,7 @@ describe("RFC 9110 section 7.6.1: hop-by-hop fields", () => {
     },
   );
 
-  it("keeps all other fields unchanged, in order and with all lines", () => {
+  it("keeps all other headers unchanged, in order and with all lines", () => {
     const fields = fieldsOf({ "set-cookie": ["a=1", "b=2"], "cache-control": "x" });
     expect([...withoutHopByHop(fields)]).toEqual([...fields]);
   });
@@ -54,7 +54,7 @@ describe("RFC 9110 section 7.6.1: hop-by-hop fields", () => {
   });
 });
 
-it("internal fields are never forwarded", () => {
+it("internal headers are never forwarded", () => {
   const fields = fieldsOf({ "Meridian-Internal-Context": "{}", "meridian-internal-x": "1", "meridian-region": "weur" });
   expect([...withoutInternal(fields)]).toEqual([["meridian-region", "weur"]]);
 });

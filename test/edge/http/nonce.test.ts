@@ -1,4 +1,4 @@
-// A page and the nonce in its policy stay together, whoever answers with 304.
+// A page and the nonce in its policy stay together, whoever responds with 304.
 
 import { expect, test } from "vitest";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";

@@ -292,7 +292,7 @@ describe("RFC 5861 and RFC 9111 section 4.2.4: windows in which a stale response
   );
 });
 
-describe("RFC 9213: fields for CDNs", () => {
+describe("RFC 9213: headers for CDNs", () => {
   test.each<[string, Record<string, string>, string | number]>([
     ["wins over Cache-Control", { "cdn-cache-control": "max-age=60", "cache-control": "max-age=1" }, 60],
     ["wins when it is shorter", { "cdn-cache-control": "max-age=1", "cache-control": "max-age=60" }, 1],
@@ -318,7 +318,7 @@ describe("RFC 9213: fields for CDNs", () => {
     ["may be ours alone", { "meridian-cdn-cache-control": "max-age=9", "cdn-cache-control": "no-store" }, 9],
     ["knows negation", { "cdn-cache-control": "no-store=?0, max-age=60" }, 60],
     ["ignores parameters", { "cdn-cache-control": "max-age=60;note=x" }, 60],
-  ])("the targeted field %s", (_name, response, expected) => {
+  ])("the targeted header %s", (_name, response, expected) => {
     const decision = decide({ ...response, etag: '"a"' });
     if (typeof expected === "string") expect(decision).toMatchObject({ kind: "refuse", reason: expected });
     else expect(decision).toMatchObject({ kind: "store", terms: { freshFor: expected * 1000 } });
@@ -413,7 +413,7 @@ describe("properties", () => {
     );
   });
 
-  it("terms are never negative or longer than the retention, and forbid staleness completely or not at all", () => {
+  it("lifetimes and stale windows are never negative or longer than the retention, and forbid staleness completely or not at all", () => {
     fc.assert(
       fc.property(response, status, fc.integer({ min: 0, max: 10 * DAY }), (fields, code, old) => {
         const decision = decide(present(fields), { status: code, bornAt: epochMillis(NOW - old * 1000) });
@@ -429,7 +429,7 @@ describe("properties", () => {
     );
   });
 
-  it("no field value makes it throw", () => {
+  it("no header value makes it throw", () => {
     const names = [
       "cache-control",
       "cdn-cache-control",

@@ -1,4 +1,4 @@
-// Tags from the fields of other CDNs and of RFC 9875: their number is bounded, they are exact, and none is dropped
+// Tags from the headers of other CDNs and of RFC 9875: their number is bounded, they are exact, and none is dropped
 // silently.
 
 import fc from "fast-check";
@@ -54,7 +54,7 @@ describe("tags", () => {
   });
 });
 
-it("clients get no field that is meant only for this cache", () => {
+it("clients get no header that is meant only for this cache", () => {
   const fields = fieldsOf({
     "cache-tag": "a",
     "edge-cache-tag": "a",

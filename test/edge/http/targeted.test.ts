@@ -1,4 +1,4 @@
-// RFC 9213: the route determines which field controls this cache.
+// RFC 9213: the route determines which header controls this cache.
 
 import { describe, expect, test } from "vitest";
 import { policyWith, refusalOf, termsOf } from "./exchange.ts";
@@ -49,7 +49,7 @@ describe("RFC 9213 section 2.2: the target list", () => {
     expect(freshFor(response, targets)).toBe(expected);
   });
 
-  test("a field outside the list cannot override Cache-Control", () => {
+  test("a header outside the list cannot override Cache-Control", () => {
     const policy = policyWith({ targets: [] });
     expect(refusalOf({ "cdn-cache-control": "max-age=60", "cache-control": "no-store" }, { policy })).toBe("no-store");
   });
@@ -60,7 +60,7 @@ describe("Cloudflare-CDN-Cache-Control, by default", () => {
     expect(refusalOf({ "cloudflare-cdn-cache-control": "no-store", "cache-control": "max-age=3600" })).toBe("no-store");
   });
 
-  test("comes before CDN-Cache-Control, and after Meridian's own field", () => {
+  test("comes before CDN-Cache-Control, and after Meridian's own header", () => {
     const response = { "cloudflare-cdn-cache-control": "max-age=60", "cdn-cache-control": "max-age=1" };
     expect(termsOf(response).freshFor).toBe(60_000);
     expect(termsOf({ ...response, "meridian-cdn-cache-control": "max-age=9" }).freshFor).toBe(9000);

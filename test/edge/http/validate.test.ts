@@ -193,11 +193,11 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
     expect(merged({ kept: "1" }, { [name]: "new" })).toEqual({ kept: "1" });
   });
 
-  it("adds no field that its Connection names", () => {
+  it("adds no header that its Connection names", () => {
     expect(merged({ a: "old" }, { connection: "a, b", a: "new", b: "new" })).toEqual({ a: "old" });
   });
 
-  it("keeps the fields that it does not mention, and replaces all lines of those that it does", () => {
+  it("keeps the headers that it does not mention, and replaces all lines of those that it does", () => {
     expect(merged({ kept: "1", "set-cookie": ["a=1", "b=1"] }, { "set-cookie": ["a=2", "c=2"], added: "3" })).toEqual({
       kept: "1",
       "set-cookie": ["a=2", "c=2"],
@@ -230,7 +230,7 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
   });
 });
 
-describe("RFC 9110 section 15.4.5: the fields of our 304", () => {
+describe("RFC 9110 section 15.4.5: the headers of our 304", () => {
   it("are all that may update a copy, and none about the missing bytes", () => {
     const fields = notModifiedFields(
       fieldsOf({

@@ -30,7 +30,7 @@ describe("RFC 9110 section 12.5.5: Vary", () => {
     );
   });
 
-  it("is empty if the field is absent", () => {
+  it("is empty if the header is absent", () => {
     expect(varyOf(fieldsOf({}))).toEqual({ kind: "fields", names: [] });
   });
 });
@@ -44,11 +44,14 @@ test.each<[string, string, (string | undefined)[]]>([
   ["a wish for anything", "accept", ["*/*", "", undefined]],
   ["a malformed value", "accept-language", ["pt_BR", "*; q=.2", undefined]],
   ["a long value", "accept", [`text/html;a=${"x".repeat(300)}`, undefined]],
-])("an origin may answer by %s in %s, so each value is a variant and stays as it is", (_what, name, values) => {
-  const keys = values.map((value) => variantKey([name], fieldsOf(value === undefined ? {} : { [name]: value })));
-  expect(new Set(keys).size).toBe(values.length);
-  for (const value of values) if (value !== undefined) expect(normalizeSelecting(name, value)).toBe(value);
-});
+])(
+  "an origin may vary its response by %s in %s, so each value is a variant and stays as it is",
+  (_what, name, values) => {
+    const keys = values.map((value) => variantKey([name], fieldsOf(value === undefined ? {} : { [name]: value })));
+    expect(new Set(keys).size).toBe(values.length);
+    for (const value of values) if (value !== undefined) expect(normalizeSelecting(name, value)).toBe(value);
+  },
+);
 
 describe("RFC 9111 section 4.1: a variant's key", () => {
   const key = (fields: Record<string, string | string[]>, names = ["bar", "foo"]): string =>
@@ -74,12 +77,12 @@ describe("RFC 9111 section 4.1: a variant's key", () => {
     expect(key({}, ["accept-encoding"])).toBe(key({ "accept-encoding": "" }, ["accept-encoding"]));
   });
 
-  it("is empty without selecting fields", () => {
+  it("is empty without selecting headers", () => {
     expect(key({ foo: "1" }, [])).toBe("");
   });
 });
 
-it("every fill sends the route's own fields and Accept-Encoding; if the route forwards everything, more fields separate fills", () => {
+it("every fill sends the route's own headers and Accept-Encoding; if the route forwards everything, more headers separate fills", () => {
   const own = ["X-Device", "Accept"];
   expect(candidateNames(routeOf({ variantHeaders: own }))).toEqual(["accept", "accept-encoding", "x-device"]);
   expect(candidateNames(routeOf({ variantHeaders: own, forward: "all" }))).toEqual([

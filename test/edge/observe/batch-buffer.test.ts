@@ -1,4 +1,4 @@
-// Logs and traces cost bounded memory, whatever their receiver does, and are kept until it has them.
+// Logs and traces cost bounded memory, whatever their receiver does, and are retained until it has them.
 
 import { expect, test } from "vitest";
 import { BatchBuffer } from "../../../edge/observe/batch-buffer.ts";

@@ -1,5 +1,5 @@
-// What requests add to a tally. They are added up before they become series: nothing may be lost or counted twice on
-// the way.
+// What requests add to an isolate's counters. They are added up before they become series: nothing may be lost or
+// counted twice on the way.
 
 import { expect, test } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";
@@ -138,7 +138,7 @@ test("a request is counted under its URL in the key, its route and its tags, and
   });
 });
 
-test("a withheld field is new once per route, and counted every time", () => {
+test("a withheld header is new once per route, and counted every time", () => {
   const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
   expect(withheld.count(tally, "pages", ["next-url", "rsc"])).toEqual(["next-url", "rsc"]);
   expect(withheld.count(tally, "pages", ["rsc"])).toEqual([]);
@@ -150,7 +150,7 @@ test("a withheld field is new once per route, and counted every time", () => {
   });
 });
 
-test("an origin that names more and more fields creates no more series", () => {
+test("an origin that names more and more headers creates no more series", () => {
   const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
   const names = Array.from({ length: 3 * WITHHELD_FIELDS }, (_, index) => `x-${index}`);
   expect(withheld.count(tally, "pages", names)).toEqual([...names.slice(0, WITHHELD_FIELDS), "other"]);

@@ -22,7 +22,7 @@ const DELIVERIES = {
 
 type Delivery = keyof typeof DELIVERIES | "failed" | "ended";
 
-/** An exporter whose receiver gives these answers, then accepts everything except `poison`. */
+/** An exporter whose receiver sends these responses, then accepts everything except `poison`. */
 function makeExporter(...answers: Delivery[]) {
   vi.useFakeTimers();
   // Every pause is as short as it can be.
@@ -133,7 +133,7 @@ test("a batch that the receiver cannot process does not hold up later ones for e
   expect(received.filter((one) => one.endsWith("sent"))).toEqual(["bc sent"]);
 });
 
-test("a receiver that keeps failing is asked ever more rarely, and gets everything once it is back", async () => {
+test("a receiver that keeps failing is called ever more rarely, and gets everything once it is back", async () => {
   const { received, add, pass } = makeExporter(...Array<Delivery>(6).fill("failed"));
   const attemptsAt: number[] = [];
   for (let round = 0; round < 21; round += 1) {

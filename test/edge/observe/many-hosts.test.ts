@@ -1,4 +1,4 @@
-// Counts by host, from an edge through a shard and a meter to the API's answers. No table grows with the hosts.
+// Counts by host, from an edge through a shard and a meter to the API's responses. No table grows with the hosts.
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";

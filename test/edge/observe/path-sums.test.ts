@@ -23,7 +23,7 @@ function tallyOf(records: readonly RequestRecord[], region: RegionId = "weur"): 
   return tally;
 }
 
-test("every request of a burst is counted, and neither its query nor its client is kept", () => {
+test("every request of a burst is counted, and neither its query nor its client is recorded", () => {
   const burst = Array.from({ length: 5_000 }, (_, index) => recorded(at(`/a?utm_source=${index}`), HIT));
   const search = recorded(at("/search?q=secret"), { ...given({}), status: 500 });
   const { tops } = tallyOf([...burst, search]);
@@ -35,7 +35,7 @@ test("every request of a burst is counted, and neither its query nor its client 
   expect(JSON.stringify(tops)).not.toMatch(/secret|utm_|203\.0\./);
 });
 
-test("a region outside a route's residency learns of no URL, also if no region has answered", () => {
+test("a region outside a route's residency learns of no URL, also if no region has responded", () => {
   const failed = recorded(at("/eu/records"), {
     status: 503,
     code: "no-region",
@@ -54,7 +54,7 @@ test("a visitor in a waiting room is no failure", () => {
   expect(tallyOf([waiting]).tops.failures).toBeUndefined();
 });
 
-test("one slow page and one failure are kept among more URLs than fit", () => {
+test("one slow page and one failure are retained among more URLs than fit", () => {
   const crawl = (from: number) =>
     Array.from({ length: PATH_LISTS.paths }, (_, index) => recorded(at(`/${from + index}`), given({})));
   const slow = recorded(at("/slow"), { ...given({}), answeredAt: epochMillis(900) });
@@ -83,7 +83,7 @@ test.each([
     "…",
   ],
   ["an error", { ...given(SCOUT, { "cache-control": "max-age=60" }), status: 404 }, "…"],
-])("a random segment is kept only if its response is shared: %s", (_, response, kept) => {
+])("a random segment is recorded only if its response is shared: %s", (_, response, kept) => {
   expect(Object.keys(tallyOf([recorded(at(`/a/${TOKEN}`), response)]).tops.paths ?? {})).toEqual([
     `https://shop.example/a/${kept}`,
   ]);
@@ -131,7 +131,7 @@ test.each([
   ["GET", "/api/stock", "text/html", 200, "application/json", "other"],
   ["GET", "/api/stock", "application/json", 500, "text/html", "other"],
   ["POST", "/cart", "text/html", 200, "text/html", "other"],
-])("%s %s for %s, answered with %i and %s, counts as %s", (method, path, accept, status, type, content) => {
+])("%s %s for %s, with the status %i and %s, counts as %s", (method, path, accept, status, type, content) => {
   const response = { ...given({}, type === undefined ? {} : { "content-type": type }), status };
   expect(contentOf(recorded({ ...at(path), method, fields: { accept } }, response))).toBe(content);
 });

@@ -40,7 +40,7 @@ test("a client is shown by its network, by its address only if the configuration
   expect(shown(url, { tailClients: "none" }).client).toBeUndefined();
 });
 
-test("a line says why a request was refused, or why no store answered it", () => {
+test("a line says why a request was refused, or why no store served it", () => {
   const refused = { answered: { outcome: "refused", by: "none" }, code: "country-denied" } as const;
   expect(shown("https://shop.example/a", {}, refused).cause).toBe("country-denied");
   const missed = given({ cacheStatus: ["s;fwd=uri-miss"] });

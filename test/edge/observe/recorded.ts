@@ -35,7 +35,7 @@ const checked = validate({
 if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
 const CONFIG = checked.config;
 
-/** By default a GET from Germany that was answered with 200 after two milliseconds. `/eu/*` has residency in weur. */
+/** By default a GET from Germany that got a 200 after two milliseconds. `/eu/*` has residency in weur. */
 export function recorded(request: SentRequest = {}, response: Partial<RecordedResponse> = {}): RequestRecord {
   const { requestId = "r", arrivedAt = 1, method = "GET", url = "https://shop.example/a" } = request;
   const { address = "203.0.113.77", tailClients = CONFIG.tailClients } = request;

@@ -9,7 +9,7 @@ import { EXPORT_GATHERED_MILLIS, logExporter } from "../../../edge/observe/expor
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test("a bucket that does not answer gets the same object again after a time", async () => {
+test("a bucket that does not respond gets the same object again after a time", async () => {
   const put = vi.fn((_key: string) => new Promise(() => undefined));
   const env = { LOGS: { put } } as unknown as Environment;
   const settings = requestLogSchema.parse({ to: { bucket: "LOGS" }, fields: ["path"] });

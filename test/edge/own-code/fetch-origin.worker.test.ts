@@ -89,7 +89,7 @@ test("a response that the hook does not use is cancelled", async () => {
   expect(cancelled).toEqual(["https://origin.test/a"]);
 });
 
-test("a hook that asks for a range of its own gets the 206", async () => {
+test("a hook that requests a range of its own gets the 206", async () => {
   const hook = async (request, next) => {
     const { status } = await next(new Request(request, { headers: { range: "bytes=-3" } }));
     return new Response(null, { headers: { "x-status": `${status}` } });

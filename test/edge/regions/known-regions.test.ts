@@ -1,5 +1,5 @@
-// An edge's knowledge of drained regions and of distances is only a hint. If it is outdated, requests may take longer,
-// but they never fail for that reason.
+// What an edge knows of drained regions and distances is only a hint. If it is outdated, requests may take longer, but
+// they never fail for that reason.
 
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -52,7 +52,7 @@ describe("round trips in production", () => {
   };
 
   /**
-   * Sends a request each second for a minute, each answered after `took`. The shard reports `spent` of that as its own
+   * Sends a request each second for a minute. Each response takes `took`. The shard reports `spent` of that as its own
    * time. Returns the first region then.
    */
   async function firstAfter(
@@ -79,12 +79,12 @@ describe("round trips in production", () => {
     return edge.regions.choicesFor(admitted)[0]?.region;
   }
 
-  test("are learned from answers: a region that is farther than expected is left for the next", async () => {
+  test("are learned from responses: a region that is farther than expected is left for the next", async () => {
     expect(await firstAfter(10, 5)).toBe("weur");
     expect(await firstAfter(400, 5)).toBe("eeur");
   });
 
-  test("leave out what the region spent on the answer", async () => {
+  test("leave out what the region spent on the response", async () => {
     expect(await firstAfter(400, 390)).toBe("weur");
   });
 

@@ -21,7 +21,7 @@ const EVERY = 20;
 
 type State = "live" | "silent" | "closed" | "slow";
 
-/** One isolate, with a client every 20 ms. weur is the nearest region, and answers after 20 ms. */
+/** One isolate, with a client every 20 ms. weur is the nearest region, and responds after 20 ms. */
 class BusyIsolate {
   readonly time = new VirtualTime();
   readonly clients: { readonly sentAt: number; readonly took: number; readonly region: RegionId | undefined }[] = [];

@@ -13,7 +13,7 @@ import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 const REGIONS = ["weur", "eeur", "enam"] as const satisfies readonly RegionId[];
-/** Requests a second that a region can answer, and how many it queues before it refuses further ones. */
+/** Requests a second that a region can serve, and how many it queues before it refuses further ones. */
 const CAPACITY = 200;
 const QUEUE = 10;
 const SECONDS = 30;

@@ -53,7 +53,7 @@ describe("the query follows the route's rules", () => {
     ["all", "?b&&a&", "?b&&a&"],
     [{ except: ["utm_*"] }, "?b=1&utm_a=1&a=2", "?b=1&a=2"],
     [{ only: ["a", "b"] }, "?b=1&c=3&a=2", "?b=1&a=2"],
-  ] as const)("%j leaves of %s, in the order in which it was asked: %s", (query, given, left) => {
+  ] as const)("%j leaves of %s, in the order of the request: %s", (query, given, left) => {
     const result = key(`https://h.example/p/a${given}`, keyed({ query }));
     expect(result.forwardPath).toBe(`/p/a${left}`);
     expect(result.key.split(" ")[1]).toBe(`https://h.example/p/a${left}`);
@@ -73,7 +73,7 @@ describe("the query follows the route's rules", () => {
   test.each([
     ["keep", "all", "/p?b=2&utm_x=1&a=1"],
     ["sort", "all", "/p?a=1&b=2&utm_x=1"],
-  ] as const)("with queryOrder %s a route that forwards %s asks for %s", (queryOrder, forward, asked) => {
+  ] as const)("with queryOrder %s a route that forwards %s fetches %s", (queryOrder, forward, asked) => {
     const rule = route({ forward, key: { query: { except: ["utm_*"] }, queryOrder } });
     expect(wholeTarget("/p?b=2&utm_x=1&a=1", rule)).toBe(asked);
   });
@@ -98,7 +98,7 @@ describe("the query follows the route's rules", () => {
 describe("the key", () => {
   const url = "https://h.example/a";
 
-  test("does not depend on fields that the route does not name", () => {
+  test("does not depend on headers that the route does not name", () => {
     const fields: [string, string][] = [
       ["accept", "text/html"],
       ["x-forwarded-host", "evil.example"],
@@ -189,7 +189,7 @@ describe("the key", () => {
     expect(key(url, rule, [["user-agent", "Mozilla/5.0 (Macintosh) Safari/605"]]).key).toBe(firefox);
   });
 
-  test("does not change with lifetimes, preferences or response fields", () => {
+  test("does not change with lifetimes, preferences or response headers", () => {
     const actions = { response: { set: { "X-A": "1" } }, cors: { origins: "any" } };
     const changed = route({ ttl: { edgeSeconds: 5 }, prefer: { DE: ["weur"] }, whenCutOff: "refuse", actions });
     expect(key(url, changed).key).toBe(key(url, route()).key);
@@ -355,7 +355,7 @@ describe.each([
     expect([`${value}x`, digest, `h3=${digest}`].map(textWith)).not.toContain(text);
   });
 
-  test("is found again by the fields of its variant", () => {
+  test("is found again by the headers of its variant", () => {
     expect(variantKey([name], fieldsOfVariant(variantWith(value)))).toBe(variantWith(value));
   });
 });

@@ -1,4 +1,4 @@
-// Which sources may state facts about a client, in production and locally.
+// Which sources may supply information about a client, in production and locally.
 
 import { expect, test } from "vitest";
 import { clientOf } from "../../../edge/request/client.ts";
@@ -21,7 +21,7 @@ test("in production the platform is trusted, and the client's own claim is not",
   });
 });
 
-test("locally the front door and the client's claim are trusted, and the runtime's invented facts are not", () => {
+test("locally the front door and the client's claim are trusted, and the runtime's invented information is not", () => {
   expect(clientOf({ cf, assertion: "192.0.2.1", meridianFrom: "JP", local: true })).toEqual({
     address: "192.0.2.1",
     scheme: "http",

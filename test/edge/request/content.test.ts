@@ -52,7 +52,7 @@ test("the digest is of the content, its type and its encoding", () => {
   expect(of({ ...JSON_FIELDS, accept: "*/*" }, "a")).toBe(of(JSON_FIELDS, "a"));
 });
 
-describe("the cache gets the fields of a request", () => {
+describe("the cache gets the headers of a request", () => {
   const sent = {
     ...{ authorization: "Bearer token", "content-type": "text/plain" },
     ...{ range: "bytes=0-1", "if-range": '"1"', "if-none-match": '"1"', "if-match": '"2"' },

@@ -1,4 +1,4 @@
-// Fields that are set or added for the origin, and fields that are removed before the request is evaluated.
+// Headers that are set or added for the origin, and headers that are removed before the request is evaluated.
 
 import { expect, test } from "vitest";
 import { Fields } from "../../../edge/http/fields.ts";
@@ -28,13 +28,13 @@ test.each([
   expect(send(rules)).toEqual(expected);
 });
 
-test("an unknown fact sets nothing, and removes the client's field of that name", () => {
+test("unknown client information sets nothing, and removes the client's header of that name", () => {
   const nobody: ClientFacts = { scheme: "https", host: "h.example" };
   expect(send({ set: { "X-A": { client: "country" } } }, nobody)).toEqual(["accept: */*"]);
   expect(send({ add: { "X-A": { client: "country" } } }, nobody)).toEqual(["x-a: old", "accept: */*"]);
 });
 
-test("removed fields lose all their lines, and the others stay unchanged", () => {
+test("removed headers lose all their lines, and the others stay unchanged", () => {
   const fields = Fields.from([
     ["cookie", "a=1"],
     ["accept", "x"],

@@ -1,4 +1,4 @@
-// What origins receive: for shared fills only the parts in the key and the variant, otherwise everything except fields
+// What origins receive: for shared fills only the parts in the key and the variant, otherwise everything except headers
 // that a client could forge.
 
 import fc from "fast-check";
@@ -31,7 +31,7 @@ const forward = (lines: Lines, rule: Route, changes: Partial<ForwardInput> = {})
 const named = (lines: [string, string][]): Record<string, string> => Object.fromEntries(lines);
 
 describe("on a cached route", () => {
-  test("the origin gets these fields and no others", () => {
+  test("the origin gets these headers and no others", () => {
     const request: Lines = [
       ["host", "shop.example"],
       ["accept", "text/html"],
@@ -75,7 +75,7 @@ describe("on a cached route", () => {
     expect(named(forward([], route({ mode: "bypass" })))).not.toHaveProperty("surrogate-capability");
   });
 
-  test("key fields, key cookies, variant fields and the country reach the origin if the route names them", () => {
+  test("key headers, key cookies, variant headers and the country reach the origin if the route names them", () => {
     const rule = route({
       key: { headers: ["X-Plan", "User-Agent"], cookies: ["lang"], country: true },
       variantHeaders: ["X-Device"],
@@ -120,7 +120,7 @@ describe("on a cached route", () => {
     expect(named(forward(lines, route({ mode: "bypass" })))).not.toHaveProperty("meridian-device");
   });
 
-  test("the route's own fields reach the origin, with the client facts in the key", () => {
+  test("the route's own headers reach the origin, with the client information in the key", () => {
     const set = { "X-Site": "shop", "User-Agent": "Shop", "X-Country": { client: "country" } };
     const rule = route({ key: { country: true }, actions: { request: { set, add: { "X-Site": "2" } } } });
     const seen = forward([["x-site", "forged"]], rule);
@@ -180,7 +180,7 @@ describe("poisoning through unkeyed input is impossible", () => {
         rewrite: [{ from: "/a*", to: "/shop*" }],
       },
     }),
-    // The configuration's check refuses these. If one is used all the same, the origin receives no such field.
+    // The configuration's check refuses these. If one is used all the same, the origin receives no such header.
     route({
       actions: {
         request: {
@@ -227,7 +227,7 @@ describe("poisoning through unkeyed input is impossible", () => {
     scheme: fc.constantFrom("http" as const, "https" as const),
     host: fc.constantFrom("shop.example", "shop.example", "other.example:8080"),
   });
-  // Fields that earlier responses of the URL named in `Vary`.
+  // Headers that earlier responses of the URL named in `Vary`.
   const named = fc.subarray(["accept", "accept-language", "origin", "x-original-url"]);
 
   test("two requests with equal keys and equal variants look the same to the origin, byte for byte", () => {
@@ -242,7 +242,7 @@ describe("poisoning through unkeyed input is impossible", () => {
         client,
         named,
         (rule, shared, mine, yours, me, you, selecting) => {
-          // The two requests share half of their fields, so equal keys are frequent.
+          // The two requests share half of their headers, so equal keys are frequent.
           const requests = [
             { lines: [...shared, ...mine], client: me },
             { lines: [...shared, ...yours], client: you },
@@ -286,7 +286,7 @@ describe("poisoning through unkeyed input is impossible", () => {
 describe("where everything is forwarded", () => {
   const bypass = route({ mode: "bypass" });
 
-  test("the client's own fields are forwarded, in order and with duplicates", () => {
+  test("the client's own headers are forwarded, in order and with duplicates", () => {
     const passed: Lines = [
       ["x-a", "1"],
       ["accept", "a"],
@@ -299,7 +299,7 @@ describe("where everything is forwarded", () => {
     expect(forward(passed, bypass).slice(1, 1 + passed.length)).toEqual(passed);
   });
 
-  test("if the response may be stored, selecting fields are sent in the spelling under which it is stored", () => {
+  test("if the response may be stored, selecting headers are sent in the spelling under which it is stored", () => {
     const asked: Lines = [
       ["x-a", "1"],
       ["accept-encoding", "zstd, gzip;q=0.5, br"],
@@ -366,7 +366,7 @@ describe("where everything is forwarded", () => {
     expect(seen.some(([name]) => name === "tracestate")).toBe(passes);
   });
 
-  test("the client's identity comes from trusted facts, never from its own fields", () => {
+  test("the client's identity comes from trusted information, never from its own headers", () => {
     const forged: Lines = [
       ["x-forwarded-for", "6.6.6.6"],
       ["x-forwarded-proto", "ftp"],
@@ -409,7 +409,7 @@ describe("where everything is forwarded", () => {
     expect(forward([], own).filter(([name]) => name === "x-real-ip")).toEqual([["x-real-ip", "192.0.2.7"]]);
   });
 
-  test("clients cannot send the route's own fields, in any spelling that gateways treat as equal", () => {
+  test("clients cannot send the route's own headers, in any spelling that gateways treat as equal", () => {
     const rule = route({
       mode: "bypass",
       actions: { request: { set: { "X-Client-Address": { client: "address" } } } },
@@ -504,7 +504,7 @@ describe("a request is personal", () => {
   });
 });
 
-test("a route names for a bucket what it sets, adds or has in its key, but never a visitor's field of Amazon", () => {
+test("a route names for a bucket what it sets, adds or has in its key, but never a visitor's Amazon header", () => {
   const request = { set: { "x-team": "web" }, add: { "x-amz-request-payer": "requester" } };
   const sent = ["referer", "x-amz-checksum-mode", "x-amz-request-payer", "x-other"];
   const fields = configuredFields({

@@ -53,7 +53,7 @@ describe("a server that refuses possible forgeries", () => {
     expect((await world.get(path, BROWSER)).status).toBe(400);
   });
 
-  test("answers each client in the media type that it accepts", async () => {
+  test("responds to each client in the media type that it accepts", async () => {
     const world = new TwoTiers({}, server);
     for (const accept of ["a/b", "a/b", "c/d", "c/d", "a/b"]) {
       expect((await world.get(WRITTEN, { ...CLIENT, accept })).text).toBe(accept);

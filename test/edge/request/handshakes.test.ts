@@ -18,7 +18,7 @@ const from = (client: number, protocol = "chat", key = "page"): Handshake =>
   handshakeOf(key, "https://site.test/", Fields.from([["sec-websocket-protocol", protocol]]), `192.0.2.${client}`);
 const CROWD = Array.from({ length: 100 }, (_, client) => from(client));
 
-/** The handshakes that are sent if all arrive at once. Without a status, the origin never answers. */
+/** The handshakes that are sent if all arrive at once. Without a status, the origin never responds. */
 function arrive(table: Handshakes, handshakes: readonly Handshake[], status?: number): Handshake[] {
   const sent = handshakes.filter((handshake) => table.decide(handshake, NOW) === "send");
   if (status !== undefined) for (const handshake of sent) table.answered(handshake, status, NOW);
@@ -42,12 +42,15 @@ test("once a connection has opened, no handshake waits, and pages lock nobody el
   expect([table.decide(from(0), NOW), table.decide(from(201), NOW)]).toEqual(["ordinary", "send"]);
 });
 
-test.each([200, undefined])("one client's wrong handshakes, answered with %s, leave trials for others", (status) => {
-  const table = new Handshakes();
-  const wrong = CROWD.map((_, index) => from(1, `wrong-${index}`));
-  expect(arrive(table, wrong, status)).toHaveLength(CLIENT_HANDSHAKE_ATTEMPTS);
-  expect(table.decide(from(2), NOW)).toBe("send");
-});
+test.each([200, undefined])(
+  "one client's wrong handshakes, whose responses have the status %s, leave attempts for others",
+  (status) => {
+    const table = new Handshakes();
+    const wrong = CROWD.map((_, index) => from(1, `wrong-${index}`));
+    expect(arrive(table, wrong, status)).toHaveLength(CLIENT_HANDSHAKE_ATTEMPTS);
+    expect(table.decide(from(2), NOW)).toBe("send");
+  },
+);
 
 test.each([302, 400, 401, 502])("status %d does not mark a URL as a page", (status) => {
   const table = new Handshakes();
@@ -55,7 +58,7 @@ test.each([302, 400, 401, 502])("status %d does not mark a URL as a page", (stat
   expect(table.decide(from(0), NOW)).toBe("send");
 });
 
-test("trials that are never answered expire", () => {
+test("attempts that never get a response expire", () => {
   const table = new Handshakes();
   arrive(table, CROWD);
   expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis - 1))).toBe("wait");

@@ -48,7 +48,7 @@ describe("an edge", () => {
     { safePost: "graphql" },
     { sameForAll: true },
     { images: {} },
-  ])("is answered without grants if only one side has %j", (rules) => {
+  ])("is served without grants if only one side has %j", (rules) => {
     expect(isForOtherKeys(plain, requestOf(rules))).toBe(false);
     expect(factsForSender(plain, requestOf(rules), GRANTS)).toEqual(UNGRANTED);
     expect(factsForSender(configWith(rules), requestOf({}), GRANTS)).toEqual(UNGRANTED);
@@ -75,11 +75,11 @@ describe.each([
   ["its shield", { tier: "shield" }],
   ["an earlier owner", { askedAs: "earlier-owner" }],
   ["the shard with a manifest", { askedAs: "owner", segment: { fromWhole: "any" } }],
-])("a shard that asks %s", (_, role) => {
+])("a shard that calls %s", (_, role) => {
   const copied = requestOf(KEYED, role);
   const request = withOwnKeyRules(plain, copied);
 
-  test("is answered only under its own rules, whatever its edge has", () => {
+  test("is served only under its own rules, whatever its edge has", () => {
     expect([plain, keyed].map((config) => isForOtherKeys(config, request))).toEqual([false, true]);
     expect(taken(request, factsForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
   });

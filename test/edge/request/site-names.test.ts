@@ -1,4 +1,4 @@
-// The site's name against those of its origins: in response fields, and in checks against request forgery.
+// The site's name against those of its origins: in response headers, and in checks against request forgery.
 
 import { describe, expect, test } from "vitest";
 import type { Origin, Route } from "../../../config/schema/schema.ts";
@@ -77,7 +77,7 @@ describe("a response", () => {
     expect(response({ location }, given).location).toBe(location);
   });
 
-  test("names the site in every field with URLs", () => {
+  test("names the site in every header with URLs", () => {
     const lines = (base: string): Lines => ({
       "content-location": `${base}/a`,
       refresh: `5; URL='${base}/a'`,
@@ -124,7 +124,7 @@ describe("a request", () => {
   const request = (lines: Lines, given?: Given): Lines =>
     changed(lines, (fields) => presentAsSameOrigin(fields, named({ method: "POST", ...given })));
 
-  test.each([SITE, "https://alias.test"])("from a page of %s has one name in all fields", (from) => {
+  test.each([SITE, "https://alias.test"])("from a page of %s has one name in all headers", (from) => {
     const forwarded = "for=192.0.2.1;host=www.site.test;proto=https";
     expect(request({ origin: from, referer: `${from}/a?b`, forwarded }, { origin: { host: "in.test" } })).toEqual({
       origin: "https://in.test",

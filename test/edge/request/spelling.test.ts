@@ -30,7 +30,7 @@ describe.each([
   ["a bypassed route", { mode: "bypass" }],
   ["a route with residency", { mode: "bypass", residency: ["weur"] }],
 ])("on %s", (_route, route) => {
-  test.each(SPELLINGS)("each of %j gets the origin's answer to it, shared or private", async (spellings) => {
+  test.each(SPELLINGS)("each of %j gets the origin's response to it, shared or private", async (spellings) => {
     for (const fields of [PUBLIC, { "cache-control": "private" }]) {
       const world = new TwoTiers(route, ({ path }) => ({ fields, body: path }));
       for (const target of [...spellings, ...spellings, ...spellings]) {

@@ -27,7 +27,7 @@ const ringOfShard = (shard: number, described?: RegionRing) =>
 describe("a shard", () => {
   const moving: RegionRing = { weights: [1, 1, 1, 1], before: [1, 1], shards: 4, isChanging: true };
 
-  test("of a region that a deployment has removed answers what it is still asked", () => {
+  test("of a region that a deployment has removed serves the requests that it still gets", () => {
     const ring = new OwnRing({ config, region: "oc", shard: 2 }, () => undefined);
     expect(Array.from({ length: 50 }, (_, key) => ring.otherOwner(`${key}`))).toEqual(new Array(50).fill(undefined));
   });
@@ -38,7 +38,7 @@ describe("a shard", () => {
     expect(ringOfShard(0).shards).toBe(2);
   });
 
-  test("asks the earlier owner of a key that has moved to it, and forwards one that has moved away", () => {
+  test("fetches from the earlier owner of a key that has moved to it, and forwards one that has moved away", () => {
     const owner = four.owner(moved);
     expect(ringOfShard(owner, moving).otherOwner(moved)).toBeUndefined();
     expect(ringOfShard(owner, moving).earlierOwner(moved)).toBe(1);
@@ -46,13 +46,13 @@ describe("a shard", () => {
     expect(ringOfShard(1, moving).earlierOwner(moved)).toBeUndefined();
   });
 
-  test("that gets a key before it knows the new ring asks the owner that it knows", () => {
+  test("that gets a key before it knows the new ring fetches from the owner that it knows", () => {
     expect(ringOfShard(0).earlierOwner(moved)).toBe(1);
   });
 });
 
 describe("an edge", () => {
-  test("learns the ring from an answer to a request that names another version, and then names the same", () => {
+  test("learns the ring from a response to a request that names another version, and then names the same", () => {
     const rings = new KnownRings();
     const shard = ringOfShard(0, { weights: [1, 1, 1, 1], shards: 4 });
     const before = rings.of(config, "weur").version;

@@ -41,7 +41,7 @@ test("no shard has half as many requests again as the mean, where the busiest wo
 describe("an edge", () => {
   const now = epochMillis(0);
 
-  test("asks the owner of a key, unless it was told to spread its requests", () => {
+  test("calls the owner of a key, unless it was told to spread its requests", () => {
     const edge = new SpreadKeys();
     const shardsOf = (key: string, at = now) =>
       new Set(Array.from({ length: 200 }, (_, id) => edge.shardFor("weur", ring, key, `${id}`, at)));

@@ -114,11 +114,11 @@ describe("failure", () => {
     expect(choices.at(-1)).toMatchObject({ region: "weur", reason: "fallback-unhealthy" });
   });
 
-  test("if all are considered unhealthy, all are still asked, nearest first", () => {
+  test("if all are considered unhealthy, all are still tried, nearest first", () => {
     expect(ids({ unhealthy: new Set(REGION_IDS) })).toEqual(ids({}));
   });
 
-  test("a drained region is never asked", () => {
+  test("a drained region is never called", () => {
     expect(ids({ drained: new Set(["weur"]) })).not.toContain("weur");
     expect(ids({ drained: new Set(REGION_IDS) })).toEqual([]);
   });

@@ -69,7 +69,7 @@ const SPELLINGS = [
 
 describe.each(PROTECTIONS)("a route with %s", (_, rules) => {
   const routes = [route("vip", ["/vip/*"], rules), route("rest", undefined)];
-  test.each(SPELLINGS)("answers %s", (path) => {
+  test.each(SPELLINGS)("is selected for %s", (path) => {
     expect(choose(routes, path, "as-written")).toBe(path === "/vip//a" ? "vip" : "rest");
     expect(choose(routes, path)).toBe("vip");
   });
@@ -91,7 +91,7 @@ test.each([
   "/what%3F",
   "/c%23/a",
   "/a%20b/vip",
-])("%s is answered by its own route", (path) => {
+])("%s is served by its own route", (path) => {
   for (const [, rules] of PROTECTIONS) {
     const routes = [route("vip", ["/vip/*"], rules), route("rest", undefined)];
     expect(choose(routes, path)).toBe("rest");

@@ -31,7 +31,7 @@ async function probe(health: RegionHealth, offset: number, isAlive = true): Prom
 }
 
 describe("a failed region", () => {
-  test("is avoided until it answers a probe, which it gets after the first pause", async () => {
+  test("is avoided until it responds to a probe, which it gets after the first pause", async () => {
     const health = new RegionHealth();
     expect(await probe(health, 0)).toBe(false);
     health.failed("weur", START);
@@ -66,7 +66,7 @@ describe("a failed region", () => {
     expect(await probe(health, FIRST)).toBe(true);
   });
 
-  test("is tried by one request after its probe, and the others avoid it until that one is answered", async () => {
+  test("is tried by one request after its probe, and the others avoid it until that one gets its response", async () => {
     const health = new RegionHealth();
     health.failed("weur", START);
     await probe(health, FIRST);
@@ -77,7 +77,7 @@ describe("a failed region", () => {
     expect(health.unhealthy(at(FIRST + 20)).size).toBe(0);
   });
 
-  test("that answers only probes is avoided for twice as long each time, up to the longest pause", async () => {
+  test("that responds only to probes is avoided for twice as long each time, up to the longest pause", async () => {
     const health = new RegionHealth();
     health.failed("weur", START);
     let now = 0;
@@ -165,7 +165,7 @@ describe("a slow region", () => {
     expect(await probe(health, 3_600_000)).toBe(true);
   });
 
-  test("is avoided further if the request that tries it is answered slowly, and trusted again if not", () => {
+  test("is avoided further if the request that tries it gets a slow response, and trusted again if not", () => {
     const health = new RegionHealth();
     health.answered("weur", heard(0, 20));
     const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
@@ -181,7 +181,7 @@ describe("a slow region", () => {
   });
 });
 
-test("regions are judged separately", async () => {
+test("regions are evaluated separately", async () => {
   const health = new RegionHealth();
   health.failed("weur", START);
   health.failed("oc", at(FIRST / 2));

@@ -40,13 +40,13 @@ describe("the order of regions", () => {
     expect(isolate.tripTo("weur").source).toBe("published");
   });
 
-  test("outlives a few slow answers, such as those of objects that were woken", () => {
+  test("outlives a few slow responses, such as those of objects that were woken", () => {
     const isolate = new Isolate();
     isolate.answers("weur", 900, 2000);
     expect(isolate.order()[0]).toBe("weur");
   });
 
-  test("changes when a region stays slow, and does not change back for an answer that is a little faster", () => {
+  test("changes when a region stays slow, and does not change back for a response that is a little faster", () => {
     const isolate = new Isolate();
     isolate.answers("weur", ...times(MINUTE, 120));
     expect(isolate.order()[0]).toBe("eeur");
@@ -82,7 +82,7 @@ describe("the order of regions", () => {
     expect(isolate.trips.from(amsterdam, REGIONS)[0]?.region).toBe("weur");
   });
 
-  test("never changes for answers that differ by less than the margin", () => {
+  test("never changes for responses that differ by less than the margin", () => {
     const noise = fc.array(
       fc.tuple(fc.constantFrom("weur" as const, "eeur" as const), fc.integer({ min: 30, max: 49 })),
       {
@@ -101,7 +101,7 @@ describe("the order of regions", () => {
   });
 });
 
-test("the measured round trip comes to what all answers take", () => {
+test("the measured round trip comes to what all responses take", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 400 }), (roundTrip) => {
       const isolate = new Isolate();

@@ -45,7 +45,7 @@ test.each([
   expect(shieldsToTry(["enam", "wnam", "weur", "apac", "oc"], own, 3)).toEqual(expected);
 });
 
-test("whichever regions are lost, a fill asks only shields that a change reaches before its region", () => {
+test("whichever regions are lost, a fill contacts only shields that a change reaches before its region", () => {
   const some = fc.uniqueArray(fc.constantFrom(...REGION_IDS), { minLength: 1 });
   fc.assert(
     fc.property(fc.constantFrom(...REGION_IDS), some, some, (own, shield, lost) => {

@@ -140,7 +140,7 @@ describe("segments are requested", () => {
 });
 
 test("stored segments are read in large chunks after the first, by as many bodies as have memory for that", async () => {
-  /** A body at its second segment, and the chunk sizes that it has asked for. */
+  /** A body at its second segment, and the chunk sizes that it has requested. */
   async function begun() {
     const sizes: (number | undefined)[] = [];
     const read = async (max?: number) => {

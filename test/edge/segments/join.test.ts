@@ -44,7 +44,7 @@ function site(total = TOTAL) {
   return { origin, world, begin, download, near, lose };
 }
 
-describe("a large object that a shard has answered", () => {
+describe("a large object that a shard has served", () => {
   test("comes from the data centre without the region, and counts as stored", async () => {
     const { world, near, download } = site();
     await near();
@@ -68,7 +68,7 @@ describe("a large object that a shard has answered", () => {
     expect([...world.dataCentre.records.keys()].filter((name) => /^segment \d/.test(name))).toEqual([]);
   });
 
-  test("needs only a confirmation without a lease, and asks no owner for its segments", async () => {
+  test("needs only a confirmation without a lease, and calls no owner for its segments", async () => {
     const { world, origin, near, download } = site();
     await near();
     await world.pass(SHARD_LIMITS.sentValidMillis);
@@ -130,7 +130,7 @@ describe("a large object that a shard has answered", () => {
   test.each([
     ["its own lease", 0],
     ["a confirmation", SHARD_LIMITS.sentValidMillis],
-  ])("is not released under %s if a purge completes while the store answers", async (_what, pause) => {
+  ])("is not released under %s if a purge completes while the store responds", async (_what, pause) => {
     const { world, origin, near, download } = site();
     await near();
     await world.pass(pause);

@@ -17,7 +17,7 @@ test.each([
   [{ pageSeconds: 300 }, { "accept-ranges": "bytes" }, BY_DATE, 304],
   [{ pageSeconds: 300 }, { "cache-control": "max-age=60" }, BY_DATE, 304],
   [{ defaultSeconds: 300 }, { "content-type": "application/rss+xml" }, BY_DATE, 304],
-])("under %j, a page with %j answers %j with %i", async (ttl, fields, conditions, status) => {
+])("under %j, a page with %j responds to %j with %i", async (ttl, fields, conditions, status) => {
   const cdn = new TwoTiers({ ttl }, () => ({ fields: { ...PAGE, ...fields }, body: "<p>Guest" }));
   const edge = cdn.newEdge();
   for (const _ of [1, 2, 3, 4]) await cdn.get("/", BROWSER, "GET", { edge });

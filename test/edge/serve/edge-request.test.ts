@@ -15,7 +15,7 @@ const NO_ORIGIN = {
   proxyError: "connection_refused",
 } as const;
 
-/** A visitor asks an edge whose shards all decline, as during a deployment. */
+/** A visitor sends a request to an edge whose shards all decline, as during a deployment. */
 async function declined(route, more = {}) {
   const { config, now } = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ...route }] });
   const asked = { shards: 0, origin: [] };
@@ -83,7 +83,7 @@ test.each([
   expect(asked.origin).toHaveLength(requests);
 });
 
-test.each(["GET", "POST"])("a %s probes a lost region, and does not wait for the answer", async (method) => {
+test.each(["GET", "POST"])("a %s probes a lost region, and does not wait for the response", async (method) => {
   const { config, now } = new ShardWorld({ ...CONFIG, regions: { weur: {}, enam: {} } });
   const edge = new EdgeIsolate(() => addMillis(now, millis(60_000)));
   edge.regions.health.failed("weur", now);

@@ -35,7 +35,7 @@ describe.each(FRAMEWORK_NAMES)("a %s site", (framework) => {
     }
   });
 
-  test("with its preset is answered from the cache wherever that is correct", async () => {
+  test("with its preset is served from the cache wherever that is correct", async () => {
     for (const { path, fields } of site.visits) {
       const world = new TwoTiers({ framework }, site.answer);
       await world.get(path, fields);

@@ -123,7 +123,7 @@ test("a request that has already passed through here is refused if it would wait
   expect(await textOf(await outer)).toBe("outer");
 });
 
-test("a request that has already passed through here is answered normally if no fill is in flight", async () => {
+test("a request that has already passed through here is served normally if no fill is in flight", async () => {
   const world = new ShardWorld();
   const stacked = world.send("/a", { "cdn-loop": "meridian" });
   (await world.only()).answer(200, FRESH, "page");

@@ -157,7 +157,7 @@ describe("one client's own request", () => {
     expect(new Set(await Promise.all((await Promise.all(all)).map(textOf)))).toEqual(new Set(["ours"]));
   });
 
-  test("an answer from the shield's store is not relayed after a purge that it does not cover", async () => {
+  test("a response from the shield's store is not relayed after a purge that it does not cover", async () => {
     const world = new ShardWorld();
     const asked = world.send("/a", COOKIE);
     const first = await world.only();

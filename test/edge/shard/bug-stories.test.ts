@@ -171,7 +171,7 @@ test("three hundred unrelated purges during three hundred cold requests for one 
   expect(tiers.shield.asked).toHaveLength(0);
 });
 
-/** Answers all origin requests until there are no more. At least one is expected. */
+/** Responds to all origin requests until there are no more. At least one is expected. */
 async function answerAll(tiers: TwoTiers, body: string, fields: Record<string, string>): Promise<void> {
   await tiers.settle();
   expect(tiers.shield.asked).not.toHaveLength(0);

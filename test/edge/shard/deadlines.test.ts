@@ -37,14 +37,14 @@ describe("the next tier", () => {
     expect(await textOf(await patient)).toBe("late");
   });
 
-  test("is not asked again for a client whose time is up", async () => {
+  test("is not contacted again for a client whose time is up", async () => {
     const world = new ShardWorld();
     const client = world.send("/a", {}, waiting(3_000));
     const first = await world.only();
     world.purge({ kind: "tag", tag: "a" });
     world.push();
     await world.pass(2_900);
-    // The response turns out to be purged, and by the time that the hub has answered, the client has given up.
+    // The response turns out to be purged, and by the time that the hub has responded, the client has given up.
     const hub = Promise.withResolvers<void>();
     world.hubAnswers = hub.promise;
     first.answer(200, { ...FRESH, "cache-tag": "a" }, "purged");

@@ -1,5 +1,5 @@
-// The second tier, through the shard: what a shard has stored on disk answers after a restart, and nothing does that
-// was invalidated meanwhile. `test/sim` tries this with faults of the disk at random moments.
+// The second tier, through the shard: what a shard has stored on disk is served after a restart, unless it was
+// invalidated meanwhile. `test/sim` tries this with disk faults at random moments.
 
 import { describe, expect, test, vi } from "vitest";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
@@ -23,7 +23,7 @@ import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 const FRESH = { "cache-control": "max-age=600" };
 const PREFETCH = { fill: { cookies: [] }, isPrefetch: true } as const;
 
-/** Fetches a page that the origin answers with `body`. */
+/** Fetches a page for which the origin sends `body`. */
 async function fetched(world: ShardWorld, path: string, body: string, fields = {}, asked = {}): Promise<TierResponse> {
   const answer = world.send(path, asked);
   (await world.only()).answer(200, { ...FRESH, ...fields }, body);
@@ -49,7 +49,7 @@ async function stored(world: ShardWorld, path: string, asked = {}): Promise<stri
 }
 
 describe("after a restart", () => {
-  test("rows that were written while cookies could be stored answer only if they have none", async () => {
+  test("rows that were written while cookies could be stored are served only if they have none", async () => {
     const earlier: ConfigInput = {
       ...CONFIG,
       routes: CONFIG.routes.map((route) => ({ ...route, storeSetCookie: "explicit" })),
@@ -64,7 +64,7 @@ describe("after a restart", () => {
     expect(await stored(restarted(world), "/plain")).toBe("plain");
   });
 
-  test("a page that was requested twice answers from the disk, and says so", async () => {
+  test("a page that was requested twice is served from the disk, and says so", async () => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one");
     const again = restarted(world);
@@ -77,7 +77,7 @@ describe("after a restart", () => {
     expect((await again.send("/a")).facts.cacheStatus.at(-1)).toBe("meridian-shard;hit;ttl=599");
   });
 
-  test("a prefetched page answers, although no visitor had requested it", async () => {
+  test("a prefetched page is served, although no visitor had requested it", async () => {
     const world = await new ShardWorld().busy();
     const answer = world.send("/a", {}, PREFETCH);
     (await world.only()).answer(200, FRESH, "one");
@@ -101,7 +101,7 @@ describe("after a restart", () => {
     expect(await stored(restarted(world), "/a")).toBe(text);
   });
 
-  test("a page that was requested once answers, unless its shard was busy", async () => {
+  test("a page that was requested once is served, unless its shard was busy", async () => {
     const worlds = [new ShardWorld(), await new ShardWorld().busy()];
     for (const world of worlds) await fetched(world, "/a", "one");
     expect(await Promise.all(worlds.map((world) => stored(restarted(world), "/a")))).toEqual(["one", "fetch"]);
@@ -148,7 +148,7 @@ describe("after a restart", () => {
     expect([await stored(again, "/a"), await stored(again, "/b")]).toEqual(["fetch", "two"]);
   });
 
-  test("each variant answers its own requests", async () => {
+  test("each variant serves its own requests", async () => {
     const config = { ...CONFIG, routes: [{ name: "pages", origin: "shop", variantHeaders: ["accept-language"] }] };
     const world = new ShardWorld(config);
     const vary = { vary: "accept-language" };
@@ -159,7 +159,7 @@ describe("after a restart", () => {
     expect([await of("de"), await of("en"), await of("fr")]).toEqual(["hallo", "hello", "fetch"]);
   });
 
-  test("a large object that was requested once answers from its segments, until its tag is purged", async () => {
+  test("a large object that was requested once is served from its segments, until its tag is purged", async () => {
     const film = "film ".repeat(MiB);
     const fields = { etag: '"1"', "cache-tag": "films" };
     const world = new ShardWorld();
@@ -303,7 +303,7 @@ describe("an older response does not return", () => {
 });
 
 describe("more than memory holds", () => {
-  test("answers from the disk", async () => {
+  test("is served from the disk", async () => {
     const world = new ShardWorld(CONFIG, 64 * 1024);
     const page = "x".repeat(20_000);
     const paths = ["/a", "/b", "/c", "/d", "/e"];

@@ -9,7 +9,7 @@ const HTML = { "content-type": "text/html" };
 const TTL = { pageSeconds: 300, pageStaleSeconds: 3_600 };
 const MINUTE = 60_000;
 
-/** Both tiers have stored "old" so many minutes ago. The origin now answers `next`. */
+/** Both tiers have stored "old" so many minutes ago. The origin now responds with `next`. */
 async function storedAgo(minutes: number, fields: Said["fields"] = HTML, ttl: object = TTL, next: Said = {}) {
   let said: Said = { fields, body: "<p>old" };
   const cdn = new TwoTiers({ ttl, clientCacheControl: "except-reload" }, () => said);

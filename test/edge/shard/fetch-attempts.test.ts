@@ -66,7 +66,7 @@ test("if a purge overtakes the repetition too, only a request from before it tak
   expect(await textOf(await world.send("/a"))).toBe("new");
 });
 
-/** A fill with the tag `news` has answered its request, and the end of its body is yet to come. */
+/** A fill with the tag `news` has sent its response's headers, and the end of its body is yet to come. */
 async function arrivingFill(world: ShardWorld): Promise<Pipe> {
   const first = world.send("/a");
   const body = (await world.only()).stream(200, { ...FRESH, "cache-tag": "news" });
@@ -112,7 +112,7 @@ test("a response that a purge has overtaken at the shield is not stored by a sha
   const overtaken = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
   await purgeFill(shield);
   const sent = world.send("/a");
-  // Without a body, it is complete before a waiting request can judge it.
+  // Without a body, it is complete before a waiting request can check it.
   (await world.only()).answer(204, FRESH, "", { facts: (await overtaken).facts, body: { kind: "none" } });
   (await world.only()).answer(200, FRESH, "new");
   expect(await textOf(await sent)).toBe("new");

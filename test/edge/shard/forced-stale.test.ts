@@ -8,7 +8,7 @@ const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
 const TTL = { staleIfErrorSeconds: 3_600, staleWhileRevalidateSeconds: 600, forceStaleIfError: true };
 const DOWN = { status: 503, fields: {}, body: "down" };
 
-/** An edge and both tiers have stored "old" so many seconds ago. The origin now answers `next`. */
+/** An edge and both tiers have stored "old" so many seconds ago. The origin now responds with `next`. */
 async function storedAgo(seconds: number, control: string, next: Said, ttl: object = {}, status = 200) {
   const fields = { "content-type": "text/html", "cache-control": control, "surrogate-key": "a" };
   let said: Said = { status, fields: { ...fields, etag: '"old"' }, body: "<p>old" };
@@ -34,7 +34,7 @@ describe.each(["s-maxage=60", "max-age=60, must-revalidate", "max-age=60, proxy-
   });
 
   test.each([{}, { "cache-control": "max-stale" }])(
-    "a healthy origin is asked for a client with %j",
+    "a healthy origin is contacted for a client with %j",
     async (fields) => {
       const { visit } = await storedAgo(70, control, {});
       expect(await visit(fields)).toBe("new");
@@ -64,7 +64,7 @@ test.each([
   ["soft", "s-maxage=60, stale-if-error=0", DOWN, "down"],
   ["hard", "s-maxage=60", DOWN, "down"],
 ] as const)(
-  "after a %s purge of a page with %s, an origin that answers %j shows %j",
+  "after a %s purge of a page with %s, an origin that returns %j shows %j",
   async (severity, control, next, text) => {
     const { cdn, visit } = await storedAgo(30, control, next);
     cdn.purge({ kind: "tag", tag: "a" }, severity);

@@ -174,7 +174,7 @@ describe("the result of a lookup", () => {
     ]);
   });
 
-  test("depends on the request's selecting fields", async () => {
+  test("depends on the request's selecting headers", async () => {
     const world = new ShardWorld();
     await stored(world, "/a", { vary: "accept-encoding" }, { "accept-encoding": "br" });
     const same = await inspected(world, "/a", { "accept-encoding": "br" });

@@ -1,4 +1,4 @@
-// Whether a stored or fetched response may answer a request now: purges, variants, leases.
+// Whether a stored or fetched response may serve a request now: purges, variants, leases.
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";

@@ -41,7 +41,7 @@ test("a clock that was set back ends a lease, because its age is unknown", async
 
 // Found by the simulator: a body that arrived while the shard waited for its next lease was discarded. If it was stale
 // by then, it was fetched again, three times, so short-lived pages of a slow origin ended in a 503.
-test("a body that arrived while the shard waited for a lease answers the request that fetched it", async () => {
+test("a body that arrived while the shard waited for a lease serves the request that fetched it", async () => {
   const world = new ShardWorld();
   const answer = world.send("/page");
   const asked = await world.only();

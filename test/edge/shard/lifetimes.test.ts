@@ -14,7 +14,7 @@ async function warm(world: TwoTiers): Promise<void> {
 }
 
 test.each(["public, s-maxage=1", "max-age=1, must-revalidate"])(
-  "a response with %j that takes longer than that answers all who wait, time after time",
+  "a response with %j that takes longer than that serves all who wait, time after time",
   async (control) => {
     const world = new ShardWorld();
     const answer = async (body: string): Promise<void> => {

@@ -208,7 +208,7 @@ describe("a shard that restarts while its hub is down", () => {
     expect([await tell(COMPILED), await shard.handle(COMPILED)]).toEqual([{ v: 1, version: COMPILED }, "pages"]);
   });
 
-  test("follows the hub once that answers", async () => {
+  test("follows the hub once the hub responds", async () => {
     const { shard, tell } = await restarted({ weur: "v1", enam: "v1" });
     await tell("v1");
     shard.isHubDown = false;

@@ -1,5 +1,5 @@
 // A shard from the request to the release: coalescing, purges, staleness, and the requests that a stored response
-// answers.
+// serves.
 
 import { describe, expect, test } from "vitest";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
@@ -9,7 +9,7 @@ const FRESH = { "cache-control": "max-age=60" };
 const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 
 describe("storing and coalescing", () => {
-  test("the second request is answered from the first one's entry", async () => {
+  test("the second request is served from the first one's entry", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
     (await world.only()).answer(200, FRESH, "hello");
@@ -101,7 +101,7 @@ describe("storing and coalescing", () => {
     await world.only();
   });
 
-  test("five hundred HEAD requests are all answered", async () => {
+  test("five hundred HEAD requests are all served", async () => {
     const world = new ShardWorld();
     const all = Array.from({ length: 500 }, () => world.send("/a", {}, {}, "HEAD"));
     await world.settle();
@@ -146,7 +146,7 @@ describe("storing and coalescing", () => {
     expect(await textOf(await patient)).toBe("late");
   });
 
-  test("a large body passes in little memory, at the pace of its reader", async () => {
+  test("a large body passes in little memory, at the rate of its reader", async () => {
     const world = new ShardWorld();
     const answer = world.send("/big");
     const chunk = new Uint8Array(256 * 1024);
@@ -330,7 +330,7 @@ describe("purges", () => {
     expect(world.asked).toHaveLength(0);
   });
 
-  test("a client's demand for a purge that this region cannot get is refused, not answered from older knowledge", async () => {
+  test("a client's demand for a purge that this region cannot get is refused, not served from an older purge state", async () => {
     const world = new ShardWorld();
     expect((await world.send("/a", {}, { vector: { "enam.other1": 3 } })).status).toBe(503);
   });
@@ -354,7 +354,7 @@ describe("purges", () => {
   test.each([
     ["serve", 200, "cut-off"],
     ["refuse", 503, "cut-off"],
-  ] as const)("cut off from its hub, a route that says %s answers %i", async (whenCutOff, status, detail) => {
+  ] as const)("cut off from its hub, a route that says %s returns %i", async (whenCutOff, status, detail) => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", whenCutOff }] });
     const first = world.send("/a");
     (await world.only()).answer(200, { "cache-control": "max-age=600" }, "x");
@@ -384,7 +384,7 @@ describe("stale responses", () => {
     expect(await textOf(await world.send("/a"))).toBe("new");
   });
 
-  test("a shield never answers stale to a shard", async () => {
+  test("a shield never serves a stale response to a shard", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
     (await world.only()).answer(200, SWR, "old");
@@ -426,7 +426,7 @@ describe("stale responses", () => {
   });
 });
 
-describe("what a stored response can answer", () => {
+describe("what a stored response can serve", () => {
   async function stored() {
     const world = new ShardWorld();
     const first = world.send("/a");
@@ -436,7 +436,7 @@ describe("what a stored response can answer", () => {
     return world;
   }
 
-  test("HEAD, conditions and ranges are answered from it", async () => {
+  test("HEAD, conditions and ranges are served from it", async () => {
     const world = await stored();
     const head = await world.send("/a", {}, {}, "HEAD");
     expect([head.status, head.body.kind]).toEqual([200, "none"]);
@@ -484,7 +484,7 @@ describe("what a stored response can answer", () => {
     await world.only();
   });
 
-  test("each variant is its own entry, selected by the fields in Vary", async () => {
+  test("each variant is its own entry, selected by the headers in Vary", async () => {
     const world = new ShardWorld();
     for (const language of ["en", "de"]) {
       const first = world.send("/a", { "accept-language": language });

@@ -13,7 +13,7 @@ const FAILED = {
   personal: true,
 } as const;
 
-test("a shield's own error answers all waiting requests", async () => {
+test("a shield's own error goes to all waiting requests", async () => {
   const world = new ShardWorld();
   const waiting = [world.send("/page"), world.send("/page"), world.send("/page")];
   (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { facts: FAILED });

@@ -60,7 +60,7 @@ test("a failed refresh leaves it stale, and the next request tries again", async
 test.each([
   ["must be revalidated", STRICT, {}],
   ["is at the shield", KIND, { tier: "shield" }],
-] as const)("what %s is asked for first, once for all who wait", async (_, fields, context) => {
+] as const)("what %s is fetched first, once for all who wait", async (_, fields, context) => {
   const world = await softlyPurged(fields);
   const waiting = Promise.all(Array.from({ length: 100 }, () => world.send("/a", {}, context)));
   (await world.only()).answer(200, { ...fields, etag: '"2"' }, "new");

@@ -10,7 +10,7 @@ test.each([
   ["a crawler's request still waits", { "user-agent": "ExampleBot/1.0", accept: "*/*" }, true],
   ["a guest's page still waits", navigationFields(), true],
   ["an app's call does not wait", { "user-agent": "okhttp/4.12.0", accept: "*/*" }, false],
-])("after a slow private answer, %s at the limiter", (_, fields, waits) => {
+])("after a slow private response, %s at the limiter", (_, fields, waits) => {
   const known = { markers: [{ group: GUESTS, weight: "held", isHtml: true, isConfirmed: true }] };
   expect(needsLimiter(known, { wants: "page", traits: [] }, Fields.from(Object.entries(fields)), 0)).toBe(waits);
 });

@@ -96,7 +96,7 @@ const AS_ASKED = { requests: RANGES, bytes: ASKED };
 const NOT_STRONG = ["weak", "changing weak", "a date", "none"] as const;
 
 describe("ranges of a file above 8 MiB", () => {
-  test.each(NOT_STRONG)("cost what they ask for if its validator is %s", async (validator) => {
+  test.each(NOT_STRONG)("cost what they request if its validator is %s", async (validator) => {
     for (const control of [HOUR, NO_LIFETIME])
       expect(await new FileSite(LARGE, validator, control).read()).toEqual(AS_ASKED);
   });

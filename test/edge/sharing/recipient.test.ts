@@ -1,5 +1,5 @@
-// A response reaches a second request only if it answers that request. The origins here say for whom they made each
-// response, and the clients ask through a shard and its shield.
+// A response reaches a second request only if it matches that request. The origins here say for whom they made each
+// response, and the clients' requests go through a shard and its shield.
 
 import { describe, expect, test } from "vitest";
 import type { Route } from "../../../config/schema/schema.ts";
@@ -18,14 +18,14 @@ const URL = "http://site.test/a";
 
 type Sent = Record<string, string>;
 
-/** An origin whose body is the value of one field. */
+/** An origin whose body is the value of one header. */
 const by =
   (name: string, fields: Sent) =>
   (seen: Seen): Said => ({ fields, body: seen.fields.get(name) ?? "nobody" });
 
 const routeOf = (route: object): Route => new TwoTiers(route, () => ({})).shard.config.routes[0] as Route;
 
-/** What clients get that ask at once, as status and body. */
+/** What clients get for simultaneous requests, as status and body. */
 async function atOnce(world: TwoTiers, clients: readonly (readonly [Sent, From?])[], path = "/a", method = "GET") {
   // While the shard has a lease, requests join in the order of their arrival.
   await world.get("/other");
@@ -34,7 +34,7 @@ async function atOnce(world: TwoTiers, clients: readonly (readonly [Sent, From?]
   return all.map(({ status, text }) => `${status} ${text}`.trim());
 }
 
-describe("the fields that Meridian sets for each client", () => {
+describe("the headers that Meridian sets for each client", () => {
   const ADDRESS = ["cf-connecting-ip", "forwarded", "traceparent", "true-client-ip", "x-forwarded-for", "x-real-ip"];
   const set = { "X-Land": { client: "country" }, "X-Kind": { client: "device" }, "X-Site": { client: "host" } };
   const actions = { request: { set: { ...set, "X-Constant": "1" }, add: { "X-From": { client: "address" } } } };
@@ -57,7 +57,7 @@ describe("the fields that Meridian sets for each client", () => {
     const countries = ["DE", "JP", "US"];
     const origin = by(vary.toLowerCase(), { ...PUBLIC, vary });
 
-    test.each(["/a", "/a.css"])("clients that ask for %s at once get their own responses", async (path) => {
+    test.each(["/a", "/a.css"])("clients that request %s at once get their own responses", async (path) => {
       const clients = countries.map((country) => [{ "user-agent": "curl" }, { country }] as const);
       expect(await atOnce(new TwoTiers(route, origin), clients, path)).toEqual(["200 DE", "200 JP", "200 US"]);
     });
@@ -215,7 +215,7 @@ describe("an error", () => {
       expect(await atOnce(world, clients)).toEqual([`${status} refused`, "200", "200"]);
     });
 
-    test("for one address reaches no other, even without Vary and if that client asks often", async () => {
+    test("for one address reaches no other, even without Vary and if that client sends many requests", async () => {
       const world = new TwoTiers(ALL, refusing("x-forwarded-for", "192.0.2.1", status));
       const clients = [1, 1, 1, 1, 2, 3].map((host) => [{}, from(host)] as const);
       expect((await atOnce(world, clients)).slice(3)).toEqual([`${status} refused`, "200", "200"]);

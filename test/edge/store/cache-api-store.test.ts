@@ -150,7 +150,7 @@ describe("a broken Cache API", () => {
     expect([await read, outcomes, state.held]).toEqual([undefined, ["late"], 0]);
   });
 
-  it("is left alone after repeated failures, until a trial succeeds", async () => {
+  it("is left alone after repeated failures, until a trial request succeeds", async () => {
     const { request, cache, state } = dataCentre();
     await request().put("a", RECORD, HOUR);
     const { match } = cache;

@@ -40,7 +40,7 @@ test("a shard's totals match its items, whatever was added, removed, replaced or
   );
 });
 
-test("a changed Vary deletes the variants that were selected by other fields", () => {
+test("a changed Vary deletes the variants that were selected by other headers", () => {
   const store = new EntryStore(bytes(1_024 * KiB));
   store.put({ ...PLACE, vary: [], variant: "" }, entry(10));
   store.put({ ...PLACE, vary: ["accept"], variant: "accept:a\n" }, entry(10));

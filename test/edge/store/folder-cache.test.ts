@@ -24,7 +24,7 @@ function folder() {
 }
 
 describe("the local run's store", () => {
-  it("answers a miss without a call", async () => {
+  it("reports a miss without a call", async () => {
     const { get, state } = folder();
     expect([await get("a"), state.calls]).toEqual([undefined, 0]);
   });

@@ -53,7 +53,7 @@ describe("a stored response", () => {
     ["a range under a tag that holds", { range: "bytes=0-0", "if-range": '"v1"' }, 206, "0"],
     ["a range under a tag that does not hold", { range: "bytes=0-0", "if-range": '"v2"' }, 200, "0123456789"],
     ["a range that is none", { range: "lines=1-2" }, 200, "0123456789"],
-  ] as const)("answers %s", (_what, fields, status, text) => {
+  ] as const)("serves %s", (_what, fields, status, text) => {
     expect(answer("GET", fields)).toMatchObject({ status, text });
   });
 
@@ -63,7 +63,7 @@ describe("a stored response", () => {
     expect(answer("GET", { range: "bytes=10-" }).fields.get("content-range")).toBe("bytes */10");
   });
 
-  test("answers HEAD without a body, with the length for GET, and ignores its range", () => {
+  test("serves HEAD without a body, with the length for GET, and ignores its range", () => {
     const head = answer("HEAD", { range: "bytes=2-4" });
     expect([head.status, head.text, head.fields.get("content-length")]).toEqual([200, "none", "10"]);
   });

@@ -1,4 +1,4 @@
-// What nodes of releases up to 0.15.0 send is read as the typed facts and messages of today.
+// What nodes of releases up to 0.15.0 send is read as the typed metadata and messages of today.
 
 import { expect, test } from "vitest";
 import { forgetOf } from "../../../edge/changes/invalidation.ts";
@@ -18,7 +18,7 @@ test("an error that a stale response has replaced is none", () => {
   expect(facts("shard", "meridian-shield;fwd=miss;detail=held-back", "meridian-shard;hit").failure).toBeUndefined();
 });
 
-test("only the answering tier says that a response is too large", () => {
+test("only the responding tier says that a response is too large", () => {
   const tooLarge = "meridian-shield;fwd=uri-miss;detail=too-large";
   expect(facts("origin", tooLarge).isTooLarge).toBe(true);
   expect(facts("origin", tooLarge, "meridian-shard;fwd=uri-miss;stored").isTooLarge).toBeUndefined();

@@ -1,4 +1,4 @@
-// Fields in messages to the platform, and bodies from it.
+// Headers in messages to the platform, and bodies from it.
 
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
@@ -16,7 +16,7 @@ import {
 } from "../../../edge/tier/message.worker.ts";
 import type { RequestContext, ResponseFacts } from "../../../edge/tier/wire.ts";
 
-test.each(["constructor", "__proto__", "toString", "x-plain"])("a field named %s arrives as it was sent", (name) => {
+test.each(["constructor", "__proto__", "toString", "x-plain"])("a header named %s arrives as it was sent", (name) => {
   const headers = headersOf(
     Fields.from([
       [name, "one"],

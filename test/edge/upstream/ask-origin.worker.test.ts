@@ -1,4 +1,4 @@
-// What is counted and logged when a site's first origin fails, and what a bucket is never asked.
+// What is counted and logged when a site's first origin fails, and which requests a bucket never gets.
 
 import { expect, test, vi } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";
@@ -22,7 +22,7 @@ const REQUEST: UpstreamRequest = {
   },
 };
 
-/** The answer of a site whose origin `a` is down and whose backup `b` is up or not, and the counted failovers. */
+/** The response of a site whose origin `a` is down and whose backup `b` is up or not, and the counted failovers. */
 async function askSite(backup: "up" | "down") {
   const validation = validate({
     origins: { a: { url: "http://a.test", backups: ["b"] }, b: { url: "http://b.test" } },
@@ -62,7 +62,7 @@ async function askSite(backup: "up" | "down") {
   return { answer: answer.kind, logged, failovers: counters.filter(([name]) => name.includes("failovers")).length };
 }
 
-test("a failover is reported if another origin has answered, and not if all have failed", async () => {
+test("a failover is reported if another origin has responded, and not if all have failed", async () => {
   expect(await askSite("up")).toEqual({ answer: "answer", logged: 1, failovers: 1 });
   expect(await askSite("down")).toEqual({ answer: "failure", logged: 0, failovers: 0 });
 });

@@ -1,6 +1,6 @@
-// After a purge of everything, the most requested pages return first: the shard counts requests, and the limiter in front
-// of the origin orders its queue by them. Shard and limiter are production code. The origin answers by hand, one request
-// at a time.
+// After a purge of everything, the most requested pages return first: the shard counts requests, and the limiter in
+// front of the origin orders its queue by them. Shard and limiter are production code. The origin responds under the
+// test's control, one request at a time.
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
@@ -31,7 +31,7 @@ function worldBeforeLimiter(): ShardWorld {
   return world;
 }
 
-/** Answers all origin requests, one after the other, and returns their order. */
+/** Responds to all origin requests, one after the other, and returns their order. */
 async function answerAll(world: ShardWorld): Promise<string[]> {
   const order: string[] = [];
   for (await world.settle(); world.asked.length > 0; await world.settle()) {

@@ -1,4 +1,4 @@
-// The order in which a site's origins are asked: the same for equal keys, by weight over many, backups last.
+// The order in which a site's origins are tried: the same for equal keys, by weight over many, backups last.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

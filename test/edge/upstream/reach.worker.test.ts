@@ -38,7 +38,7 @@ test("a call without any time left is not sent", async () => {
   expect(calls).toBe(0);
 });
 
-describe("a living node that never answers", () => {
+describe("a living node that never responds", () => {
   /** Timers end when the test says so. */
   function callSilentNode(budgetMillis: number, probesAnswered = 1) {
     const asked: string[] = [];
@@ -91,7 +91,7 @@ describe("a living node that never answers", () => {
   });
 });
 
-test("a node that answers others is not probed, and is called unreachable once it has stopped", async () => {
+test("a node that responds to others is not probed, and is called unreachable once it has stopped", async () => {
   let probes = 0;
   const silent = () => ({
     fetch: (url: string, init?: RequestInit) => {
@@ -132,8 +132,8 @@ describe("an error that the platform describes", () => {
   });
 
   /**
-   * Calls a living node that fails with each of `errors` and then answers. Returns the result and the paths that were
-   * asked.
+   * Calls a living node that fails with each of `errors` and then responds. Returns the result and the paths that were
+   * requested.
    */
   const reached = async (init: RequestInit, ...errors: Error[]) => {
     const paths: string[] = [];
@@ -198,7 +198,7 @@ describe("the edge", () => {
     return admitted.kind === "admitted" ? edge.regions.choicesFor(admitted)[0]?.region : undefined;
   };
 
-  test("reports a storage failure if one of the regions without an answer cannot use its storage", async () => {
+  test("reports a storage failure if one of the regions without a response cannot use its storage", async () => {
     const full = { kind: "lost", storage: true } as const;
     const answer = await serve(new EdgeIsolate(now), full, { kind: "lost" }, full);
     expect(answer).toMatchObject({ kind: "refused", status: 503, code: "storage-failed" });
@@ -216,12 +216,12 @@ describe("the edge", () => {
     expect(nearest(other)).not.toBe(first);
   });
 
-  test("answers 503 if a region is overloaded, and names the region", async () => {
+  test("returns 503 if a region is overloaded, and names the region", async () => {
     const answer = await serve(new EdgeIsolate(now), { kind: "overloaded" }, { kind: "late" });
     expect(answer).toMatchObject({ status: 503, code: "region-overloaded", region: "weur" });
   });
 
-  test("asks no third region after two living ones aborted the request, and considers neither lost", async () => {
+  test("tries no third region after two living ones aborted the request, and considers neither lost", async () => {
     const broken = { kind: "refused" } as const;
     expect(await serve(new EdgeIsolate(now), broken, broken)).toMatchObject({ code: "region-broke-off", status: 502 });
     expect(await serve(new EdgeIsolate(now), broken, { kind: "late" })).toMatchObject({ code: "too-late" });
@@ -229,7 +229,7 @@ describe("the edge", () => {
     expect(await serve(new EdgeIsolate(now), lost, lost, lost)).toMatchObject({ code: "regions-lost" });
   });
 
-  test("refuses more fields than its own tiers can forward", () => {
+  test("refuses more headers than its own tiers can forward", () => {
     const field = (length: number) => Fields.from([["x", "a".repeat(length)]]);
     expect(admit(arrival(field(64 * 1024 - 5))).kind).toBe("admitted");
     expect(admit(arrival(field(64 * 1024 - 4)))).toMatchObject({ kind: "refused", status: 431 });

@@ -1,4 +1,4 @@
-// Which servers a shard and an edge in Europe ask, if the primary `us` has the replica `eu`.
+// Which servers a shard and an edge in Europe contact, if the primary `us` has the replica `eu`.
 
 import { describe, expect, test, vi } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
@@ -92,13 +92,13 @@ class Site extends ShardWorld {
     return askNearest(request, this, () => reader, inTurn);
   }
 
-  /** The servers that were asked, and the replica that answered or why the primary did. */
+  /** The servers that were contacted, and the replica that responded or why the primary did. */
   async read(request = requestWith(), reader = this.lag.readerFor(request, this.route, this.place)): Promise<string> {
     const result = await this.askServers(request, reader);
     return `${this.servers.join(" ")}: ${result.kind === "failure" ? "fails" : (result.whyPrimary ?? result.origin)}`;
   }
 
-  /** The fields that a client gets from an edge. */
+  /** The headers that a client gets from an edge. */
   async visit(method: string, fields: Record<string, string> = {}): Promise<Fields> {
     const ports = edgePorts(this.config, "weur", {
       askOrigin: (request, admitted) => this.askServers(request, edgeReader(request, admitted)),
@@ -146,7 +146,7 @@ describe("a shard", () => {
     expect(await Object.assign(new Site(), state).read(request)).toBe(expected);
   });
 
-  test("asks a backup after all replicas", async () => {
+  test("tries a backup after all replicas", async () => {
     const site = Object.assign(new Site(inputWith({ backups: ["spare"] })), { down: ["eu", "us"] });
     expect(await site.read()).toBe("eu us spare: failover");
   });
@@ -156,7 +156,7 @@ describe("a shard", () => {
     [{ kind: "tag", tag: "news" }, "eu us: purged", "eu us: fails"],
     [{ kind: "tag", tag: "other" }, "eu: eu", "eu: eu"],
   ] as const)(
-    "takes no replica's answer for a minute if the purge %j matches",
+    "takes no replica's response for a minute if the purge %j matches",
     async (scope, usual, withoutPrimary) => {
       const site = new Site();
       site.purge(scope);
@@ -206,7 +206,7 @@ describe("a shard", () => {
     expect(slot.cancel).toHaveBeenCalledTimes(cancelled);
   });
 
-  test("asks the next server for a segment only if its ETag differs", () => {
+  test("fetches a segment from the next server only if its ETag differs", () => {
     const request = requestWith({}, { segment: { etag: '"1"', total: 9 } } as Partial<RequestContext>);
     const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, fields: { etag } }));
     expect(sites.map((site) => isOtherFile(request, site.answer, site))).toEqual([false, true]);

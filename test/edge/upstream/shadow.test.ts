@@ -27,6 +27,6 @@ test("a hanging shadow takes one of a shard's six connections, and an edge has e
   expect([taken("shard"), taken("shield"), taken("edge")]).toEqual([1, 1, 4]);
 });
 
-test("a shadow without an answer has failed", () => {
+test("a shadow without a response has failed", () => {
   expect(compareStatus(200, { kind: "failure", status: 502 } as UpstreamResult)).toBe("failed");
 });

@@ -1,5 +1,5 @@
-// Requests to a node that has more of them than it can process, in virtual time: a node that answers one after the
-// other, and clients that leave after two seconds.
+// Requests to a node that has more of them than it can process, in virtual time: a node that serves one request after
+// the other, and clients that leave after two seconds.
 
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
@@ -31,7 +31,7 @@ class Node {
   }
 
   /**
-   * Sends `times` as many requests as the node can process. Returns the shares of its capacity that were answered in
+   * Sends `times` as many requests as the node can process. Returns the shares of its capacity that were served in
    * time, and refused.
    */
   load(times: number, duration: number) {
@@ -59,7 +59,7 @@ class Node {
     return { answered: count.answered / capacity, refused: count.refused / capacity };
   }
 
-  /** The node answers nothing for a while, and then everything that has queued. */
+  /** The node serves nothing for a while, and then everything that has queued. */
   pause(duration: number): void {
     this.#freeAt = this.now + duration;
   }
@@ -72,7 +72,7 @@ describe.each([1, 10])("a node with requests from %d isolates", (senders) => {
     expect(node.load(0.99, 10_000).refused).toBe(0);
   });
 
-  test.each([2, 4])("answers as many as ever in time if it gets %d times as many, after a few seconds", (times) => {
+  test.each([2, 4])("serves as many as ever in time if it gets %d times as many, after a few seconds", (times) => {
     const node = new Node(senders);
     node.load(times, 8_000);
     const { answered, refused } = node.load(times, 10_000);
@@ -130,7 +130,7 @@ test("an isolate is busy from so many requests in a second until the end of the 
   expect([1_999, 2_000].map((now) => arrivals.add(epochMillis(now)))).toEqual(["busy", "idle"]);
 });
 
-test("a node that no longer answers gets a request now and then, and all of them once it does", () => {
+test("a node that no longer responds gets a request now and then, and all of them once it does", () => {
   const shedding = new Shedding();
   for (let index = 0; index < 20; index += 1) shedding.answered(millis(3_000 + index * 100), epochMillis(index * 100));
   const admitted = (now: number) =>

@@ -16,7 +16,7 @@ let now = epochMillis(1_000_000);
 let edge: EdgeVersion;
 let version = COMPILED;
 let asked = 0;
-/** What the shard's next answer waits for. */
+/** What the shard's next response waits for. */
 let delay: Promise<unknown> | undefined;
 const inBackground: Promise<unknown>[] = [];
 
@@ -43,7 +43,7 @@ const pass = (duration: number): void => {
   now = addMillis(now, millis(duration));
 };
 
-test("an edge asks a shard before its first redirect, and again once the answer is too old", async () => {
+test("an edge consults a shard before its first redirect, and again once the response is too old", async () => {
   expect(await isOutdated()).toBe(false);
   pass(HELD / 2);
   expect(await isOutdated()).toBe(false);
@@ -54,7 +54,7 @@ test("an edge asks a shard before its first redirect, and again once the answer 
   expect(edge.config(ports).handledUnder.version).toBe("weur.a.1");
 });
 
-test("frequent redirects do not wait for the answer", async () => {
+test("frequent redirects do not wait for the response", async () => {
   await isOutdated();
   version = "weur.a.1";
   pass(HELD / 2 + 1);
@@ -64,7 +64,7 @@ test("frequent redirects do not wait for the answer", async () => {
   expect(edge.config(ports).handledUnder.version).toBe("weur.a.1");
 });
 
-test("a shard's answer confirms the version from when its request was sent", async () => {
+test("a shard's response confirms the version from when its request was sent", async () => {
   await isOutdated();
   const sentAt = now;
   pass(HELD);
@@ -86,7 +86,7 @@ test("a request that was admitted under the version before is served again", asy
 test.each([
   ["another version", "weur.a.2"],
   ["the compiled one", COMPILED],
-])("a late answer does not bring back the version before %s", async (_name, latest) => {
+])("a late response does not bring back the version before %s", async (_name, latest) => {
   const late = Promise.withResolvers<void>();
   [version, delay] = ["weur.a.1", late.promise];
   const first = edge.renew(ports);

@@ -1,4 +1,4 @@
-// Which version of the configuration an edge uses while no region answers.
+// Which version of the configuration an edge uses while no region responds.
 
 import { expect, test } from "vitest";
 import { MiB } from "../../../config/runtime/units.ts";

@@ -18,7 +18,7 @@ describe("a healthy origin that has served quick files", () => {
     [400, 300],
     [100, 2_000],
     [100, 60_000],
-  ])("answers %i requests of %i ms, for one path from one client, in three times that", async (count, work) => {
+  ])("serves %i requests of %i ms, for one path from one client, in three times that", async (count, work) => {
     const site = await afterFiles();
     site.ask(count, work);
     expect(await site.run((3 * work) / 1000)).toMatchObject({ answered: count, failed: 0, minLimit: MAX });
@@ -46,13 +46,13 @@ describe("a healthy origin that has served quick files", () => {
     expect(await site.run(30, 10, () => work)).toMatchObject({ failed: 0, maxWaiting: 0 });
   });
 
-  test("that takes seven seconds for everything gets the whole limit back after one trial", async () => {
+  test("that takes seven seconds for everything gets the whole limit back after one experiment", async () => {
     const site = await afterFiles();
     await site.run(90, 15, () => 7_000);
     expect(await site.run(60, 13, () => 7_000)).toMatchObject({ failed: 0, minLimit: MAX });
   });
 
-  test("gets the whole limit back after one trial, if more is wanted than the limit allows", async () => {
+  test("gets the whole limit back after one experiment, if more is wanted than the limit allows", async () => {
     const site = await afterFiles();
     expect(await site.run(40, 160, () => 2_000)).toMatchObject({ failed: 0, minLimit: 4 });
     expect(await site.run(30, 150, () => 2_000)).toMatchObject({ failed: 0, minLimit: MAX });
@@ -60,7 +60,7 @@ describe("a healthy origin that has served quick files", () => {
 });
 
 describe("an overloaded origin", () => {
-  /** Eight workers can answer 80 requests a second, and get 100. */
+  /** Eight workers can serve 80 requests a second, and get 100. */
   const overloaded = async (capacity = pool(8)): Promise<LoadedSite> => {
     const site = new LoadedSite(capacity);
     site.ask(200, 100);
@@ -71,7 +71,7 @@ describe("an overloaded origin", () => {
   test.each([
     ["queues requests", pool(8)],
     ["slows down with each request", thrashing(8)],
-  ])("that %s gets few at a time, and answers nearly as many as it can", async (_, capacity) => {
+  ])("that %s gets few at a time, and serves nearly as many as it can", async (_, capacity) => {
     const { atATime, answered } = await (await overloaded(capacity)).run(10, 100, () => 100);
     expect(atATime).toBeLessThan(60);
     expect(answered).toBeGreaterThan(620);
@@ -93,7 +93,7 @@ describe("an overloaded origin", () => {
   test("is not blocked by long polls that take all slots of the lowered limit", async () => {
     const site = new LoadedSite(pool(8));
     site.ask(1_500, 100);
-    // The first trial begins after ten seconds, and eight workers need nineteen for the burst.
+    // The first experiment begins after ten seconds, and eight workers need nineteen for the burst.
     expect((await site.run(11)).minLimit).toBe(4);
     await site.run(8);
     site.capacity = UNLIMITED;

@@ -22,7 +22,7 @@ function siteWith(settings = {}) {
   };
 }
 
-/** An origin with one worker that takes a second, after it has answered a burst of eight. */
+/** An origin with one worker that takes a second, after it has served a burst of eight. */
 async function behind(more = {}, status = 200) {
   const site = siteWith();
   await site.burst(8, "/shop", more);
@@ -54,7 +54,7 @@ test.each([
   expect(site.sent()).toHaveLength(6);
 });
 
-test("an adaptive limit ends after five seconds without a late answer or a queue", async () => {
+test("an adaptive limit ends after five seconds without a late response or a queue", async () => {
   const site = await behind();
   await site.world.advance(5_000);
   await site.burst(60, "/shop");
@@ -121,7 +121,7 @@ test("a few slow pages of a quiet site hold back no others", async () => {
 test.each([
   ["ends the adaptive limit that silence has caused", 0, 10, 35],
   ["frees the places of the pages that it has overtaken", 2, 0, 27],
-])("a prompt answer %s", async (_, before, after, count) => {
+])("a prompt response %s", async (_, before, after, count) => {
   const site = siteWith();
   await site.burst(24, "/shop/reports");
   await site.world.advance(6_000);

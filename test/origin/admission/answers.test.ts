@@ -1,10 +1,10 @@
-// Which of an origin's answers a shard keeps to judge its load.
+// Which of an origin's responses a shard retains to evaluate that origin's load.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { Answers } from "../../../origin/admission/answers.ts";
 
-/** Adds 600 answers, one in each `interval`. */
+/** Adds 600 responses, one in each `interval`. */
 function addSteady(answers: Answers, interval: number, took: number): Answers {
   for (let one = 1; one <= 600; one++) answers.add({ at: epochMillis(one * interval), took });
   return answers;

@@ -56,7 +56,7 @@ test("a host's quick origin does not open the reserve to its hanging one", async
   expect(open).toBe(3);
 });
 
-test("a request gives up when its patience ends, unless it has become more urgent", async () => {
+test("a request gives up when its timeout expires, unless it has become more urgent", async () => {
   const { world, connections, want } = setUp();
   await want(3, "shop", "normal");
   const lone = { priority: "normal", patience: 200 };
@@ -85,7 +85,7 @@ describe("a hook that makes several calls at once", () => {
     expect((await want(10, "shop")).open).toBe(1);
   });
 
-  test("gets all of them answered while other requests hold every other connection", async () => {
+  test("gets a response to all of them while other requests hold every other connection", async () => {
     const { world, want, calls, call } = await calling(0);
     await want(10, "shop");
     const all = Promise.all([call(), call(), call()]);

@@ -1,7 +1,8 @@
-// Random origins behind the limiters of four shards, on virtual time. Every request is a miss. After a calm minute the traffic
-// rises, or moves to the slowest endpoint, or a service behind the origin slows down. A healthy origin has a worker for
-// every request, so any wait at the limiter is Meridian's own harm. A small one gets more than it can answer, and must still
-// answer checkouts, which do not pass the limiter. There are no scouts or connections: test/cost/bad-day.node.ts has those.
+// Random origins behind the limiters of four shards, on virtual time. Every request is a miss. After a calm minute the
+// traffic rises, or moves to the slowest endpoint, or a service behind the origin slows down. A healthy origin has a
+// worker for every request, so any wait at the limiter is Meridian's own harm. A small one gets more than it can serve,
+// and must still serve checkouts, which do not pass the limiter. There are no scouts or connections:
+// test/cost/bad-day.node.ts has those.
 
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { Admission } from "../../../origin/admission/admission.ts";

@@ -69,7 +69,7 @@ describe("a conditional request", () => {
     [{ "if-none-match": '"v2"', "if-modified-since": "Mon, 05 Jan 2026 08:00:00 GMT" }, 200],
     [{ "if-modified-since": "yesterday" }, 200],
     [{}, 200],
-  ])("with %j is answered %i", (fields, status) => {
+  ])("with %j gets the status %i", (fields, status) => {
     expect(conditional(page, fields).status).toBe(status);
   });
 

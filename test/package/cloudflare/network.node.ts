@@ -26,7 +26,7 @@ import type { StandInResolver } from "./resolver.node.ts";
 const API_HOST = "api.cloudflare.test";
 /** The first byte of a TLS connection (RFC 8446 section 5.1). */
 const TLS_HANDSHAKE = 22;
-/** Cloudflare answers this path itself, on every host (its documents, "/cdn-cgi/ endpoint"). */
+/** Cloudflare serves this path itself, on every host (its documents, "/cdn-cgi/ endpoint"). */
 const TRACE_PATH = "/cdn-cgi/trace";
 const TRACE = "colo=FRA\nloc=DE\n";
 /** The body for a workers.dev host at which no Worker runs. */
@@ -55,9 +55,11 @@ export class StandInNetwork {
   objects: "idle" | "busy" | "late" = "idle";
   /** The page that the server has now. */
   page = PAGE;
-  /** What a Worker's fetch of the server gets. Cloudflare answers a refused connection with 521 ("5xx errors"). */
+  /**
+   * What a Worker's fetch of the server gets. Cloudflare responds with 521 if the connection is refused ("5xx errors").
+   */
   server: "up" | "refusing" | "hanging" | "forbidding" = "up";
-  /** Answers a Worker's fetch of the site's server instead of `page`, if it returns a response. */
+  /** Responds to a Worker's fetch of the site's server instead of `page`, if it returns a response. */
   origin: ((request: WorkerRequest) => WorkerResponse | undefined) | undefined;
   /** The limit that every request exceeds. One of objects restarts them. */
   exceeded: ExceededLimit | undefined;
@@ -338,7 +340,7 @@ function routeFor({ protocol, hostname, pathname, search }: URL, patterns: reado
   return matching.sort((one, other) => other.host - one.host || other.path - one.path)[0]?.pattern;
 }
 
-/** What the site's server answers to everything on port 443. */
+/** What the site's server returns for every request on port 443. */
 export const PAGE = "<!doctype html><title>The site</title>";
 const PAGE_FIELDS = { "content-type": "text/html", "cache-control": "public, max-age=3600" };
 

@@ -5,7 +5,7 @@
 /** The fatal alert `handshake_failure`, as from a server without a certificate for the name (RFC 8446 section 6). */
 export const HANDSHAKE_FAILURE = new Uint8Array([21, 3, 3, 0, 2, 2, 40]);
 
-/** In turn: none, so that the Worker answers, then error 1104, and then the 404 of a name without a Worker. */
+/** In turn: none, so that the Worker responds, then error 1104, and then the 404 of a name without a Worker. */
 export function spreadingResponse(turn: number, accept: string): Response | undefined {
   const respond = (status: number, type: string, body: string): Response =>
     new Response(body, { status, headers: { "content-type": type, "cf-ray": "0-FRA", server: "cloudflare" } });

@@ -17,7 +17,7 @@ const OBJECT_ERRORS = {
 /** A limit that an account has exceeded. */
 export type ExceededLimit = keyof typeof WORKER_ERRORS | keyof typeof OBJECT_ERRORS;
 
-/** Cloudflare's response in place of a Worker's, in the format that `accept` asks for. */
+/** Cloudflare's response in place of a Worker's, in the format that `accept` selects. */
 export function limitResponse(limit: ExceededLimit | undefined, accept: string): Response | undefined {
   if (limit !== "processor time" && limit !== "worker requests") return undefined;
   const { code, status, title } = WORKER_ERRORS[limit];

@@ -1,6 +1,6 @@
-// `node record.node.ts CHECKOUT NAME`: runs the release in CHECKOUT, which must be installed, and uses it through
-// its command line and API. NAME.tar.gz gets the files of its state folder as it left them, without logs and the
-// address database. A JSON file beside it gets its answers. test/scenario/upgrade.test.ts opens each pair.
+// `node record.node.ts CHECKOUT NAME`: runs the release in CHECKOUT, which must be installed, and uses it through its
+// command line and API. NAME.tar.gz gets the files of its state folder as it left them, without logs and the address
+// database. A JSON file beside it gets the release's responses. test/scenario/upgrade.test.ts opens each pair.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

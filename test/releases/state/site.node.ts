@@ -24,7 +24,7 @@ export interface Receipt {
   readonly scopes: unknown;
 }
 
-/** What a release answered before it was stopped. Optional members are absent if it lacked the feature. */
+/** What a release returned before it was stopped. Optional members are absent if it lacked the feature. */
 export interface Recorded {
   readonly stoppedAt: number;
   readonly tokens: { readonly kept: string; readonly revoked: string };
@@ -36,7 +36,7 @@ export interface Recorded {
   readonly hasDiskRows?: true;
 }
 
-/** Starts an origin that answers with `body`, and tags each response with its path. */
+/** Starts an origin that responds with `body`, and tags each response with its path. */
 export async function startOrigin(body: string): Promise<Server> {
   const server = createServer(({ url = "" }, response) => {
     const headers = { "content-type": "text/plain", "cache-control": "public, max-age=86400" };
@@ -67,7 +67,7 @@ export class Site {
     return fetch(this.control + path, { headers, ...(body && { method: "POST", body: JSON.stringify(body) }) });
   }
 
-  /** The control API's answer. Rejects unless it is a success. */
+  /** The control API's response. Rejects unless it is a success. */
   async api<Answer>(path: string, body?: object): Promise<Answer> {
     const response = await this.ask(path, body);
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);

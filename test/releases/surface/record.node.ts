@@ -1,5 +1,5 @@
 // `node record.node.ts NAME [CHECKOUT]` records a release in this folder: its public surface, and samples of what it
-// answers and prints. It runs the release with one region, from the port in PORT on. A record is never replaced.
+// returns and prints. It runs the release with one region, from the port in PORT on. A record is never replaced.
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -19,10 +19,10 @@ const HEADERS = {
   "content-encoding": "gzip",
   vary: "Accept-Encoding",
 };
-/** A browser's, and the one that the Workers ask for themselves. */
+/** A browser's, and the one that the Workers request themselves. */
 const CODINGS = ["gzip, deflate, br, zstd", "gzip"];
 
-/** For each path, the different answers among misses and hits. */
+/** For each path, the different responses among misses and hits. */
 export type Answers = Record<string, string[]>;
 
 export async function visitWorker(checkout: string, release: string): Promise<Answers> {

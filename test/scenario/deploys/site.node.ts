@@ -18,7 +18,7 @@ export const CLIENTS = {
 } as const;
 export type ClientOf = keyof typeof CLIENTS;
 
-/** What a client got. `region`: the region that answered; null if none did. */
+/** What a client got. `region`: the region that responded; null if none did. */
 export interface Visit {
   readonly status: number;
   readonly region: string | null;

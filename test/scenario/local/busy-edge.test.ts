@@ -11,7 +11,7 @@ import { REGION_REQUESTS } from "../../../control-plane/local/door/region-queue.
 
 const CLIENTS = 100;
 
-/** What the edge has to answer, clients' requests and probes, while it is busy. */
+/** What the edge has to respond to, clients' requests and probes, while it is busy. */
 const pending: ServerResponse[] = [];
 let isBusy = true;
 let received = 0;

@@ -212,7 +212,7 @@ test.each([
   ["/markdown", /^warning site Markdown: .*"Accept" to variantHeaders on the route all$/],
   ["/apache", /^warning site Vary: .*remove User-Agent from Vary.*key\.device on the route all$/],
   ["/lifeless", /warning site cache: .*sends no TTL.*ttl: \{ pageSeconds: 300,/],
-])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
+])("the problem of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
   expect(await findings(`/mended${page}`)).toBe("");
 });
@@ -228,7 +228,7 @@ test.each([
   ["/rails", /^warning site cache: .*No setting helps.*Set-Cookie for _app_session, which counts as a login/],
   ["/nginx", /^warning site compression: .*gzip_proxied any;.*$/],
   ["/limited", /warning site: .*not compared: a rate limit/],
-])("the fault of %s is named", async (page, finding) => {
+])("the problem of %s is named", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
 });
 
@@ -267,7 +267,7 @@ test("of the headers that visitors send and a refused fill lacks, the one that m
   expect(lines).toMatch(/^warning site cache: .*paths: \["\/versioned"\].*variantHeaders: \["X-Api-Version"\]/m);
 });
 
-test("an API that answers scripts in another type gets the setting, and not the advice to run the doctor", async () => {
+test("an API that responds to scripts in another type gets the setting, and not the advice to run the doctor", async () => {
   const visit = async () =>
     (await cdn.visit("/couch", undefined, { headers: { accept: "application/json" } })).headers["cache-status"];
   await expect.poll(visit, { interval: 250 }).toContain("fill-differs");
@@ -321,7 +321,7 @@ test.each([
   ["/ignoring/home", /^problem site login: .*user gets the guests' response.*Take who out of ignoreCookies/],
   ["/trusting/account", /problem site login: .*a guest gets the logged-in user's response.*storePersonal/],
   ["/about", /^warning site login: not compared .*alike with and without the cookie/],
-])("with a cookie, the fault of %s is named", async (page, finding) => {
+])("with a cookie, the problem of %s is named", async (page, finding) => {
   expect(await findings(page, [LOGIN])).toMatch(finding);
 });
 
@@ -336,7 +336,7 @@ test("a cookie's value is not reported, even if the site repeats it", async () =
   expect(lines).not.toContain("alices-secret");
 });
 
-/** The requested paths, without the one that asks for better-auth. */
+/** The requested paths, without the one that probes for better-auth. */
 const comparedPaths = (): ReadonlySet<string> => new Set(asked).difference(new Set(["/api/auth/ok"]));
 
 test("only a few links are requested, and no action or other site among them", async () => {

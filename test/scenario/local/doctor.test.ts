@@ -114,7 +114,7 @@ it("a region that was stopped is a problem, and the exit code says so", async ()
   expect(regionsIn(results)).toEqual(["region enam ok", "region weur ok", "region apac problem"]);
 });
 
-it("a control API that does not answer is a problem", async () => {
+it("a control API that does not respond is a problem", async () => {
   const { exit, results } = await doctor("--api", "http://127.0.0.1:9", "--token", "t");
   expect([exit, results.at(-1)]).toMatchObject([1, { check: "CDN", severity: "problem" }]);
   expect(results.at(-2)?.detail).toContain("nothing was compared");

@@ -10,7 +10,7 @@ import { LOCAL_LIMITS } from "../../../control-plane/local/limits.ts";
 import { REQUEST_FIELD_BYTES } from "../../../edge/request/admit.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
 
-/** The edge behind the door: it answers as the test says, and records what it receives. */
+/** The edge behind the door: it responds as the test says, and records what it receives. */
 let reply = "";
 let seen = "";
 const far = createServer((socket) => {
@@ -68,7 +68,7 @@ const answerWith = (fields: readonly string[], body = "x"): void => {
 const statusOf = (answer: string): number => Number(answer.split(" ")[1]);
 
 /**
- * Field lines with bytes above 0x7F: file names in UTF-8 and Latin-1, as applications write them, and every such byte.
+ * Header lines with bytes above 0x7F: file names in UTF-8 and Latin-1, as applications write them, and every such byte.
  */
 const LINES = [
   'Content-Disposition: attachment; filename="\xe2\x82\xac.pdf"',
@@ -77,7 +77,7 @@ const LINES = [
   `X-All: ${Array.from({ length: 128 }, (_, index) => String.fromCharCode(128 + index)).join("")}`,
 ];
 
-describe("the bytes of fields", () => {
+describe("the bytes of headers", () => {
   it.each([
     ["GET", () => port, get],
     ["POST", () => port, post],
@@ -146,7 +146,7 @@ describe("heads", () => {
     expect(seen).toContain("X-Line-063: ");
   });
 
-  it("pass with thousands of short fields", async () => {
+  it("pass with thousands of short headers", async () => {
     const lines = Array.from({ length: 5_000 }, (_, index) => `A${index}: b`);
     answerWith(lines);
     const answer = await exchange(get(lines));
@@ -166,7 +166,7 @@ describe("heads", () => {
   it.each([
     ["GET", get],
     ["POST", post],
-  ] as const)("of an answer to a %s beyond the limit become a 502 that says the limit", async (_name, ask) => {
+  ] as const)("of a response to a %s beyond the limit become a 502 that says the limit", async (_name, ask) => {
     answerWith(filler(LOCAL_LIMITS.doorAnswerHeadBytes / 1024 + 2));
     const answer = await exchange(ask([]));
     expect(statusOf(answer)).toBe(502);
@@ -222,7 +222,7 @@ describe("a request", () => {
     expect(answer).toContain("application/problem+json");
   });
 
-  it("for the server itself (OPTIONS *) is answered by the door", async () => {
+  it("for the server itself (OPTIONS *) is served by the door", async () => {
     seen = "";
     const answer = await exchange(get([], "*").replace("GET", "OPTIONS"));
     expect([statusOf(answer), seen]).toEqual([204, ""]);
@@ -234,7 +234,7 @@ describe("a request", () => {
   });
 });
 
-describe("an answer", () => {
+describe("a response", () => {
   it.each([
     ["a control character in a field", "HTTP/1.1 200 OK\r\nX-Odd: a\u0001b\r\nContent-Length: 1\r\n\r\nx"],
     ["a control character in its reason", "HTTP/1.1 200 O\u0001K\r\nContent-Length: 1\r\n\r\nx"],
@@ -260,7 +260,7 @@ describe("an upload", () => {
   });
 
   it.each(["close", "keep-alive"])(
-    "gets the answer of a target that resets its connection, and can be sent to its end (%s)",
+    "gets the response of a target that resets its connection, and can be sent to its end (%s)",
     async (connection) => {
       const refusing = createServer((socket) => {
         socket.on("error", () => socket.destroy());

@@ -100,7 +100,7 @@ describe("the front door", () => {
     expect(headers["meridian-internal-data-centre"]).toBe("PER");
   });
 
-  it("takes at least the round trip to the data centre for an answer", async () => {
+  it("takes at least the round trip to the data centre for a response", async () => {
     const before = performance.now();
     // The South Pole lies 5,200 km from the nearest: 39 ms one way by the model.
     await ask("/", "-90,0");
@@ -213,7 +213,7 @@ describe("a region", () => {
     expect(await count("apac")).toBe("1");
     const pid = cluster.region("apac").pid ?? 0;
     process.kill(pid, "SIGKILL");
-    // Another region answers, at whatever moment the request arrives.
+    // Another region responds, at whatever moment the request arrives.
     expect((await ask("/", "JP")).region).not.toBe("apac");
     await expect.poll(() => heard("lost", "region apac")).toBe(true);
     await expect.poll(() => heard("restarted", "region apac")).toBe(true);
@@ -256,7 +256,7 @@ describe("a region", () => {
 });
 
 describe("with all regions down", () => {
-  it("the front door answers with a problem", async () => {
+  it("the front door responds with a problem", async () => {
     await Promise.all(regions.map((region) => cluster.stopRegion(region)));
     const response = await fetch(`${cluster.frontDoor}/`);
     expect(response.status).toBe(503);

@@ -1,5 +1,5 @@
 // Links with real sockets: bytes arrive complete and in order, each end closes separately, and cuts work. Times are
-// only asserted from below: a delay that is too short is a fault, one that is too long is a busy machine.
+// only asserted from below: a delay that is too short is a bug, one that is too long is a busy machine.
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";

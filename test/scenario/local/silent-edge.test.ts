@@ -1,5 +1,5 @@
-// An edge that accepts connections and does not answer, like a process that hangs or waits for the processor. The front
-// door gives it up only if another edge can take the request.
+// An edge that accepts connections and does not respond, like a process that hangs or waits for the processor. The
+// front door gives it up only if another edge can take the request.
 
 import { createServer, type ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,7 +16,7 @@ import { LOCAL_LIMITS } from "../../../control-plane/local/limits.ts";
 Object.assign(LOCAL_LIMITS, { silentEdgeMillis: 3_600_000 });
 Object.assign(LIMITS, { aliveProbeAfterMillis: 10, aliveProbeTimeoutMillis: 10 });
 
-/** A door before weur, which is silent until `wake` is called, and before these other regions, which answer. */
+/** A door before weur, which is silent until `wake` is called, and before these other regions, which respond. */
 async function doorBefore(others: RegionId[], waits: Waits = "as-deployed") {
   const held: ServerResponse[] = [];
   let isAwake = false;
@@ -39,7 +39,7 @@ async function doorBefore(others: RegionId[], waits: Waits = "as-deployed") {
     silent,
     ask: async (init?: RequestInit) => (await fetch(url, init)).text(),
     received: () => held.filter(({ req }) => req.method !== "M-SEARCH").length,
-    /** Answers, long after a door that gives up would have. */
+    /** Responds, long after a door that gives up would have. */
     async wake() {
       await sleep(500);
       isAwake = true;
@@ -76,7 +76,7 @@ test.each([
   expect(new Set(await Promise.all(answers))).toEqual(new Set(["weur"]));
 });
 
-test("a GET is sent once more if the last edge closes the connection instead of answering", async () => {
+test("a GET is sent once more if the last edge closes the connection instead of responding", async () => {
   const { silent, ask, wake } = await doorBefore([]);
   await wake();
   silent.prependOnceListener("request", ({ socket }) => socket.destroy());

@@ -46,7 +46,7 @@ async function stalled(regions: string[], during: () => Promise<{ status: number
   return (await answers).map(({ status }) => status);
 }
 
-test("pages, and a form that the origin is carrying out, are answered after all regions have stalled", async () => {
+test("pages, and a form that the origin is carrying out, get their responses after all regions have stalled", async () => {
   await cdn.visit("/tea", "DE");
   const ordered = once(origin, "ordered");
   const form = cdn.visit("/order", "DE", { method: "POST", body: "tea=1" });

@@ -16,7 +16,7 @@ import edge from "../../../edge/worker.ts";
 
 export { Hub, Meter, Shard } from "../../../edge/worker.ts";
 
-// On a busy machine the isolate's nodes answer each other late. Requests that then fail would hold no memory.
+// On a busy machine the isolate's nodes respond to each other late. Requests that then fail would hold no memory.
 setWaits("endless");
 
 const copies = new EntryStore(bytes(EDGE_LIMITS.copiesBytes));

@@ -121,7 +121,7 @@ export async function startIsolate(shards: number): Promise<Isolate> {
     for await (const chunk of body) onBytes?.(chunk.byteLength);
     return statusCode;
   };
-  // The runtime answers its inspector only after the isolate's first request.
+  // The runtime responds to its inspector only after the isolate's first request.
   await get("/object/0");
   const inspector = await inspect(inspectorPort);
   const heapBytes = async (): Promise<number> => {

@@ -1,6 +1,6 @@
-// The deployed script with endless patience, which also records each request to a shard or hub, and lets one of them
-// refuse requests as an overloaded object does on the platform, or keep a change waiting. Doors:
-// `/recorded` returns and clears the record; `/overload/NAME`, `/hold/NAME` and `/relieve/NAME`.
+// The deployed script with lifted timeouts, which also records each request to a shard or hub, and lets one of them
+// refuse requests as an overloaded object does on the platform, or keep a change waiting. Doors: `/recorded` returns
+// and clears the record; `/overload/NAME`, `/hold/NAME` and `/relieve/NAME`.
 
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { bePatient } from "../../../edge/local/patience.ts";

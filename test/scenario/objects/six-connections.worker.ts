@@ -1,6 +1,6 @@
 // The deployed script under the strictest reading of the platform's limit, which workerd lacks: a shard waits for six
 // response headers at once, from origins and objects together, and further requests queue in order. `/leases` returns
-// how many answers each shard has got from its hub.
+// how many responses each shard has got from its hub.
 
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { bePatient } from "../../../edge/local/patience.ts";

@@ -1,5 +1,5 @@
 // Requests that are cached by their content, over real sockets through shard and shield: POSTs that only read, QUERY
-// requests and GraphQL. The origin counts requests and answers with what it got.
+// requests and GraphQL. The origin counts requests and responds with what it got.
 
 import { createHash, randomBytes } from "node:crypto";
 import { createServer } from "node:http";
@@ -77,7 +77,7 @@ test.each(["POST", "QUERY"])("equal contents of a %s share an entry, and differe
 test.each([
   ["QUERY", 304],
   ["POST", 200],
-])("a stored response to a %s is revalidated, with an answer %i", async (method, status) => {
+])("a stored response to a %s is revalidated, with the status %i", async (method, status) => {
   const path = `/search/again-${method}`;
   const [first, again] = [
     await send(path, "a", { method }),
@@ -87,7 +87,7 @@ test.each([
   expect(again.cacheStatus).toContain(`meridian-shield;fwd=request;fwd-status=${status}`);
 });
 
-test("the fields that say what the content means, and the method, are in the key", async () => {
+test("the headers that say what the content means, and the method, are in the key", async () => {
   const path = "/search/meaning";
   const texts = [
     await send(path, "a=1"),

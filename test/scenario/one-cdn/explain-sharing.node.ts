@@ -1,4 +1,4 @@
-// An explanation predicts how a request travels. Before each request of a sequence, `explain --live` is asked, and its
+// An explanation predicts how a request travels. Before each request of a sequence, `explain --live` is called, and its
 // prediction is compared with the `Cache-Status` that the request then gets, at the shield and in another region.
 
 import { createServer } from "node:http";
@@ -13,7 +13,7 @@ import { addSite, cdn, listen } from "./cdn.node.ts";
 
 type Sent = Record<string, string>;
 
-// A query becomes the response's fields.
+// A query becomes the response's headers.
 const origin = createServer((request, response) => {
   const fields = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
   response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=600", ...fields }).end("page");

@@ -31,7 +31,7 @@ addSite("next", { url: await listen(origin), shield: "enam" }, [
 
 const get = (region: "weur" | "apac", path: string, headers: Record<string, string>) =>
   cdn.prime(`${cdn.cluster.edges[region]}${path}`, undefined, { headers });
-test("with the preset a Next.js site's data are answered from the cache; without it, Cache-Status, explain and the metric say why not", async () => {
+test("with the preset a Next.js site's data are served from the cache; without it, Cache-Status, explain and the metric say why not", async () => {
   const fields = { rsc: "1", "next-router-state-tree": "tree" };
   for (const path of ["/told", "/plain/told"]) await get("weur", path, fields);
   expect(cacheStatusOf(await get("weur", "/told", fields))).toMatch(HIT);

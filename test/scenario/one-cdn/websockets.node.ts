@@ -53,7 +53,7 @@ test("hundreds of clients connect at once, at the URL of a stored page", async (
   expect((await cdn.visit("/both")).text).toBe("a page");
 });
 
-test("a crowd with the fields of a handshake gets the stored page", async () => {
+test("a crowd with the headers of a handshake gets the stored page", async () => {
   await cdn.prime("/page");
   pages = 0;
   expect(await crowd(200, (index) => shake("/page", `other-${index}`))).toEqual(["a page"]);

@@ -132,7 +132,7 @@ export class Book {
 
 const isOlder = (version: number, bound: Bound | undefined): boolean => bound !== undefined && version < bound.version;
 
-/** How an edge's copy has answered, if one did. */
+/** How an edge's copy has served the request, if one did. */
 function copyIn(cacheStatus: string): keyof Book["copies"] | undefined {
   if (/detail=confirmed/.test(cacheStatus)) return "confirmed";
   if (!/meridian-edge; ?hit/.test(cacheStatus)) return undefined;

@@ -58,7 +58,7 @@ export class Clients implements Load {
         purge,
         page.kind === "large" && chance.is(0.5) ? "bytes=1100000-1100200" : undefined,
       );
-      // If no region answers, requests without a pause would only slow down the machine's recovery.
+      // If no region responds, requests without a pause would only slow down the machine's recovery.
       if (status === undefined) await sleep(50);
     }
   }

@@ -50,7 +50,7 @@ export const PAGES: readonly Page[] = ROUTES.flatMap(({ name, policy }) =>
 );
 
 /**
- * Half of all requests are for these, as for front pages. Repeated requests under one lease are answered in other ways.
+ * Half of all requests are for these, as for front pages. Repeated requests under one lease are served in other ways.
  */
 export const HOT: readonly Page[] = PAGES.filter(
   ({ host, path }) => host === HOSTS[0] && path.endsWith(`/${SECTIONS[0]}/lasting`),

@@ -141,7 +141,7 @@ export class Purger {
     return this.purges.filter(isOpen);
   }
 
-  /** Accepted purges that some region's hub does not have, according to the vectors in one region's answer. */
+  /** Accepted purges that some region's hub does not have, according to the vectors in one region's response. */
   async unheld(via: RegionId, regions: readonly RegionId[]): Promise<readonly string[]> {
     const ids = [...this.accepted.keys()];
     const answer = (await this.#ask(via, "/v1/regions", undefined, 10_000)) as { regions?: RegionAnswer[] };
@@ -196,7 +196,7 @@ export class Purger {
     this.#book.complete(purge);
   }
 
-  /** Calls one region's control API. Returns an empty answer if the region cannot be reached. */
+  /** Calls one region's control API. Returns an empty response if the region cannot be reached. */
   async #ask(region: RegionId, path: string, body: unknown, timeoutMillis: number): Promise<ReceiptAnswer> {
     const { cluster } = this.#cdn;
     try {
@@ -215,7 +215,7 @@ export class Purger {
 }
 
 /**
- * If all versions have the same date, the origin may confirm an old one after a soft purge. That is not a fault of the
+ * If all versions have the same date, the origin may confirm an old one after a soft purge. That is not a bug in the
  * CDN.
  */
 const mayPurgeSoftly = (page: Page): boolean => page.kind !== "dated";

@@ -39,7 +39,7 @@ export interface SoakOutcome {
   readonly faults: Faults;
   readonly originRequests: number;
   readonly seconds: number;
-  /** Faults that remained after all links and regions had recovered. */
+  /** Problems that remained after all links and regions had recovered. */
   readonly problems: readonly string[];
 }
 
@@ -126,7 +126,7 @@ async function run(options: SoakOptions, { cdn, site, book, chances }: World): P
   return { book, purger, clients, faults, originRequests: site.requests(), seconds: seconds(), problems };
 }
 
-/** A soak shows nothing about a way of answering that no complete purge has bounded. */
+/** A soak shows nothing about a way of serving requests that no complete purge has bounded. */
 const untested = ({ copies }: Book): string[] =>
   Object.entries(copies)
     .filter(([, { bounded }]) => bounded === 0)

@@ -1,5 +1,5 @@
 // A Durable Object that opens its database as one of several releases would. The path is the release's format, and the
-// query says how its second migration ends. Every answer shows the database afterwards.
+// query says how its second migration ends. Every response shows the database afterwards.
 
 import { DurableObject } from "cloudflare:workers";
 import { migrateDatabase, type ObjectDatabase } from "../../../config/runtime/stored/migrate-database.ts";

@@ -1,7 +1,7 @@
-// Checks that a request which the origin would answer is answered, in every run and under every fault. The exceptions are
-// the rows of docs/reference/origins.md#when-no-shard-can-help. Each excuses only its own error codes.
+// Checks that a request gets a response if the origin would send one, in every run and under every fault. The
+// exceptions are the rows of docs/reference/origins.md#when-no-shard-can-help. Each excuses only its own error codes.
 // The edge's way to the origin must open nothing and flood nothing:
-// - a route with `residency` never takes it, and one that refuses when cut off takes it only if a shard has answered;
+// - a route with `residency` never takes it, and one that refuses when cut off takes it only if a shard has responded;
 // - a path with an access rule or a full waiting room stays closed;
 // - no request goes round a full limiter or an open breaker, and no cacheable page goes round an overloaded shard.
 // Assumed: a connection that has lost a request for a page, or its response, is reset within 15 seconds.

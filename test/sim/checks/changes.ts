@@ -1,8 +1,8 @@
 // Checks that a client reads its own write (docs/reference/consistency.md#changes-by-unsafe-methods):
-// - once a region and its shields have confirmed a change, the region answers no later request with an older version.
+// - once a region and its shields have confirmed a change, the region serves no later request from an older version.
 //   Under a long lease an edge may, until that ends, but no new isolate of the writer's data centre;
-// - unless the response names a delay, that holds for the client's home region, whether or not it was asked;
-//   Until the shields have the change, it depends on the log of that region's hub;
+// - unless the response names a delay, that holds for the client's home region, whether or not it was called. Until the
+//   shields have the change, it depends on the log of that region's hub;
 // - once all reports are confirmed, it holds for the region that takes over, too, and for those of replicas;
 // - a delayed change holds in every region when the faults have ended and the hubs are idle.
 
@@ -78,7 +78,7 @@ export class ChangeChecks {
 
   /**
    * A client that sent its request at `askedAt` gets these first bytes. `longLease`: in milliseconds, if an edge has
-   * answered on a route with one.
+   * served the request on a route with one.
    */
   delivered({ dataCentre, region, isNewIsolate }: Reader, askedAt: number, bytes: Uint8Array, longLease = 0): void {
     const content = this.#origin.contentOf(bytes);

@@ -1,6 +1,6 @@
 // What edges put into their data centre's store: only what an origin made for everybody from nobody's input, under a
-// name that has none either, and nothing under residency. Also counts what the tier answers, since the other checks
-// say nothing about it in a run without its hits.
+// name that has none either, and nothing under residency. Also counts what the tier serves, since the other checks say
+// nothing about it in a run without its hits.
 
 import { COLLAPSED_AT_EDGE } from "../../../edge/http/cache-status.ts";
 import type { StoreRecord } from "../../../edge/store/data-centre-store.ts";

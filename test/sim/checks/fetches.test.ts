@@ -1,5 +1,5 @@
-// When two fills at once are a finding. An edge that asks a second region can make one client's request wait at a shard
-// twice: once as its shard, and once as its shield.
+// When two fills at once are a finding. An edge that tries a second region can make one client's request wait at a
+// shard twice: once as its shard, and once as its shield.
 
 import { expect, test } from "vitest";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -14,7 +14,7 @@ import { FetchChecks } from "./fetches.ts";
 import type { ObservedShard } from "./observed.ts";
 import { PurgeChecks } from "./purges.ts";
 
-/** The findings for a second fill, whose request arrived twice and was answered so often before a private response. */
+/** The findings for a second fill, whose request arrived twice and was served so often before a private response. */
 function findingsAfter(answers: number): readonly Check[] {
   const time = new VirtualTime();
   const findings = new Findings(time, false);
@@ -37,6 +37,6 @@ test("a request that still waits for a response that cannot be shared may send a
   expect(findingsAfter(1)).toEqual([]);
 });
 
-test("a request that was answered before that response may not", () => {
+test("a request that was served before that response may not", () => {
   expect(findingsAfter(2)).toEqual(["two-fetches-at-once"]);
 });

@@ -51,7 +51,7 @@ export class HubChecks {
     this.#purges.taken(region, dots);
   }
 
-  /** A region's hub reports these purges as applied, so no shard of the region may answer without them. */
+  /** A region's hub reports these purges as applied, so no shard of the region may respond without them. */
   applied(dots: readonly Dot[], shards: readonly { readonly present: ObservedShard | undefined }[]): void {
     for (const { present } of shards) {
       if (!present?.hasLease) continue;
@@ -96,7 +96,7 @@ export class HubChecks {
       if (!text.includes(` ${id} `)) this.#findings.report("accepted-purge-lost", id);
     }
     for (const hub of hubs) this.#diskAtRest(hub, objects);
-    // A shard without requests since its last eviction has no purges, and syncs before it answers.
+    // A shard without requests since its last eviction has no purges, and syncs before it responds.
     for (const { present } of shards) if (present !== undefined) this.#shardAtRest(present, objects);
   }
 

@@ -21,7 +21,9 @@ export class LoadChecks {
   /** By the shard's name and the slot's id. */
   readonly #loans = new Map<string, { readonly shard: Life; readonly until: number }>();
 
-  /** For each shard that the origin has refused: when it first answered a request that was sent after that. */
+  /**
+   * For each shard that the origin has refused: when the origin first responded to a request that was sent after that.
+   */
   readonly #outages = new Map<Life, { until: number }>();
 
   /** When a limiter last refused a request while the share of one page, or more, was in use. */

@@ -104,8 +104,8 @@ export class PurgeChecks {
   }
 
   /**
-   * A client got a list of purges. A purge that was ever reported as complete is complete on every list. No run asks a
-   * hub for which docs/reference/consistency.md#why-it-stays-complete makes an exception.
+   * A client got a list of purges. A purge that was ever reported as complete is complete on every list. No run queries
+   * a hub for which docs/reference/consistency.md#why-it-stays-complete makes an exception.
    */
   listed(region: RegionId, receipts: readonly Pick<Receipt, "id" | "state">[]): void {
     for (const { id, state } of receipts) {

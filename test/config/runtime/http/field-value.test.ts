@@ -1,4 +1,4 @@
-// Control characters in field values, and the characters next to them.
+// Control characters in header values, and the characters next to them.
 
 import { expect, test } from "vitest";
 import { hasControl, withoutControls } from "../../../../config/runtime/http/field-value.ts";

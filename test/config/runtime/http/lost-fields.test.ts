@@ -1,4 +1,4 @@
-// What an origin says only in fields that Cloudflare keeps for its own cache.
+// What an origin says only in headers that Cloudflare keeps for its own cache.
 
 import { expect, it, test } from "vitest";
 import { type FieldLoss, lossText, lostFields } from "../../../../config/runtime/http/lost-fields.ts";
@@ -30,7 +30,7 @@ test.each<[string, Record<string, string>, boolean]>([
   expect(losses).toEqual(isLost ? [{ kind: "lifetime", example: "no-store" }] : []);
 });
 
-it("one response's other field does not save the tag of another response, and a loss is reported once", () => {
+it("one response's other header does not save the tag of another response, and a loss is reported once", () => {
   const losses = lossesIn({ "surrogate-key": "a" }, { "cache-tag": "a" }, { "cache-tag": "b" });
   expect(losses).toEqual([{ kind: "tags", example: "a" }]);
 });

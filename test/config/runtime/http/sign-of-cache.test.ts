@@ -1,4 +1,4 @@
-// The fields by which a cache in front of an origin gives itself away, and those that look similar.
+// The headers by which a cache in front of an origin gives itself away, and those that look similar.
 
 import { expect, test } from "vitest";
 import { signOfCache } from "../../../../config/runtime/http/sign-of-cache.ts";

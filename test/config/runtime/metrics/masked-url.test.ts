@@ -21,7 +21,7 @@ test.each([
   ["/unsubscribe/ann%40example.com", "/unsubscribe/…"],
   ["/invoices/5f4dcc3b5aa765d6.pdf", "/invoices/….pdf"],
   ["/reset?token=5f4dcc3b5aa765d6&lang=de", "/reset?token=…&lang=de"],
-])("%s is kept as %s", (path, kept) => {
+])("%s is recorded as %s", (path, kept) => {
   expect(maskedUrl(SITE + path)).toBe(SITE + kept);
   expect(maskedUrl(SITE + kept)).toBe(SITE + kept);
 });

@@ -62,7 +62,7 @@ test("a cause that becomes frequent later is the main one of a name that has mis
   expect(causes.reduce((sum, [, count]) => sum + count, 0)).toBe(3 * TOP_CAUSES + 20);
 });
 
-test("a name is short and in ASCII, so that it fits into a header field", () => {
+test("a name is short and in ASCII, so that it fits into a header", () => {
   const tops: Tops = {};
   addTop(tops, "tags", `${"日本"}${"a".repeat(5_000)}`, once(), 8);
   expect(Object.keys(tops.tags ?? {})).toEqual([`__${"a".repeat(TOP_NAME_CHARACTERS - 2)}`]);

@@ -11,7 +11,7 @@ const pauses = (backoff: Backoff, failures: number, random: number, retryAfterMi
     return (backoff.until - now) / 1_000;
   });
 
-test("the pause doubles up to a minute, half of it is random, and an answer makes the next one short", () => {
+test("the pause doubles up to a minute, half of it is random, and a response makes the next one short", () => {
   const backoff = new Backoff();
   expect(pauses(backoff, 6, 1)).toEqual([5, 10, 20, 40, 60, 60]);
   expect(pauses(backoff, 2_000, 0).at(-1)).toBe(30);

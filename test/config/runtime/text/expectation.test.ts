@@ -1,4 +1,4 @@
-// The wording of faults whose schema has no message of its own.
+// The wording of errors whose schema has no message of its own.
 
 import { expect, test } from "vitest";
 import * as z from "zod";
@@ -13,6 +13,6 @@ test.each<[message: string, schema: z.ZodType, value: unknown]>([
   ['must be one of "a", "b" or "none"', z.union([z.enum(["a", "b"]), z.literal("none")]), "c"],
   ['must be a date and time, such as "2026-12-01T08:00:00Z"', z.iso.datetime(), "yesterday"],
   ["at most a dozen", z.int().max(12, "at most a dozen"), 13],
-])("a fault reads: %s", (message, schema, value) => {
+])("an error reads: %s", (message, schema, value) => {
   expect(readShape(schema, value)).toMatchObject({ error: { issues: [{ message }] } });
 });

@@ -17,7 +17,7 @@ test.each([z.array(z.string()).max(3), z.string().min(2), z.object({ a: z.array(
   },
 );
 
-test("a valid value is returned, and a fault elsewhere is reported with its path", () => {
+test("a valid value is returned, and an error elsewhere is reported with its path", () => {
   const schema = z.strictObject({ a: z.array(z.string()).max(1) });
   expect(readShape(schema, { a: ["b"] })).toEqual({ success: true, data: { a: ["b"] } });
   expect(readShape(schema, { a: [1] })).toMatchObject({ success: false, error: { issues: [{ path: ["a", 0] }] } });

@@ -25,7 +25,7 @@ test("a full bucket allows its burst at once, and then says when the next reques
   expect(takeFrom(bucket, RATE, at(2)).kind).toBe("taken");
 });
 
-test("refused requests take nothing, so impatience does not lengthen the wait", () => {
+test("refused requests take nothing, so early retries do not lengthen the wait", () => {
   let bucket: Bucket = { left: 0, at: at(0) };
   for (let tenth = 1; tenth < 20; tenth++) {
     const taken = takeFrom(bucket, RATE, at(tenth / 10));

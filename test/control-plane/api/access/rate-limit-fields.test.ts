@@ -6,7 +6,7 @@ import { epochMillis } from "../../../../config/runtime/units.ts";
 import { API_REQUEST_BURST } from "../../../../control-plane/api/access/admission.worker.ts";
 import { Deployment } from "../deployment.ts";
 
-/** The parameters of the field's first members, by name. */
+/** The parameters of the header's first members, by name. */
 const membersOf = (field: string | null): Record<string, Record<string, number>> =>
   Object.fromEntries(
     (field ?? "").split(", ").map((member) => {
@@ -18,7 +18,7 @@ const membersOf = (field: string | null): Record<string, Record<string, number>>
     }),
   );
 
-test("as many requests are admitted as the first answer announces, and the next is refused with a time that suffices", async () => {
+test("as many requests are admitted as the first response announces, and the next is refused with a time that suffices", async () => {
   const world = await Deployment.start();
   const ask = () => world.request("/v1/top", { as: "read" });
   const first = await ask();

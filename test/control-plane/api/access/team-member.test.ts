@@ -101,7 +101,7 @@ test("a page of another site cannot change anything with a person's session", as
   expect((await drain({})).status).toBe(200);
 });
 
-test("while the keys cannot be fetched, the answer asks for a retry and not for another token", async () => {
+test("while the keys cannot be fetched, the response calls for a retry and not for another token", async () => {
   if (config.kind === "invalid") throw new Error(JSON.stringify(config.errors));
   const world = await Deployment.start({ config: config.config, checkToken: async () => ({ kind: "no-keys" }) });
   const { status, headers } = await world.request("/v1/top", { headers: { "cf-access-jwt-assertion": "a.b.c" } });

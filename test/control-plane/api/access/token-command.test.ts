@@ -110,7 +110,7 @@ describe("meridian token", () => {
 describe("meridian token create --print-record", () => {
   const record = (...words: string[]) => token("create", "--name", "ci", "--print-record", ...words);
 
-  it("prints a record that the API accepts, and asks nobody", async () => {
+  it("prints a record that the API accepts, and sends no request", async () => {
     const run = await record("--scopes", "purge", "--hosts", "shop.example");
     expect(parseTokens(`[${run.out}]`)).toMatchObject({ kind: "tokens", tokens: [{ hosts: ["shop.example"] }] });
     const shown = /shown only once: (\S+)/.exec(run.err)?.[1] ?? "";

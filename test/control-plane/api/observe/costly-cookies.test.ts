@@ -42,7 +42,7 @@ test.each<[Counts, string]>([
   [{ same: 1_000, cookie: 1 }, "not-compared"],
   [{ same: 1_000, "bypass-cookie": 1 }, "login"],
   [{ same: 1_000, "login-name": 1_000 }, "login"],
-])("a cookie with %j is judged as %s", (counts, verdict) => {
+])("a cookie with %j is classified as %s", (counts, verdict) => {
   expect(judged({ a: counts })).toMatchObject([{ verdict }]);
 });
 

@@ -16,7 +16,7 @@ test("a diagnosis has the hub, the meter and all shards of each region, with dis
   expect(missingSecrets).toEqual(["SHOP_KEY"]);
 });
 
-test("a node that cannot be reached has a reason in place of facts", async () => {
+test("a node that cannot be reached has a reason in place of its information", async () => {
   const world = await Deployment.start();
   world.hub("apac").mood = "down";
   const hub = (await diagnose(world)).nodes.find(({ kind, region }) => kind === "hub" && region === "apac");

@@ -1,4 +1,4 @@
-// A hit ratio is of the requests that a cache could have answered: from an edge's records, through a shard and a meter,
+// A hit ratio covers the requests that a cache could have served: from an edge's records, through a shard and a meter,
 // to the API's responses and the screens of `status` and `top`.
 
 import { expect, onTestFinished, test } from "vitest";

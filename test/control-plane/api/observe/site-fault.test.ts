@@ -13,7 +13,7 @@ const PAGES = "/a /b /c /d";
 const PRODUCTS = "/p/sony-wh1000xm5-black /p/4006381333931";
 const list = (end: string): string => Array.from({ length: 30 }, (_, index) => `/${index}${end}`).join(" ");
 
-/** Who sends a URL's request in each turn. `isGuarded`: Meridian itself answers. */
+/** Who sends a URL's request in each turn. `isGuarded`: Meridian itself responds. */
 type From = (turn: number) => SentRequest & { readonly isGuarded?: true };
 const OWNER: From = () => ({});
 const VISITORS: From = (turn) => ({ address: `198.51.100.${turn % 250}` });
@@ -64,7 +64,7 @@ test.each([
   ["the first page has never worked", [get("/", 1, 404), get("/a", 99)], FIRST],
   ["the first page of a quiet site breaks", [get("/", 900), get("/", 2, 502), 30, get("/", 1, 502), 30], FIRST],
   ["a second host's first page breaks", [get(`/ ${SECOND}/`, 9), get(`${SECOND}/`, 3, 404)], FIRST],
-])("a site has a fault when %s", (_, steps, title) => expect(faultAfter(steps)?.title).toBe(title));
+])("a site is failing when %s", (_, steps, title) => expect(faultAfter(steps)?.title).toBe(title));
 
 test.each([
   ["the first page was repaired", [get("/", 9, 502), get("/", 1)]],
@@ -83,7 +83,7 @@ test.each([
   ["a scanner tries random paths", [get("/", 5), get("/5f4dcc3b5aa765d6 /5f4dcc3b5aa765d6.html", 90, 404)]],
   ["a scanner sends another host", [get("/", 5), get("http://203.0.113.7/", 90, 404)]],
   ["only a scanner came", [get(list(""), 1, 404)]],
-])("a site has no fault when %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+])("a site is not failing when %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
 
 describe.each([401, 403, 429])("refusals with %i", (status) => {
   const visits = get(`/ ${PAGES}`, 6, 200, VISITORS);
@@ -102,7 +102,7 @@ describe.each([401, 403, 429])("refusals with %i", (status) => {
     ["one client of an API", [get("/api/a", 9, 200, VISITORS), refuse("/api/a", 99, ROBOT)]],
     ["an owner who tries a guard", [get("/", 9), refuse("/", 99, guarded(OWNER))]],
     ["a script at the owner's address", [get("/", 9), refuse("/", 99, SCRIPT)]],
-  ])("are no fault for %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+  ])("do not count as a failure for %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
 
   test.each([
     ["everybody", [visits, refuse(PAGES, 9, VISITORS)]],
@@ -113,14 +113,14 @@ describe.each([401, 403, 429])("refusals with %i", (status) => {
       [visits, 9, ...[1, 2, 3, 4, 5].map((one) => refuse(`/${one}`, 3, () => VISITORS(one)))],
     ],
     ["the origin's only visitor", [get("/", 9), refuse("/", 20, OWNER)]],
-  ])("are a fault for %s", (_, steps) => expect(faultAfter(steps)?.title).toBe(MAX));
+  ])("count as a failure for %s", (_, steps) => expect(faultAfter(steps)?.title).toBe(MAX));
 
   test("of a robot hide no outage", () => {
     expect(faultAfter([visits, get(PAGES, 3, 502), refuse("/x", 500, ROBOT)])?.title).toBe(MAX);
   });
 });
 
-test("a fault names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
+test("a failure names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
   const steps = [get("/", 10), get("/a", 5, 404), get("/b", 9, 502)];
   expect(faultAfter(steps)?.detail).toBe(
     `${SITE}/b answers 502. In the last minutes, 2 URLs of this host have failed.`,

@@ -28,7 +28,7 @@ async function* linesOf(response: Response) {
   for await (const line of jsonLines(response)) yield tailLineSchema.parse(line);
 }
 
-test("a stream shows the requests of all regions, what is omitted, and regions that stop answering", async () => {
+test("a stream shows the requests of all regions, what is omitted, and regions that stop responding", async () => {
   const world = await Deployment.start();
   world.meter("apac").reachable = false;
   const seen: unknown[] = [];
@@ -73,7 +73,7 @@ test("a region that the deployment does not have is refused", async () => {
   expect((await world.request("/v1/tail?region=weur,oc", { as: "read" })).status).toBe(400);
 });
 
-test("no meter is asked any more once the listener has disconnected", async () => {
+test("no meter is queried any more once the listener has disconnected", async () => {
   const world = await Deployment.start();
   const response = await world.request("/v1/tail", { as: "read" });
   await response.body?.cancel();

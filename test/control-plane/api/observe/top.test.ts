@@ -90,7 +90,7 @@ test("refused purges are listed with their remedy, and a limited token sees only
   ]);
 });
 
-test("the cookies of all regions are added up before they are judged, and a limited token sees none", async () => {
+test("the cookies of all regions are added up before they are classified, and a limited token sees none", async () => {
   const measured = async (world: Deployment): Promise<TopsAnswer> => {
     expect(await tops(world)).not.toHaveProperty("cookies");
     world.measure("weur", {}, { cookies: { "gone;a": counts(50, { same: 50 }), "gone;b": counts(6, { same: 6 }) } });

@@ -128,7 +128,7 @@ describe("a sitemap", () => {
   });
 });
 
-test("whatever the text, reading it ends with an answer", () => {
+test("whatever the text, reading it ends with a result", () => {
   const piece = fc.constantFrom(
     "<urlset>",
     "</urlset>",

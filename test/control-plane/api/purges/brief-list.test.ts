@@ -18,7 +18,7 @@ test("a list has all scopes unless it is requested as brief", async () => {
   ]);
 });
 
-test("a limited token is judged by the omitted scopes too, which are read only once", async () => {
+test("a limited token is checked against the omitted scopes too, which are read only once", async () => {
   const world = await Deployment.start();
   await world.purge({ urls: URLS }, "admin");
   await world.purge({ urls: [...URLS, "https://travel.example/"] }, "admin");

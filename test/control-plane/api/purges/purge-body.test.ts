@@ -1,4 +1,4 @@
-// The body of a purge: its parsing, and the location and reason of every possible fault.
+// The body of a purge: its parsing, and the location and reason of every possible error.
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
@@ -104,7 +104,7 @@ describe("an invalid body names the field", () => {
     expect(pointersOf(body)).toEqual({ code: "invalid-body", pointers });
   });
 
-  test("and lists a limited number of faults, with the total", () => {
+  test("and lists a limited number of errors, with the total", () => {
     const result = read({ urls: new Array(500).fill("x") });
     expect(result.kind === "problem" && result.problem.errors).toHaveLength(LIMITS.problemErrors);
     expect(result.kind === "problem" && result.problem.detail).toContain("and 499 more");

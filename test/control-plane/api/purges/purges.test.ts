@@ -82,7 +82,7 @@ test.each<[ReceiptState, string, number, RegExp | undefined]>([
   ["applied", "complete", 202, /timed out waiting for complete/],
   ["complete", "complete", 200, undefined],
   ["complete", "applied", 200, undefined],
-])("a purge that is %s, after waiting for %s, is answered with %i", async (state, wait, status, detail) => {
+])("a purge that is %s, after waiting for %s, gets %i", async (state, wait, status, detail) => {
   const world = await Deployment.start();
   world.hub("weur").state = state;
   const response = await world.purge({ tags: ["a"], wait });

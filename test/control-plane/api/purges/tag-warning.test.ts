@@ -15,7 +15,7 @@ async function warningsOf(answering: Promise<Response>): Promise<unknown> {
   return ((await response.json()) as { readonly warnings?: unknown }).warnings;
 }
 
-/** Replaces the answers of a region's meter about tags, and returns the questions that it gets. */
+/** Replaces the responses of a region's meter about tags, and returns the queries that it gets. */
 function answering(world: Deployment, region: (typeof REGIONS_OF_TEST)[number], answer: () => Promise<Response>) {
   const meter = world.meter(region);
   const own = meter.fetch.bind(meter);
@@ -68,7 +68,7 @@ test("a silent meter is not awaited once another one knows of tags", async () =>
   expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
 });
 
-test("a silent meter delays neither the hub's part nor, beyond its time, the answer", async () => {
+test("a silent meter delays neither the hub's part nor, beyond its time, the response", async () => {
   const time = new AbortController();
   const world = await Deployment.start({ deadline: () => time.signal });
   answering(world, "weur", never);

@@ -6,7 +6,7 @@ import { widenedWarnings } from "../../../../control-plane/api/purges/widened-wa
 import { receiptSchema } from "../../../../control-plane/api/schemas.ts";
 import { Deployment } from "../deployment.ts";
 
-test("the answer names the host that the hub has purged whole", async () => {
+test("the response names the host that the hub has purged whole", async () => {
   const world = await Deployment.start();
   const widened = [{ kind: "host", host: "shop.example" }];
   for (const hub of world.hubs.values()) {

@@ -26,7 +26,7 @@ async function started() {
   return { apply, rollBack, rollout: deployment.rollout };
 }
 
-test("a rollback after a trial has ended does not undo the good version before it", async () => {
+test("a rollback after a canary has ended does not undo the good version before it", async () => {
   const { apply, rollBack } = await started();
   const good = await apply("good", "none");
   const bad = await apply("bad", "weur");
@@ -40,7 +40,7 @@ test("a rollback after a trial has ended does not undo the good version before i
   });
 });
 
-test("a rollback to a named version ends a trial, too", async () => {
+test("a rollback to a named version ends a canary, too", async () => {
   const { apply, rollBack } = await started();
   const good = await apply("good", "none");
   await apply("bad", "weur");
@@ -49,7 +49,7 @@ test("a rollback to a named version ends a trial, too", async () => {
   expect(body.trial).toBeUndefined();
 });
 
-test("a rollback of a trial that has just passed undoes its version in all regions", async () => {
+test("a rollback of a canary that has just passed undoes its version in all regions", async () => {
   const { apply, rollBack, rollout } = await started();
   const good = await apply("good", "none");
   const bad = await apply("bad", "weur");

@@ -58,7 +58,7 @@ describe("meridian config", () => {
     });
   });
 
-  test("apply shows the trial, and fails if it was rolled back", async () => {
+  test("apply shows the canary, and fails if it was rolled back", async () => {
     const reason = "50 % of its 100 responses were errors";
     const changes = [{ at: state.changes[0].at, region: "weur", version: "0", by: "ci", reason }, ...state.changes];
     const answering: Answering = ({ method }) =>
@@ -71,7 +71,7 @@ describe("meridian config", () => {
     expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0 after the canary of ${ID} in weur: ${reason}` });
   });
 
-  test("apply says at once what to do about a trial without requests", async () => {
+  test("apply says at once what to do about a canary without requests", async () => {
     const none = { requests: 0, errorRatio: null };
     const quiet = { ...state, trial: { ...trial, counted: { region: none, others: none } } };
     const answering: Answering = ({ method }) =>
@@ -86,7 +86,7 @@ describe("meridian config", () => {
     ["a trial there if its length is given", "local", OTHER, ["--watch", "60"], undefined],
     ["a trial in a deployment without visitors", "production", OTHER, [], undefined],
     ["no trial of what is in force", "production", SETTINGS, [], "none"],
-  ])("apply asks for %s", async (_name, mode, file, options, canary) => {
+  ])("apply requests %s", async (_name, mode, file, options, canary) => {
     const bodies: Record<string, object> = {
       "/v1/health": { status: "ok", region: "weur", mode },
       "/v1/stats": { ...EXAMPLES.stats, total: { ...EXAMPLES.stats.total, requests: 0 } },
@@ -131,7 +131,7 @@ describe("meridian config", () => {
     expect(shown).toMatchObject({ exit: 1, out: expect.stringContaining("Version weur.k3f9x2.17 is not used") });
   });
 
-  test("a rollback that ends a trial succeeds, although a hub may report the trial for a moment longer", async () => {
+  test("a rollback that ends a canary succeeds, although a hub may report the canary for a moment longer", async () => {
     const answering: Answering = ({ method }) =>
       method === "POST"
         ? { status: 202, body: { ...state, version: "0", trial } }
@@ -251,7 +251,7 @@ describe("meridian config", () => {
     [["apply", fileWith({ ...SETTINGS, routes: [{ name: "a", origin: "b" }] })], ".json is not a valid configuration"],
     [["apply", fileWith(SETTINGS), "--canary", "mars"], "unknown region mars"],
     [["apply", fileWith(SETTINGS), "--urls", "x"], "--urls needs --dry-run"],
-  ])("refuses %j before it asks", async (args, message) => {
+  ])("refuses %j before it calls the API", async (args, message) => {
     const shown = await run(() => ({ status: 200, body: state }), ...args);
     expect(shown).toMatchObject({ exit: 2, err: expect.stringContaining(message) });
     expect(api.asked).toEqual([]);

@@ -8,7 +8,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { register } from "../../../../control-plane/cli/commands/observe.node.ts";
 import { runCommand } from "../run-command.ts";
 
-/** A program that answers every request with 200 at its port, and leaves its arguments and environment in a file. */
+/**
+ * A program that responds to every request with 200 at its port, and leaves its arguments and environment in a file.
+ */
 const standIn = (port: string) => `#!${process.execPath}
 const { writeFileSync } = require("node:fs");
 writeFileSync(__filename + ".seen", JSON.stringify({ args: process.argv.slice(2), env: process.env }));

@@ -193,7 +193,7 @@ describe("the request", () => {
   });
 });
 
-it("reports URLs that were answered with an error", async () => {
+it("reports URLs that got an error response", async () => {
   const run = await prefetch(
     () => told(began, { ...visited, status: 404 }, { ...ended, failed: 1 }),
     "https://h/a",
@@ -237,7 +237,7 @@ describe("the result", () => {
     expect(run).toMatchObject({ exit, err: expect.stringContaining(said) });
   });
 
-  it("is a failure if the answer breaks off", async () => {
+  it("is a failure if the response breaks off", async () => {
     const run = await prefetch(() => told(began, visited), "https://h/a", "--wait");
     expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("ended before the prefetch finished") });
   });

@@ -87,7 +87,7 @@ describe("a receipt that does not hold yet", () => {
     expect(JSON.parse(run.out)).toMatchObject({ holds: false, regions: [{ hub: "lacks it" }, { hub: "lacks it" }] });
   });
 
-  it("is one for which a hub does not answer", async () => {
+  it("is one for which a hub does not respond", async () => {
     const silent = { ...REGION_LIST, regions: REGION_LIST.regions.map(({ hub: _hub, ...region }) => region) };
     const run = await verify(answering(RECEIPT, silent), [RECEIPT.id]);
     expect(run.exit).toBe(3);

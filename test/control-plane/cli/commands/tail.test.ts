@@ -33,7 +33,7 @@ const stream = (...lines: readonly TailEvent[]) => ({
   body: lines.map((line) => `${JSON.stringify(line)}\n`).join(""),
 });
 
-it("prints aligned lines, what is not shown, and regions that do not answer", async () => {
+it("prints aligned lines, what is not shown, and regions that do not respond", async () => {
   const slow = { ...REQUEST, status: 502, outcome: "revalidated", cause: "expired", tookMillis: 1234, method: "POST" };
   const omitted: TailEvent = { kind: "omitted", region: "apac", omitted: 1_998, shown: 2 };
   const address = await api.start(() => stream(LISTENING, REQUEST, slow, { kind: "quiet" }, omitted));
@@ -53,7 +53,7 @@ it("prints aligned lines, what is not shown, and regions that do not answer", as
   ]);
 });
 
-it("says where a hit was answered", async () => {
+it("says where a hit was served", async () => {
   const address = await api.start(() => stream({ ...REQUEST, hitFrom: "edge" }, { ...REQUEST, hitFrom: "confirmed" }));
   const { out } = await runCommand(register, ["tail", "--api", address]);
   expect(out).toMatch(/JP {2}at the edge\n.*JP {2}at the edge, confirmed$/);
@@ -84,7 +84,7 @@ it("continues where a stream has ended, and stops after the given number of requ
   expect(lines.filter(({ kind }) => kind === "request")).toEqual([REQUEST, REQUEST, REQUEST]);
 });
 
-it("requests a lost stream again, and fails if the API never answered", async () => {
+it("requests a lost stream again, and fails if the API never responded", async () => {
   const ended: TailEvent = { kind: "ended", after: "end" };
   const replies = [stream(LISTENING, REQUEST, ended), "hang up", stream(LISTENING, REQUEST)] as const;
   const address = await api.start((_, count) => replies[count - 1] ?? "hang up");

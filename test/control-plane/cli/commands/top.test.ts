@@ -52,13 +52,13 @@ it("lists the busiest hosts with their hits and errors, unless there is only one
   expect(await shown()).toMatch(/BUSIEST HOSTS\n +120 +25\.0 % +3 +7 +a\.example\n\n/);
 });
 
-it("prints the answer alone with --json, and says if there is nothing to show", async () => {
+it("prints the response alone with --json, and says if there is nothing to show", async () => {
   const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? TOPS : { ...TOPS, urls: [] } }));
   expect(JSON.parse((await runCommand(register, ["top", "--json", "--api", address])).out)).toEqual(TOPS);
   expect((await runCommand(register, ["top", "--api", address])).out).toContain("There have been no requests");
 });
 
-it("cuts the lists of --json only to --rows, and exits with 0 if every region answered", async () => {
+it("cuts the lists of --json only to --rows, and exits with 0 if every region responded", async () => {
   const address = await api.start(() => ({ status: 200, body: { ...TOPS, missing: [] } }));
   const run = await runCommand(register, ["top", "--json", "--rows", "1", "--api", address]);
   expect([JSON.parse(run.out).urls, run.exit]).toEqual([TOPS.urls.slice(0, 1), 0]);

@@ -12,7 +12,7 @@ const series = {
 };
 const report = reportOf({}, { places: [{ name: "Brazil", series }] });
 
-test("the table says where hits were answered, and the summary names both times", () => {
+test("the table says where hits were served, and the summary names both times", () => {
   const text = latencyText(report, processTerminal());
   expect(text).toMatch(/warm.* edge 29, region 1/);
   expect(text).toMatch(/first.* confirmed 30/);

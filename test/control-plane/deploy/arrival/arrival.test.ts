@@ -23,7 +23,9 @@ const SAME = proxied(409, { "meridian-deployment": "same" });
 const OTHER = proxied(409, { "meridian-deployment": "other" });
 const HOST = "www.example.com";
 
-/** `answers` are those to the check, of which the last is repeated. `page` is the answer to other requests. */
+/**
+ * `answers` are the responses to the check, of which the last is repeated. `page` is the response to other requests.
+ */
 async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {}, page = proxied(200), plain = page) {
   let waited = 0;
   const [target = expect.unreachable()] = targetsOf([{ pattern: `${HOST}/*`, kind: "route" }], [], undefined);
@@ -93,7 +95,7 @@ test("a new version is awaited, but not for ever, and not where waiting cannot h
   expect((await outcome([proxied(403, { "cf-mitigated": "challenge" })])).waited).toBe(0);
 });
 
-test("a page is judged only once the regions have the version, or one has stayed silent", async () => {
+test("a page is evaluated only once the regions have the version, or one has stayed silent", async () => {
   const behind = proxied(409, { "meridian-deployment": "regions-behind" });
   const silent = proxied(409, { "meridian-deployment": "regions-silent" });
   const broken = proxied(502, { "proxy-status": "meridian;error=dns_error" });
@@ -124,7 +126,7 @@ test("a first page that exceeded its processor time before does not fail the dep
   expect(whyBroken(page, { ...page, answer: proxied(503) })).toContain("1102");
 });
 
-test("each route is asked at a URL that it matches, and a wildcard for the hosts that are known", () => {
+test("each route is checked at a URL that it matches, and a wildcard at the known hosts", () => {
   const patterns = ["http://a.org/shop/*", "*b.org/*", "*.c.org/*", "*.d.org/*"];
   const routes = patterns.map((pattern) => ({ pattern, kind: "route" }) as const);
   expect(targetsOf(routes, ["www.c.org"], "control.c.org").map(({ url, role }) => `${url} ${role}`)).toEqual([
@@ -140,12 +142,12 @@ test.each([
   ["", false],
   ["http://proxy.test:3128", false],
   ["http://127.0.0.1:3128", true],
-])("with an API on this machine and the proxy %j, whether hosts are asked is %s", (proxy, isAsked) => {
+])("with an API on this machine and the proxy %j, whether hosts are contacted is %s", (proxy, isAsked) => {
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1").stubEnv("https_proxy", proxy).stubEnv("HTTPS_PROXY", "");
   expect(arrivalPorts().ask !== undefined).toBe(isAsked);
 });
 
-test("a host is asked through the proxy, whose refusal is a fault and no exception", async () => {
+test("a host is contacted through the proxy, whose refusal is a reported failure, not an exception", async () => {
   const wanted: unknown[] = [];
   const proxy = createServer().on("connect", ({ url }, socket) => {
     wanted.push(url);

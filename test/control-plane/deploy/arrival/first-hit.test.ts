@@ -45,7 +45,7 @@ test("a redirect is followed only within the site", async () => {
 });
 
 test.each([["cut-off"], ["no-store"], [404], ["/"]])(
-  "a site that always answers %s is never said to give a hit",
+  "a site that always responds with %s is never said to give a hit",
   async (word) => {
     expect((await report({ "/": [word] })).lines).toEqual([expect.stringContaining("gave no hit")]);
   },

@@ -37,7 +37,7 @@ interface Situation {
   /** The Worker before, and its hosts. */
   readonly live?: Uploaded;
   readonly attached?: readonly string[];
-  /** The answers through Meridian to requests for a page, and to the check, for hosts that begin with `failing`. */
+  /** The responses through Meridian to requests for a page, and to the check, for hosts that begin with `failing`. */
   readonly page?: HostAnswer | ((url: URL) => HostAnswer);
   readonly check?: HostAnswer;
   readonly failing?: string;
@@ -69,7 +69,7 @@ async function deployed(situation: Situation) {
   const [steps, said]: [string[], string[]] = [[], []];
   let [now, interrupt, pending] = [0, (): void => undefined, (): void => undefined];
   let { spreading = 0 } = situation;
-  /** When each host was first asked for the version. */
+  /** When each host was first queried for the version. */
   const checkedAt = new Map<string, number>();
   let atLastPause: string[] = [];
   const step = (name: string): string | undefined => {
@@ -283,7 +283,7 @@ describe("a first deployment", () => {
     expect([outcome, last]).toEqual(["done", expect.stringMatching(new RegExp(`^Deployed, but .*${doubt}`))]);
   });
 
-  test("waits only briefly for a page that the team's own code may answer", async () => {
+  test("waits only briefly for a page that the team's own code may serve", async () => {
     const { outcome, checkedFor } = await deployed({ page: answer(200), settings: { hasOwnWorker: true } });
     expect([outcome, checkedFor]).toEqual(["done", 15_000]);
   });

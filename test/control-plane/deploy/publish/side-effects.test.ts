@@ -1,4 +1,4 @@
-// What wrangler would change unasked, for logins that can read more or less of the account.
+// What wrangler would change without asking, for logins that can read more or less of the account.
 
 import { expect, test } from "vitest";
 import type { PlatformSettings } from "../../../../config/deployment/platform-settings.ts";
@@ -17,7 +17,7 @@ const READ: AccountHosts = { ...NOTHING, lookedUp: [hostname] };
 const UNLISTED: AccountHosts = { ...READ, gaps: [{ kind: "domain", where: "anywhere", detail: "status 500" }] };
 const NO_CHANGE = { updated: [], conflicting: [] };
 
-/** An account that answers every call with `result`, or refuses it. */
+/** An account that responds to every call with `result`, or refuses it. */
 const answering = (result: object | undefined): Account => ({
   id: "1",
   call: async (_, shape) =>

@@ -32,7 +32,7 @@ test.each([
   ["process.env.KEY", ""],
   ["bindings.KEY", 'import { env as bindings } from "cloudflare:workers";'],
   ["read(env)", 'import { read } from "./guard.ts";'],
-])("code that answers with %s after %j needs the secret", async (value, before) => {
+])("code that responds with %s after %j needs the secret", async (value, before) => {
   const guard = { "guard.ts": "export const read = (all) => all.KEY;" };
   expect(await needed({ ...LOCAL, ...guard, ...answering(value, before) })).toEqual(["KEY"]);
 });
@@ -45,7 +45,7 @@ test.each([
   ["KEY + KEY", "const KEY = Math.random();"],
   ['"The KEY is wrong"', ""],
   ["meridian.fetch(request, env)", 'import meridian from "meridian/worker";'],
-])("code that answers with %s after %j needs none", async (value, before) => {
+])("code that responds with %s after %j needs none", async (value, before) => {
   const code = answering(`${value} + env.OTHER`, before);
   expect(await needed({ ...LOCAL, ".env": "OTHER=1", ...code })).toEqual(["OTHER"]);
 });

@@ -44,14 +44,14 @@ test.each([
   [3, 1, THREE],
   [5, 2, FIVE],
   [9, 4, NINE],
-])("among %i regions, a beat asks %i hubs", async (_, asked, regions) => {
+])("among %i regions, a beat queries %i hubs", async (_, asked, regions) => {
   const network = await visited(regions);
   await network.run(10 * HEARTBEAT_MILLIS + 5_000);
   expect(network.delivered.get("exchange") ?? 0).toBe(10 * asked);
   expect(network.isIdle).toBe(asked === 0);
 });
 
-test("a beat asks the nearest hubs, and the next for one that is lost", async () => {
+test("a beat queries the nearest hubs, and the next for one that is lost", async () => {
   const network = await visited(FIVE);
   const asked = new Set();
   network.delay = (from, to) => {

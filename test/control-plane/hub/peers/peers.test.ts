@@ -16,7 +16,7 @@ import { MemoryLog } from "../memory-log.ts";
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
 const SET = regionSet(REGIONS);
 
-/** The hub of `weur`. The test answers its messages to other hubs. */
+/** The hub of `weur`. The test responds to its messages to other hubs. */
 class World {
   readonly log = new MemoryLog();
   readonly sent: { readonly region: RegionId; readonly request: ExchangeRequest }[] = [];
@@ -162,7 +162,7 @@ describe("a push", () => {
     world.purge();
     world.peers.push();
     await settle();
-    // The hub joins with the first answers, and sends that as well.
+    // The hub joins with the first responses, and sends that as well.
     const withPurge = world.sent.filter(({ request }) => request.events.some(({ kind }) => kind === "purge"));
     expect(withPurge.map(({ region }) => region).sort()).toEqual(["apac", "enam"]);
     world.sent.length = 0;
@@ -195,7 +195,7 @@ describe("a push", () => {
 });
 
 describe("a message from another hub", () => {
-  test("is answered with what the sender lacks, and its events are logged before", () => {
+  test("gets a response with what the sender lacks, and its events are logged before", () => {
     const world = new World();
     const { dot } = world.purge();
     const event = {

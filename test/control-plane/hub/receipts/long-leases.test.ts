@@ -114,7 +114,7 @@ describe("a purge", () => {
     expect(await untilComplete(network)).toBeLessThan(500);
   });
 
-  test("that nobody asked for is applied as of the leases' end, although its hub permits others since", async () => {
+  test("that nobody queried is applied as of the leases' end, although its hub permits others since", async () => {
     const network = await leased();
     const { id, acceptedAt } = receiptOf(await network.purge("weur"));
     for (let visit = 0; visit < 10; visit += 1) {
@@ -262,7 +262,7 @@ describe("a hub permits long leases", () => {
     expect(await permitted(network, "apac")).toBeUndefined();
   });
 
-  test("not if a hub that knew it has lost its log before the last one answered", async () => {
+  test("not if a hub that knew it has lost its log before the last one responded", async () => {
     const regions: RegionId[] = [...THREE, "sam", "oc"];
     const network = await met(regions);
     deploy(network, LONG, ["apac"]);
@@ -307,7 +307,7 @@ describe("a hub permits long leases", () => {
 });
 
 describe("a version of the configuration", () => {
-  /** Hubs permit what a route asks for, and the difference of clocks. */
+  /** Hubs permit what a route requests, and the difference of clocks. */
   const ASKED_SECONDS = (LONG - LIMITS.dataCentreSkewMillis) / 1_000;
 
   async function apply(network: Network, edgeLeaseSeconds: number, how: Partial<VersionCommand> = {}): Promise<void> {
@@ -336,7 +336,7 @@ describe("a version of the configuration", () => {
     expect(await untilComplete(network)).toBeLessThan(500);
   });
 
-  test("on trial has long leases in that region only, and purges wait for them after it has failed", async () => {
+  test("in a canary has long leases in that region only, and purges wait for them after it has failed", async () => {
     const network = await met(THREE);
     await apply(network, ASKED_SECONDS, { trial: { region: "apac", seconds: seconds(600) } });
     expect([await permitted(network, "weur"), await permitted(network, "apac")]).toEqual([undefined, LONG]);

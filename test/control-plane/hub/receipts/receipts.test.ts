@@ -22,14 +22,14 @@ describe("a shard", () => {
     expect(shard(network, "apac", 0).purges.vector[dot.hub]).toBe(dot.counter);
   });
 
-  test("that refers to an event that does not exist still gets an answer in time", async () => {
+  test("that refers to an event that does not exist still gets a response in time", async () => {
     const network = await met(THREE);
     const before = network.now;
     await network.sync("apac", 0, { "weur.zzzz": 7 });
     expect(network.now - before).toBeLessThanOrEqual(HUB_LIMITS.wantTimeoutMillis);
   });
 
-  test("whose hub was away gets the missed purges in its first answer", async () => {
+  test("whose hub was away gets the missed purges in its first response", async () => {
     const network = await met(THREE);
     network.kill("apac");
     const dot = dotOf(receiptOf(await network.purge("weur")));
@@ -38,7 +38,7 @@ describe("a shard", () => {
     expect(shard(network, "apac", 0).purges.vector[dot.hub]).toBe(dot.counter);
   });
 
-  test("that does not answer delays `applied` until its lease expires, when the purge is complete", async () => {
+  test("that does not respond delays `applied` until its lease expires, when the purge is complete", async () => {
     const network = await met(THREE);
     await network.sync("apac", 0);
     await network.sync("apac", 1);
@@ -56,7 +56,7 @@ describe("a shard", () => {
     );
   });
 
-  test("that does not answer does not delay the report of `complete`", async () => {
+  test("that does not respond does not delay the report of `complete`", async () => {
     const network = await met(THREE);
     await network.sync("apac", 1);
     shard(network, "apac", 1).answering = false;
@@ -66,7 +66,7 @@ describe("a shard", () => {
     expect(network.now - askedAt).toBeLessThan(LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + 500);
   });
 
-  test("that is idle delays `complete` if it does not answer, because it may be fetching without a lease", async () => {
+  test("that is idle delays `complete` if it does not respond, because it may be fetching without a lease", async () => {
     const network = await met(THREE);
     shard(network, "apac", 1).answering = false;
     const { acceptedAt, completeAt } = receiptOf(await network.purge("weur", { wait: "complete" }));
@@ -88,7 +88,7 @@ describe("a shard", () => {
     { what: "in use", region: "apac", hasLease: true },
     { what: "in use", region: "weur", hasLease: true },
   ] as const)(
-    "of $region that was $what and does not answer delays a purge no longer if others follow",
+    "of $region that was $what and does not respond delays a purge no longer if others follow",
     async (each) => {
       const network = await met(THREE);
       if (each.hasLease) await network.sync(each.region, 1);
@@ -293,7 +293,7 @@ describe("a client that waits for `complete`", () => {
     },
   );
 
-  test("does not wait out a slice for a region that did not answer the last query", async () => {
+  test("does not wait out a slice for a region that did not respond to the last query", async () => {
     const network = await met(THREE);
     network.delay = () => 10;
     network.cut.add("weur>apac");

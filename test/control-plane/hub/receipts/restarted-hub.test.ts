@@ -8,7 +8,7 @@ import type { Dot } from "../../../../control-plane/purge/vector.ts";
 import { dotOf, met, receiptOf, shard, THREE } from "../hub-world.ts";
 import type { Network } from "../network.ts";
 
-/** Three regions. The shard `weur:0` has just got a lease, and then stops answering. */
+/** Three regions. The shard `weur:0` has just got a lease, and then stops responding. */
 async function withSilentShard(): Promise<Network> {
   const network = await met(THREE);
   await network.sync("weur", 0);
@@ -34,7 +34,7 @@ describe("after a restart of its hub, a purge", () => {
     expect((await weurOf(network, dot))?.appliedAt).toBeDefined();
   });
 
-  test("from just before it waits for an idle shard that does not answer", async () => {
+  test("from just before it waits for an idle shard that does not respond", async () => {
     const network = await met(THREE);
     shard(network, "weur", 0).answering = false;
     const dot = dotOf(receiptOf(await network.purge("enam")));
@@ -89,7 +89,7 @@ describe("after a restart of its hub, a purge", () => {
     network.kill("weur");
     network.start("weur");
     await network.sync("weur", 0);
-    // The isolate that got this lease cannot be asked any more.
+    // The isolate that got this lease cannot be reached any more.
     shard(network, "weur", 0).isolate = "another";
     network.site("weur").memory = memory;
     network.evict("weur");

@@ -1,4 +1,4 @@
-// Versions of the configuration spread among hubs like other decisions: no region loses one, and one region's trial
+// Versions of the configuration spread among hubs like other decisions: no region loses one, and one region's canary
 // decides for all.
 
 import { describe, expect, test } from "vitest";
@@ -114,7 +114,7 @@ describe("a version and a deployment", () => {
   const FIRST = "compiled";
   const FILES = ["0", "0", "0"];
 
-  /** Restarts hubs with these files. Nobody asks them anything. */
+  /** Restarts hubs with these files. Nobody calls them. */
   async function deploy(network: Network, compiled: string, regions = REGIONS): Promise<void> {
     for (const region of regions) {
       network.deployed.set(region, { usable: { compiled, faultOf: () => undefined } });
@@ -177,7 +177,7 @@ describe("a version and a deployment", () => {
   });
 });
 
-describe("a trial", () => {
+describe("a canary", () => {
   test("ends in its region alone if errors rise there", async () => {
     const network = await joined();
     network.counts = { weur: none, enam: good, apac: good };
@@ -283,7 +283,7 @@ describe("a trial", () => {
     expect(used(network)).toEqual([id, id, id]);
   });
 
-  test("leaves the others at their version, even if one of them last ended a trial without knowing it", async () => {
+  test("leaves the others at their version, even if one of them last ended a canary without knowing it", async () => {
     const regions = ["weur", "enam"] as const;
     const network = new Network(regions);
     await network.run(5_000);

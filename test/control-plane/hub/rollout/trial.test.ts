@@ -22,7 +22,7 @@ const counted = (requests: number, errors: number, originRequests = 0, originErr
 interface Trial {
   readonly region: RequestCounts;
   readonly others?: RequestCounts;
-  /** Counts of the region from before the trial. */
+  /** Counts of the region from before the canary. */
   readonly earlier?: RequestCounts;
   readonly after?: number;
 }
@@ -36,7 +36,7 @@ const judge = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), 
 
 const { trialRequests: enough, trialExtensions } = ROLLOUT_LIMITS;
 
-describe("a trial", () => {
+describe("a canary", () => {
   test.each<[string, Trial, string]>([
     ["passes after its time without errors", { region: counted(enough, 0) }, "passed"],
     ["continues until then", { region: counted(enough, 0), after: 59 }, "continues"],
@@ -59,7 +59,7 @@ describe("a trial", () => {
     expect(judge(trial)).toBe(verdict);
   });
 
-  test("counts what was counted since it began, by the regions that answered both times", () => {
+  test("counts what was counted since it began, by the regions that responded both times", () => {
     const before = { weur: counted(10, 1), enam: counted(20, 2) };
     const now = { weur: counted(15, 4), enam: counted(21, 2), apac: counted(500, 500) };
     expect(countsOfTrial("weur", now, before)).toEqual({ region: counted(5, 3), others: counted(1, 0) });
@@ -80,7 +80,7 @@ test("errors are statuses from 400 on, and of origins those from 500 on and fail
   expect(countsIn(counters)).toEqual(counted(10, 3, 9, 5));
 });
 
-test("a trial that fails for lack of requests says how to apply a version without one", () => {
+test("a canary that fails for lack of requests says how to apply a version without one", () => {
   const reason = expect.stringMatching(/only 0 requests.*--canary none/);
   const none = { region: counted(0, 0), others: counted(0, 0) };
   const time = { elapsed: millis(60_000 * trialExtensions), duration: seconds(60), proven: 0 };

@@ -1,4 +1,4 @@
-// The history of runs: what a line keeps, how the latest run is judged, and the file's limit.
+// The history of runs: what a line keeps, how the latest run is evaluated, and the file's limit.
 
 import { mkdtempSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Measuring by Globalping, against a fake of its API. Its answers follow the OpenAPI document, and its refusals the
+// Measuring by Globalping, against a fake of its API. Its responses follow the OpenAPI document, and its refusals the
 // server's source (jsdelivr/globalping: the schemas of measurements, and the middleware that validates).
 // No test contacts the real one.
 
@@ -49,7 +49,7 @@ function refusalOf(body: unknown): Answer | undefined {
   ];
 }
 
-/** Starts a fake API that refuses invalid measurements, and else gives these answers, the last one repeatedly. */
+/** Starts a fake API that refuses invalid measurements, and else sends these responses, the last one repeatedly. */
 async function fakeApi(...answers: Answer[]): Promise<{ api: string; asked: Asked[] }> {
   const asked: Asked[] = [];
   server = createServer(async (request, response) => {
@@ -217,7 +217,7 @@ it.each<[string, Answer[], string]>([
   expect(await measure(api)).toMatchObject({ kind: "refused", detail: expect.stringContaining(words) });
 });
 
-it("asks for results at most twice a second, and no longer than a minute", async () => {
+it("polls for results at most twice a second, and no longer than a minute", async () => {
   const { api, asked } = await fakeApi(created("slow"), measurementOf("in-progress", []));
   await measure(api);
   expect(asked.length - 1).toBe(120);

@@ -10,7 +10,7 @@ import { closeDoor, openOn } from "../../../../control-plane/local/door/door.nod
 import { createFrontDoor } from "../../../../control-plane/local/door/doors.node.ts";
 import { purgeNotices } from "../../../../control-plane/local/door/refused-purges.node.ts";
 
-/** A front door before an edge that answers only what the door itself sends. */
+/** A front door before an edge that responds only to what the door itself sends. */
 async function open() {
   const edge = createServer(
     ({ headers }, response) => headers["meridian-sent-method"] && response.writeHead(405).end(),
@@ -51,7 +51,7 @@ test.each(["BAN", "PURGEKEYS", "PURGETAGS", "URIBAN"])(
   },
 );
 
-test("a PURGE whose sender leaves without an answer is sent again, so that an edge counts it", async () => {
+test("a PURGE whose sender leaves without a response is sent again, so that an edge counts it", async () => {
   const { edge, port } = await open();
   const requests = on(edge, "request");
   const socket = connect(port, "127.0.0.1");

@@ -11,7 +11,7 @@ test.each([
   ["HTTP://one.example:8080", { kind: "target", path: "/", host: "one.example:8080" }],
   ["http://one.example?y", { kind: "target", path: "/?y", host: "one.example" }],
   ["http://[::1]:80/x", { kind: "target", path: "/x", host: "[::1]:80" }],
-])("the target %s is asked for as its host and path say", (target, expected) => {
+])("the target %s is requested as its host and path say", (target, expected) => {
   expect(requestTarget(target, ["two.example"], 8080)).toEqual(expected);
 });
 
@@ -33,7 +33,7 @@ test.each([
   expect(requestTarget(target, ["two.example"], 8080).kind).toBe("bad");
 });
 
-test("two Host fields are always refused, and so is a missing one", () => {
+test("two Host headers are always refused, and so is a missing one", () => {
   expect(requestTarget("/x", ["one.example", "one.example"], 8080).kind).toBe("bad");
   expect(requestTarget("/x", [], 8080).kind).toBe("bad");
 });

@@ -1,4 +1,4 @@
-// The door tells a region that hangs from one that is too busy to answer a probe.
+// The door tells a region that hangs from one that is too busy to respond to a probe.
 
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
@@ -25,21 +25,21 @@ const servesOthers = (response: ServerResponse, answerClient: () => void) => {
   fails(response);
 };
 
-test("a target that answers the probe is alive", async () => {
+test("a target that responds to the probe is alive", async () => {
   expect(await answersProbe(await targetThat(answers), PATIENCE)).toBe(true);
 });
 
-test("a target that answers nothing in time is not, whatever it answered before", async () => {
+test("a target that responds to nothing in time is not, even if it responded before", async () => {
   const target = await targetThat();
   noteAnswer(target);
   expect(await answersProbe(target, 20)).toBe(false);
 });
 
-test("a target that answers clients instead of the probe is asked again", async () => {
+test("a target that responds to clients instead of the probe is probed again", async () => {
   expect(await answersProbe(await targetThat(servesOthers, servesOthers, answers), PATIENCE)).toBe(true);
 });
 
-test("a target that was busy is given up once it stops answering clients", async () => {
+test("a target that was busy is given up once it stops responding to clients", async () => {
   expect(await answersProbe(await targetThat(servesOthers, fails, answers), PATIENCE)).toBe(false);
 });
 

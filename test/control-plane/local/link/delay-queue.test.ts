@@ -17,7 +17,7 @@ describe("a delay queue", () => {
     expect(queue.nextDueAt).toBeUndefined();
   });
 
-  it("keeps the order, delays each item by the same time and loses none, whenever it is asked", () => {
+  it("keeps the order, delays each item by the same time and loses none, whenever it is polled", () => {
     const gaps = fc.array(fc.record({ gap: fc.nat(30), size: fc.nat(50), take: fc.boolean() }), { maxLength: 50 });
     fc.assert(
       fc.property(gaps, fc.nat(100), (steps, delay) => {

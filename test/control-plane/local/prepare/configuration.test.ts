@@ -1,4 +1,4 @@
-// A configuration means the same however it was saved, or is refused with the place of the fault.
+// A configuration means the same however it was saved, or is refused with the location of the error.
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -63,11 +63,11 @@ test.each([
   ['{ "a": "C:\\site" }', 1, 11, "backslash"],
   ['{ "a": \u201Cb\u201D }', 1, 8, "U+201C"],
   ['{ "a": 1', 1, 9, "the file ends"],
-])("the fault of %j is at its line and column", (text, line, column, detail) => {
+])("the error in %j is at its line and column", (text, line, column, detail) => {
   expect(jsonFault(text)).toEqual({ line, column, detail: expect.stringContaining(detail) });
 });
 
-test("a fault is found in exactly the texts that are not JSON", () => {
+test("an error is found in exactly the texts that are not JSON", () => {
   const typed = fc.constantFrom("", ...'{}[],:"\\ 0-.e\n');
   fc.assert(
     fc.property(fc.json(), fc.nat(), typed, fc.nat(1), (json, number, sign, removed) => {

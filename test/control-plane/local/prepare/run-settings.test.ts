@@ -1,4 +1,4 @@
-// The settings of a run: ports, number of regions, the regions' configuration, and the fields that its doors forward.
+// The settings of a run: ports, number of regions, the regions' configuration, and the headers that its doors forward.
 
 import { createHmac } from "node:crypto";
 import { totalmem } from "node:os";
@@ -143,7 +143,7 @@ describe("the configuration of a run", () => {
   });
 });
 
-describe("fields that a door forwards", () => {
+describe("headers that a door forwards", () => {
   it("are all but those of the connection, those that it names and those that are dropped", () => {
     const raw = [
       "Host",

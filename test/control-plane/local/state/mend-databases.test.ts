@@ -43,7 +43,7 @@ describe("of damaged databases", () => {
     ["a damaged database (SQLITE_CORRUPT)", 11, false],
     ["a file that is no database (SQLITE_NOTADB)", 26, false],
     ["a folder in its place (SQLITE_CANTOPEN_ISDIR)", 526, false],
-  ])("%s is a disk fault, not a damaged log: %i, %s", (_, code, isDisk) => {
+  ])("%s is a disk failure, not a damaged log: %i, %s", (_, code, isDisk) => {
     expect(isDiskFault(code)).toBe(isDisk);
   });
 

@@ -32,7 +32,7 @@ describe("a secret", () => {
     ["of two lines", `${OURS}\n${OURS}`, "damaged"],
     ["with what no field of HTTP carries", `${OURS}é`, "damaged"],
     ["of more than anybody makes", "a".repeat(513), "damaged"],
-  ])("%s is judged", (_, text, kind) => {
+  ])("%s is classified", (_, text, kind) => {
     expect(judgeSecret(text).kind).toBe(kind);
   });
 
@@ -63,7 +63,7 @@ describe("a record of a run", () => {
     ["whose region is a number", JSON.stringify({ ...RUN, regions: { weur: 5 } }), "damaged"],
     ["that is a list", "[]", "damaged"],
     ["that is null", "null", "damaged"],
-  ])("%s is judged", (_, json, kind) => {
+  ])("%s is classified", (_, json, kind) => {
     expect(judgeRun(json).kind).toBe(kind);
   });
 });

@@ -28,7 +28,7 @@ describe.each([
   ["token", () => folder.token()],
   ["cluster-key", () => folder.clusterKey()],
 ] as const)("the %s", (name, read) => {
-  test("is created once and kept", async () => {
+  test("is created once and reused", async () => {
     const made = await read();
     expect(made).toMatch(/^[\w-]{43}$/);
     expect(await read()).toBe(made);

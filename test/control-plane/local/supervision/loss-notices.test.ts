@@ -1,4 +1,4 @@
-// The local run's notice about fields that a deployment may not get.
+// The local run's notice about headers that a deployment may not get.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

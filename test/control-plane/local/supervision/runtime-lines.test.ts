@@ -55,7 +55,7 @@ describe("a line of a region's runtime", () => {
   });
 });
 
-describe("a line that names a fault of the storage", () => {
+describe("a line that names a storage failure", () => {
   test.each([
     ["Uncaught exception: x.h:1: failed: remote.jsg.Error: database or disk is full: SQLITE_FULL", "free space"],
     [
@@ -129,7 +129,7 @@ describe("a breaker that changes", () => {
   );
 });
 
-test("a request that another origin answered is reported with both names", () => {
+test("a request that another origin served is reported with both names", () => {
   const message = logLine("a request went to another origin", { requestId: "r", origin: "shop", instead: "copy" });
   expect(failoverNews({ level: "warn", message })).toBe('the origin "shop" fails: "copy" answers in its place');
   expect(failoverNews({ level: "warn", message: logLine("other", { origin: "shop" }) })).toBeUndefined();
@@ -155,7 +155,7 @@ describe("a repeated line", () => {
   });
 });
 
-describe("a request field that an origin varies on and is not sent", () => {
+describe("a request header that an origin varies on and is not sent", () => {
   const line = (details: object) => ({ level: "warn", message: logLine("an origin varies", { ...details }) });
   test.each([
     [

@@ -1,4 +1,4 @@
-// Which changes of routes need a deployment: a table of settings, and the edge's own router as the judge of matches.
+// Which changes of routes need a deployment: a table of settings, and the edge's own router to decide what matches.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -45,7 +45,7 @@ describe("Meridian-From", () => {
   });
 });
 
-describe("the platform's facts", () => {
+describe("the platform's information", () => {
   test("give point, country and continent", () => {
     expect(at({ cf: CF, address: "203.0.113.7" })).toEqual({
       coordinates: { latitude: 48.85, longitude: 2.35 },

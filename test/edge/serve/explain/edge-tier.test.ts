@@ -37,7 +37,7 @@ test("a fresh hit is copied, a fill only by the hit after it", () => {
   expect(edgeTier(on(), report({ lookup: "absent" })).text).toMatch(/^Asks the region/);
 });
 
-test("without a report only the route is judged", () => {
+test("without a report only the route is evaluated", () => {
   for (const inspected of [undefined, "silent"] as const) {
     expect(edgeTier(on(), inspected)).toMatchObject({ copies: true, leaseSeconds: 1 });
   }

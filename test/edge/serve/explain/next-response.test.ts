@@ -70,7 +70,7 @@ test("the shield decides about a comparison, and the region about a private requ
   expect(nextResponse("weur", report("unshared", { wholeBy: "no-store" }), BEYOND).cause).toBe("no-store");
 });
 
-test("no region serves what the edge answers by itself", () => {
+test("no region serves what the edge responds to by itself", () => {
   const edgeAnswer = { status: 403, reason: "country-denied", text: "" };
   const { outcome, text } = nextResponse("enam", report("fresh"), { ...BEYOND, edgeAnswer });
   expect([outcome, text]).toEqual(["edge", "Nothing: the edge answers with 403 (country-denied)."]);

@@ -1,4 +1,4 @@
-// Which requests ask the origin for no encoding, after which responses.
+// Which requests request an unencoded body from the origin, after which responses.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
@@ -52,7 +52,7 @@ test("a scout's response is enough, but clients' own requests keep their encodin
   expect([needsPlain(), needsPlain(SCOUT)]).toEqual([true, false]);
 });
 
-test("fills ask for no encoding while the file has segments, and until it has become small", async () => {
+test("fills request an unencoded body while the file has segments, and until it has become small", async () => {
   const { pass, needsPlain } = shard();
   await pass(CODED);
   await pass({ etag: '"1"', ...SIZED });
@@ -64,7 +64,7 @@ test("fills ask for no encoding while the file has segments, and until it has be
 test.each([
   ["ignores identity", CODED],
   ["sends a weak tag without an encoding too", { etag: 'W/"1"', ...SIZED }],
-])("an origin that %s is asked for no encoding once an hour", async (_, plain) => {
+])("an origin that %s gets a request for an unencoded body once an hour", async (_, plain) => {
   const { clock, pass, needsPlain } = shard();
   await pass(CODED);
   await pass(plain);

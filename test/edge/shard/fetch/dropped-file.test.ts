@@ -18,9 +18,9 @@ const DAY_MILLIS = 86_400_000;
 
 interface Site {
   readonly path?: string;
-  /** The file's fields, besides the usual ones. */
+  /** The file's headers, besides the usual ones. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** The first visitor's fields. */
+  /** The first visitor's headers. */
   readonly first?: Readonly<Record<string, string>>;
   readonly missing?: Said;
 }
@@ -58,7 +58,7 @@ describe.each<[string, Said]>([
   ["a bucket's 403", { status: 403 }],
   ["a redirect", { status: 302, fields: { location: "/" } }],
   ["the start page", { fields: { "content-type": "text/html", "cache-control": FOR_EVER }, body: "<html>" }],
-])("if the origin answers with %s", (_, missing) => {
+])("if the origin responds with %s", (_, missing) => {
   test("reloads get the file, and leave it for others", async () => {
     const { tiers, get } = await deployed({ missing });
     expect(await get(RELOAD)).toBe("200 code");
@@ -79,7 +79,7 @@ describe.each<[string, Said]>([
 describe("a file that the origin has encoded", () => {
   const fields = { "content-encoding": "gzip", vary: "Accept-Encoding" };
 
-  test("answers a client with other encodings as it is, and then without the origin", async () => {
+  test("is served as it is to a client with other encodings, and then without the origin", async () => {
     const { tiers, get } = await deployed({ fields });
     expect(await get({ ...BROWSER, "accept-encoding": "gzip" })).toBe("200 encoded code");
     const before = tiers.seen.length;
@@ -134,12 +134,12 @@ test.each([
   expect(await get(first)).toBe("200 code");
 });
 
-test("a visitor with a cookie that the file varies by gets the origin's answer", async () => {
+test("a visitor with a cookie that the file varies by gets the origin's response", async () => {
   const { get } = await deployed({ fields: { vary: "Cookie" } });
   expect(await get({ ...BROWSER, cookie: "plan=gold" })).toBe("404 missing");
 });
 
-test("a reload that is a HEAD or asks for a range gets the file", async () => {
+test("a reload that is a HEAD or a range request gets the file", async () => {
   const { tiers, get } = await deployed();
   expect((await tiers.get("/app.js", RELOAD, "HEAD")).status).toBe(200);
   await tiers.pass(1_000);
@@ -162,7 +162,7 @@ test("a reload gets a large file", async () => {
   expect(origin.asked).toEqual(["whole"]);
 });
 
-test("a shard without a lease does not take its file for the origin's answer", async () => {
+test("a shard without a lease does not take its file for the origin's response", async () => {
   const world = new ShardWorld({
     origins: { shop: { url: "http://origin.test" } },
     regions: { weur: {} },

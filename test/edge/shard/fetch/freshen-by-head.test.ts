@@ -19,7 +19,7 @@ async function worldWith(fields: Record<string, string>, age = 61_000): Promise<
   return world;
 }
 
-/** Sends a HEAD request that bypasses the store, and answers it with these fields. */
+/** Sends a HEAD request that bypasses the store, and responds to it with these headers. */
 async function head(world: ShardWorld, status: number, fields: Record<string, string>, more = {}): Promise<void> {
   const answer = world.send("/a", { "cache-control": "no-cache", ...more }, {}, "HEAD");
   (await world.only()).answer(status, fields);
@@ -40,7 +40,7 @@ describe("a HEAD with the stored validators", () => {
   test.each([
     ["a tag", { etag: '"a"' }],
     ["a date", { "last-modified": DATE }],
-  ])("makes the stored GET fresh by %s, with its fields", async (_name, validator) => {
+  ])("makes the stored GET fresh by %s, with its headers", async (_name, validator) => {
     const world = await worldWith({ "cache-control": "max-age=60", ...validator });
     await head(world, 200, { "cache-control": "max-age=60", ...validator, "x-new": "1" });
     const answer = await world.send("/a");

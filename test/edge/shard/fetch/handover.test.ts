@@ -45,7 +45,7 @@ test.each<[string, Asked, number]>([
   expect(urgencyToShield(requestOf(asked))?.().patience).toBe(patience);
 });
 
-/** A scout's patience at the shield, if the origin's last answer has come `movedAfter` milliseconds after it. */
+/** A scout's timeout at the shield, if the origin's last response has come `movedAfter` milliseconds after it. */
 function patienceOf(asked: Asked, movedAfter: number): number | undefined {
   let now = 1_000;
   const queue = new OriginQueue("enam", () => epochMillis(now));
@@ -64,7 +64,7 @@ test("a far visitor's file waits briefly on a stalled queue, and at most two rou
   expect(endless).toBeLessThan(500);
 });
 
-test("a near visitor's file hardly waits, but a fill keeps its usual patience", () => {
+test("a near visitor's file hardly waits, but a fill keeps its usual timeout", () => {
   expect(patienceOf({ context: { colo: "IAD" } }, 60_000)).toBeLessThan(20);
   expect(patienceOf({ context: { colo: "IAD" }, purpose: "fill" }, 60_000)).toBe(200);
 });

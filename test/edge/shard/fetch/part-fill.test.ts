@@ -1,4 +1,4 @@
-// Partial responses of an origin: what is stored, which requests they answer, and when two parts belong to one object
+// Partial responses of an origin: what is stored, which requests they serve, and when two parts belong to one object
 // (RFC 9111 sections 3.3 and 3.4, RFC 9110 section 15.3.7.3).
 
 import { describe, expect, test } from "vitest";
@@ -26,7 +26,7 @@ describe("a stored part", () => {
     ["bytes=5-", "56789", "bytes 5-9/10"],
     ["bytes=-2", "89", "bytes 8-9/10"],
     ["bytes=-6", "456789", "bytes 4-9/10"],
-  ])("answers %s", async (range, text, contentRange) => {
+  ])("serves %s", async (range, text, contentRange) => {
     const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
     const answer = await world.send("/a", { range });
     expect([answer.status, answer.fields.get("content-range"), await textOf(answer)]).toEqual([
@@ -37,14 +37,14 @@ describe("a stored part", () => {
     expect(world.asked).toHaveLength(0);
   });
 
-  test("answers 416 and HEAD, because its total length is known", async () => {
+  test("responds with 416 and serves HEAD, because its total length is known", async () => {
     const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
     expect((await world.send("/a", { range: "bytes=10-" })).status).toBe(416);
     expect((await world.send("/a", {}, {}, "HEAD")).fields.get("content-length")).toBe("10");
     expect(world.asked).toHaveLength(0);
   });
 
-  test("does not answer requests beyond its bytes", async () => {
+  test("does not serve requests beyond its bytes", async () => {
     for (const range of ["bytes=3-5", "bytes=-7", "bytes=0-"]) {
       const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
       void world.send("/a", { range });
@@ -95,7 +95,7 @@ describe("the missing bytes", () => {
   test.each([
     ["bytes=0-4", "bytes 0-4/10", "01234", "bytes=5-", "bytes 5-9/10", "56789"],
     ["bytes=5-", "bytes 5-9/10", "56789", "bytes=0-4", "bytes 0-4/10", "01234"],
-  ])("after %s is asked for alone, under the same tag", async (range, where, held, rest, whereRest, came) => {
+  ])("after %s are fetched alone, under the same tag", async (range, where, held, rest, whereRest, came) => {
     const world = await withPart(range, where, held, { etag: '"1"' });
     const whole = world.send("/a");
     const asked = await world.only();

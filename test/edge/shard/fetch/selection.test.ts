@@ -1,4 +1,4 @@
-// One client's request never determines another client's response, and if a field that the origin varies on is
+// One client's request never determines another client's response, and if a header that the origin varies on is
 // withheld, this is reported. Tested through a shard and a shield, with origins that respond to everything that they
 // receive.
 
@@ -33,7 +33,7 @@ describe("the response to a request with credentials", () => {
     }
   });
 
-  test("causes a request without them if its origin allows sharing, and others are answered from that", async () => {
+  test("causes a request without them if its origin allows sharing, and others are served from that", async () => {
     const world = new TwoTiers({}, echo(PUBLIC));
     await world.get("/a", { cookie: "visitor=1" });
     expect(world.values("cookie")).toEqual(["visitor=1", "-"]);
@@ -60,7 +60,7 @@ describe("the response to a request with credentials", () => {
     expect(world.seen).toHaveLength(1);
   });
 
-  test("is stored if its fields and its route allow it", async () => {
+  test("is stored if its headers and its route allow it", async () => {
     const world = new TwoTiers({ storePersonal: "explicit" }, echo(PUBLIC));
     await world.get("/a", { authorization: "Bearer mine" });
     const { text, cache } = await world.get("/a");
@@ -68,7 +68,7 @@ describe("the response to a request with credentials", () => {
     expect(world.values("authorization")).toEqual(["Bearer mine", "Bearer mine"]);
   });
 
-  test("is made with all of the client's fields, because no one else gets it", async () => {
+  test("is made with all of the client's headers, because no one else gets it", async () => {
     const world = new TwoTiers({}, echo({ "cache-control": "private", vary: "RSC, Accept, Cookie" }));
     const fields = { cookie: "session=1", rsc: "1", accept: "text/x-component", "x-api-key": "k" };
     const { text, cache } = await world.get("/a", fields);
@@ -85,7 +85,7 @@ describe("Accept, Accept-Language and Origin", () => {
   };
 
   test.each(["application/json", "<script>evil</script>", "text/html;a=evil"])(
-    "%s does not choose what all get from an origin that answers by it without saying so",
+    "%s does not choose what all get from an origin that varies by it without saying so",
     async (accept) => {
       const world = new TwoTiers({}, byAccept);
       expect((await world.get("/a", { accept })).text).toBe(accept);
@@ -133,7 +133,7 @@ describe("Accept, Accept-Language and Origin", () => {
     expect((await world.get("/a")).text).toBe("page");
   });
 
-  test("select at a shard that has nothing stored for the URL, by its shield's knowledge", async () => {
+  test("select at a shard that has nothing stored for the URL, by what its shield knows", async () => {
     const world = new TwoTiers({}, ({ fields }) =>
       fields.get("accept")?.includes("evil")
         ? { status: 406, fields: { "cache-control": "max-age=60" }, body: "evil" }
@@ -173,7 +173,7 @@ test("an encoded response is only for clients that accept the encoding, even if 
   expect((await world.get("/a", { "accept-encoding": "gzip" })).cache).toContain("meridian-shard;hit");
 });
 
-describe("a request field that responses vary by and that shared fills do not send", () => {
+describe("a request header that responses vary by and that shared fills do not send", () => {
   /** Pages for browsers, and data for the framework's script on these pages. */
   const framework = ({ fields }: Seen): Said => ({
     fields: { ...PUBLIC, vary: "RSC, Next-Router-State-Tree, Accept-Encoding" },
@@ -299,7 +299,7 @@ describe("a request field that responses vary by and that shared fills do not se
     expect(world.seen).toHaveLength(1);
   });
 
-  test("that an origin names only in its second response is sent with all other fields, and no further request follows", async () => {
+  test("that an origin names only in its second response is sent with all other headers, and no further request follows", async () => {
     let asked = 0;
     const world = new TwoTiers({}, () => {
       asked += 1;
@@ -313,9 +313,9 @@ describe("a request field that responses vary by and that shared fills do not se
   });
 });
 
-describe("if the route forwards everything, a response that varies by Meridian's facts about its client", () => {
+describe("if the route forwards everything, a response that varies by Meridian's information about its client", () => {
   test.each(["X-Forwarded-For", "Forwarded", "Accept, Via", "Meridian-Country", "traceparent"])(
-    "is that client's own, whatever others write into the field: %s",
+    "is that client's own, whatever others write into the header: %s",
     async (vary) => {
       const world = new TwoTiers({ forward: "all" }, () => ({ fields: { ...PUBLIC, vary }, body: "yours" }));
       await world.get("/a");
@@ -325,7 +325,7 @@ describe("if the route forwards everything, a response that varies by Meridian's
   );
 
   test.each(["X-Forwarded-Proto", "X-Forwarded-Host", "X-Other"])(
-    "is stored if the fact is in the key: %s",
+    "is stored if the information is in the key: %s",
     async (vary) => {
       const world = new TwoTiers({ forward: "all" }, () => ({ fields: { ...PUBLIC, vary }, body: "ours" }));
       await world.get("/a");
@@ -384,7 +384,7 @@ describe("for any requests", () => {
     const others = fc.array(fc.tuple(request, method), { minLength: 1, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(rule, said, others, whole, async (route, { status, fields }, before, mine) => {
-        // Everything that the response depends on is in its `Vary`, except that the body lists all received fields.
+        // Everything that the response depends on is in its `Vary`, except that the body lists all received headers.
         const origin = (seen: Seen): Said => ({ ...echo(fields)(seen), status });
         const world = new TwoTiers(route, origin);
         for (const [theirs, how] of before) await world.get("/a", theirs, how);

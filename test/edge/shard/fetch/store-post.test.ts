@@ -1,4 +1,4 @@
-// RFC 9110 section 9.3.3: the response to a POST answers later GETs if it permits that, and only on routes that enable
+// RFC 9110 section 9.3.3: the response to a POST serves later GETs if it permits that, and only on routes that enable
 // it.
 
 import { expect, test } from "vitest";
@@ -51,7 +51,7 @@ test.each<[string, Record<string, string>, number]>([
   ["sets a cookie", { ...OF_ITS_URL, "set-cookie": "a=b" }, 200],
   ["is no success", OF_ITS_URL, 404],
   ["is about something new", OF_ITS_URL, 201],
-])("an answer that %s is not kept", async (_name, fields, status) => {
+])("a response that %s is not stored", async (_name, fields, status) => {
   const world = new ShardWorld(KEEPING);
   expect(await post(world, fields, status)).not.toContain("stored");
   expect(await get(world)).toBe("got");

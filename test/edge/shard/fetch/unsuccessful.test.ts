@@ -61,7 +61,7 @@ describe("the error of a shared fill", () => {
   test.each([
     ["too large", "x".repeat(SHARED_ERROR_BYTES + 1), 0],
     ["too slow", "x", SHARED_ERROR_MILLIS],
-  ])("reaches the first request whole if it is %s, and the others ask again", async (_, start, pause) => {
+  ])("reaches the first request whole if it is %s, and the others retry", async (_, start, pause) => {
     const { world, all, fill } = await waitingForFill();
     const pipe = fill.stream(503, {});
     pipe.write(start);

@@ -14,7 +14,7 @@ const FRESH = { "cache-control": "max-age=600", etag: '"v1"' };
 const HIT = { ...FRESH, "cf-cache-status": "HIT", age: "100" };
 const MISS = { ...FRESH, "cf-cache-status": "MISS" };
 
-/** Sends a request, has the tier above answer with these fields, and returns what came. */
+/** Sends a request, has the tier above respond with these headers, and returns what came. */
 async function filled(world: ShardWorld, fields: Record<string, string>, body: string, path = "/a") {
   const sent = world.send(path);
   (await world.only()).answer(body === "" ? 304 : 200, fields, body);
@@ -23,7 +23,7 @@ async function filled(world: ShardWorld, fields: Record<string, string>, body: s
   await world.settle();
   return { text, status: statusOf(answer) };
 }
-/** Whether a request is answered without the tier above. */
+/** Whether a request is served without the tier above. */
 async function isStored(world: ShardWorld, path = "/a"): Promise<boolean> {
   const answer = world.send(path);
   await world.settle();
@@ -46,7 +46,7 @@ test("a hit of another cache is stored while no purge matches it, and its age co
   expect(await isStored(world)).toBe(false);
 });
 
-test.each(["hard", "soft"] as const)("after a %s purge it answers its request and is not stored", async (severity) => {
+test.each(["hard", "soft"] as const)("after a %s purge it serves its request and is not stored", async (severity) => {
   const world = new ShardWorld().joined();
   purge(world, URL, severity);
   const got = await filled(world, HIT, "old");
@@ -122,7 +122,7 @@ test("without a lease the response says so, although it is not stored", async ()
   expect((await filled(world, HIT, "old")).status).toContain("detail=cut-off");
 });
 
-/** Whether a response with these fields answers the next request as well. */
+/** Whether a response with these headers serves the next request as well. */
 async function stores(world: ShardWorld, fields: Record<string, string>): Promise<boolean> {
   await filled(world, { ...fields, "cache-tag": "t" }, "page");
   return isStored(world);

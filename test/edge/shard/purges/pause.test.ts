@@ -9,7 +9,7 @@ import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-wo
 const PROVISIONAL = { provisionalMillis: millis(LIMITS.leaseMillis) };
 type WhenCutOff = "serve" | "revalidate" | "refuse";
 
-/** A shard with a stored page. Its hub answers with `pending` until `heard` is called. */
+/** A shard with a stored page. Its hub responds with `pending` until `heard` is called. */
 async function paused(whenCutOff: WhenCutOff, pending: object, cacheControl = "max-age=600") {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", whenCutOff }] });
   const first = world.send("/page");
@@ -30,7 +30,7 @@ async function isAnswered(world: ShardWorld, answer: Promise<unknown>): Promise<
 }
 
 describe("under a provisional lease", () => {
-  test("a route that serves answers with an ordinary hit, which expires on its way like any other", async () => {
+  test("a route that serves while cut off returns an ordinary hit, which expires on its way like any other", async () => {
     const { world } = await paused("serve", PROVISIONAL);
     const answer = await world.send("/page");
     expect(statusOf(answer)).toContain("hit");
@@ -53,7 +53,7 @@ describe.each([
   ["serve", {}],
   ["revalidate", PROVISIONAL],
   ["refuse", PROVISIONAL],
-] as const)("a route with %s whose hub answers %j", (whenCutOff, pending) => {
+] as const)("a route with %s whose hub returns %j", (whenCutOff, pending) => {
   test("waits for the lease before a hit", async () => {
     const { world, heard } = await paused(whenCutOff, pending);
     const answer = world.send("/page");

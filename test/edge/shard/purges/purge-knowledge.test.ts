@@ -14,7 +14,7 @@ import {
   LEASE_SHORT_MILLIS,
 } from "../../../../edge/shard/purges/purge-knowledge.ts";
 
-/** A hub that answers when the test says so. */
+/** A hub that responds when the test says so. */
 class World {
   now: EpochMillis = epochMillis(1_000_000);
   readonly wants: (Vector | undefined)[] = [];
@@ -62,14 +62,14 @@ describe("a hub that refuses", () => {
     return during;
   };
 
-  test("is asked again in the background, but not while it is overloaded", async () => {
+  test("is called again in the background, but not while it is overloaded", async () => {
     expect(await asksAfter(undefined)).toBe(1);
     expect(await asksAfter(Object.assign(new Error("too many requests"), { overloaded: true }))).toBe(0);
   });
 });
 
 describe("a lease", () => {
-  test("counts from before the hub was asked, not from its response", async () => {
+  test("counts from before the hub was called, not from its response", async () => {
     const world = new World();
     const ensured = world.knowledge.ensure({});
     world.pass(500);
@@ -130,7 +130,7 @@ describe("a lease", () => {
   });
 });
 
-test("however many purges clients demand that do not exist, the hub is asked twice for all of them", async () => {
+test("however many purges clients demand that do not exist, the hub is called twice for all of them", async () => {
   const world = new World();
   await world.leased();
   const first = world.knowledge.ensure({ "weur.made-up": 1 });
@@ -160,7 +160,7 @@ describe("without a lease", () => {
     const first = world.knowledge.ensure({});
     world.questions.pop()?.refuse();
     await first;
-    // The hub does not answer, but the result is available at once.
+    // The hub does not respond, but the result is available at once.
     expect((await world.knowledge.ensure({})).kind).toBe("cut-off");
     expect(world.questions).toHaveLength(1);
   });

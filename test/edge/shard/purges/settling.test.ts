@@ -20,7 +20,7 @@ async function purged(wishes: Parameters<ShardWorld["purge"]>[2], severity: "sof
   world.push();
   return world;
 }
-/** Sends a request, answers it for the tier above, and returns the result. */
+/** Sends a request, responds to it for the tier above, and returns the result. */
 async function filled(
   world: ShardWorld,
   fields: Record<string, string>,

@@ -148,7 +148,7 @@ function setOf(events: readonly PurgeEvent[], records: number): PurgeSet {
 const beyond = (set: PurgeSet, vector: Vector): boolean => !coversAll(set.vector, vector);
 
 describe("a raised stamp", () => {
-  test("gives the same verdict as the original one in every set that knows each purge, however the judge's set was folded", () => {
+  test("gives the same verdict as the original one in every set that knows each purge, however the checking tier's set was folded", () => {
     fc.assert(
       fc.property(
         histories,
@@ -171,7 +171,7 @@ describe("a raised stamp", () => {
     );
   });
 
-  test("is alive for a tier that knows all purges only as folded, if it is alive for the judge", () => {
+  test("is alive for a tier that knows all purges only as folded, if it is alive for the checking tier", () => {
     fc.assert(
       fc.property(histories, vectors, (history, seen) => {
         const judge = setOf(eventsOf(history), 1_000);
@@ -188,7 +188,7 @@ describe("a raised stamp", () => {
     );
   });
 
-  test("covers nothing that the judge does not know without gaps", () => {
+  test("covers nothing that the checking tier does not know without gaps", () => {
     fc.assert(
       fc.property(histories, vectors, vectors, (history, seen, asks) => {
         const judge = setOf(eventsOf(history), 1_000);

@@ -72,7 +72,7 @@ describe("the fetched bytes", () => {
     expect(world.entries.held.items).toBe(6);
   });
 
-  test("HEAD and conditions are answered from the head alone", async () => {
+  test("HEAD and conditions are served from the head alone", async () => {
     const { origin, ask, world } = large();
     await ask("bytes=0-0");
     const head = await world.send("/a", {}, {}, "HEAD");

@@ -46,7 +46,7 @@ test("if the route forwards everything, the requests that waited for a refused s
 test.each([
   ["Accept", 206],
   ["X-Forwarded-For", 412],
-])("a segment that varies by %s is answered with %i", async (vary, status) => {
+])("a segment that varies by %s results in %i", async (vary, status) => {
   const world = new ShardWorld(FORWARDING);
   const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
   const fields = { etag: '"a"', "content-range": "bytes 0-1048575/3000000", vary };

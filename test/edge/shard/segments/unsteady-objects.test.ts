@@ -8,7 +8,7 @@ import { ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
 
 const TOTAL = 6 * MiB;
 
-/** A shard behind a shield. The origin's `servers` answer in turn, each with its own version. */
+/** A shard behind a shield. The origin's `servers` respond in turn, each with its own version. */
 function site(servers: number) {
   const origin = new LargeOrigin(TOTAL);
   const [world, shield] = [new ShardWorld(), new ShardWorld()];

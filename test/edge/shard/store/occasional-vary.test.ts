@@ -6,7 +6,7 @@ import { type Said, type Seen, TwoTiers } from "../../../fixtures/two-tiers.ts";
 const PUBLIC = { "cache-control": "public, max-age=60", "content-type": "text/plain" };
 const SITES = ["https://shop.test", "https://blog.test"];
 
-/** The answers to one request for each value of a header. */
+/** The responses to one request for each value of a header. */
 async function round(world: TwoTiers, name: string, values: readonly (string | undefined)[]) {
   const answers = [];
   for (const value of values) answers.push(await world.get("/a", value === undefined ? {} : { [name]: value }));

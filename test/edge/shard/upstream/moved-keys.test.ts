@@ -19,7 +19,7 @@ const SETTLED: RegionRing = { weights: [1], shards: 1 };
 class Region {
   ring = SETTLED;
   readonly shards: readonly [ShardWorld, ShardWorld] = [this.#world(0), this.#world(1)];
-  /** How shards asked each other. */
+  /** How shards called each other. */
   readonly asked: RequestContext["askedAs"][] = [];
   reply: ShardReply | Promise<ShardReply> | undefined;
 
@@ -132,7 +132,7 @@ test("a request for a key that the shard does not own any more gets the owner's 
   expect(await textOf(answer)).toBe("page");
 });
 
-test("a shard answers for an owner that is lost, but not for one that is overloaded", async () => {
+test("a shard serves requests for an owner that is lost, but not for one that is overloaded", async () => {
   const region = new Region();
   await region.moveWith("/a");
   region.reply = { kind: "lost" };
@@ -141,7 +141,7 @@ test("a shard answers for an owner that is lost, but not for one that is overloa
   expect((await stored(region.shards[0], "/a")).status).toBe(503);
 });
 
-test("a shard that has waited for a lost owner beyond its lease renews that before it answers", async () => {
+test("a shard that has waited for a lost owner beyond its lease renews that before it responds", async () => {
   const region = new Region();
   await region.moveWith("/a");
   const lost = Promise.withResolvers<ShardReply>();

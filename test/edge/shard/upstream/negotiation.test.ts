@@ -50,7 +50,7 @@ class World extends ShardWorld {
     return response;
   }
 
-  /** The origin answers the only pending request. */
+  /** The origin responds to the only pending request. */
   async answer(status: number, fields: Record<string, string>, body = TEXT): Promise<void> {
     const asked = await this.only();
     asked.answer(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
@@ -342,7 +342,7 @@ describe("responses that must not be shared", () => {
     expect((await second).fields.get("etag")).toBe('W/"v2"');
   });
 
-  test("a sibling does not answer a request that demands the origin", async () => {
+  test("a sibling does not serve a request that demands the origin", async () => {
     const world = new World();
     const first = world.get("br, gzip");
     await world.answer(200, PAGE);
@@ -649,7 +649,7 @@ describe("requests outside its scope", () => {
     expect((await world.only()).request.fields.get("if-match")).toBe('W/"v1"');
   });
 
-  test("HEAD gets the same fields as GET", async () => {
+  test("HEAD gets the same headers as GET", async () => {
     const world = new World();
     const response = world.send("/page", { "accept-encoding": "br, gzip" }, { tier: "shield" }, "HEAD");
     await world.answer(200, { ...PAGE, "content-length": "1800" }, "");
