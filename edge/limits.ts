@@ -13,9 +13,14 @@ export const EDGE_LIMITS = {
   versionsKnown: 4,
 
   // --- WebSocket handshakes for URLs that may be stored pages
-  /** An unanswered attempt makes room for another after this time: some servers never answer a wrong handshake. */
+  /**
+   * An attempt without a response makes room for another after this time: some servers never respond to a wrong
+   * handshake.
+   */
   handshakeAttemptMillis: 2_000,
-  /** How long an attempt counts that the origin answered with a page. A socket that is deployed there waits this long. */
+  /**
+   * How long an attempt counts if the origin responded with a page. A socket that is deployed there waits this long.
+   */
   handshakePageMillis: 10_000,
   /** How long a handshake waits for an attempt. Client libraries give up at about this time. */
   handshakeWaitMillis: 20_000,
@@ -45,7 +50,7 @@ export const EDGE_LIMITS = {
   lineCheckedMillis: 10_000,
 
   // --- regions that fail
-  /** How long a failed or slow region is asked last, until one request tries it. */
+  /** How long a failed or slow region comes last in the order, until one request tries it. */
   regionAvoidedMillis: 5_000,
   /**
    * How long a probe may take while its shard has a request that must reach the origin only once
@@ -65,14 +70,14 @@ export const EDGE_LIMITS = {
   // --- copies
   /** The largest body that an edge copies. */
   copyBytes: 2 * MiB,
-  /** The longest that a data centre's store keeps a copy. */
+  /** The longest that a data centre's store retains a copy. */
   copyStoredMillis: 86_400_000,
   /** All copies in one isolate: their share of its memory. */
   copiesBytes: LIMITS.memoryFixed.copies,
 
   // --- the store of a data centre
   /**
-   * How long a request waits for the header of a record, and as long again for its body and for each MiB of that. The
+   * How long a request waits for the head of a record, and as long again for its body and for each MiB of that. The
    * store is on the same network, and a shard is rarely farther away than this.
    */
   storeReadMillis: 100,
@@ -86,7 +91,9 @@ export const EDGE_LIMITS = {
   topNames: 64,
 
   // --- checks of own responses against complete purges
-  /** How often an isolate asks a hub for purges to check: a thousand isolates are less than two requests a second. */
+  /**
+   * How often an isolate queries a hub for purges to check: a thousand isolates are less than two requests a second.
+   */
   selfCheckMillis: 600_000,
   /** The least time between an isolate's comparisons of stored responses with their origins. */
   originCheckMillis: 300_000,
@@ -102,7 +109,7 @@ export const EDGE_LIMITS = {
   /** The largest object that is stored whole. A larger one without segments is forwarded and not stored. */
   entryBytes: 8 * MiB,
   /**
-   * Characters of one request field, or of all key cookies together, by which a route distinguishes responses. A
+   * Characters of one request header, or of all key cookies together, by which a route distinguishes responses. A
    * request with a longer value bypasses the cache. Most values are far shorter; Next.js describes the previous page's
    * layout in several hundred.
    */
@@ -128,9 +135,9 @@ export const SHARD_LIMITS = {
   // --- fetches and large objects
   /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   bodyLingersMillis: 10_000,
-  /** Segments whose owners are asked, before an answer begins, whether they hold them: a region's default disks. */
+  /** The most segments that are looked up at their owners before a response begins: a region's default disks. */
   heldAsked: 4_096,
-  /** How long an answer that could begin waits to hear of that: a round trip to the furthest region. */
+  /** How long a response that could begin waits for that check: a round trip to the furthest region. */
   heldTimeoutMillis: 500,
   /** How long requests wait for the end of a body whose content decides what they may share. */
   contentMillis: 5_000,
@@ -142,11 +149,11 @@ export const SHARD_LIMITS = {
   sizeExponent: 0.35,
 
   // --- keys that have moved
-  /** How long a shard waits for what the earlier owner of a key has stored, before it asks the next tier. */
+  /** How long a shard waits for what the earlier owner of a key has stored, before it fetches from the next tier. */
   earlierOwnerMillis: 1_000,
 
   // --- hot keys
-  /** Requests a second from which on a shard looks for keys that are too hot: a shard can answer about a thousand. */
+  /** Requests a second from which on a shard looks for keys that are too hot: a shard can serve about a thousand. */
   busyPerSecond: 100,
   /** One request in so many is counted by its key. */
   hotKeySampling: 4,
@@ -154,11 +161,13 @@ export const SHARD_LIMITS = {
   hotKeyWindowMillis: 5_000,
 
   // --- changes by unsafe methods
-  /** How long an unsafe request's answer waits for the other shards of the region, which are milliseconds away. */
+  /**
+   * How long the response to an unsafe request waits for the other shards of the region, which are milliseconds away.
+   */
   forgetTimeoutMillis: 1_000,
   /**
-   * How long an unsafe request's answer waits until its invalidation is accepted by a hub, which itself waits for
-   * another.
+   * How long the response to an unsafe request waits until its invalidation is accepted by a hub, which itself waits
+   * for another.
    */
   invalidationTimeoutMillis: 3_000,
   /**

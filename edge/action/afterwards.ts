@@ -1,6 +1,6 @@
-// A route's actions on a response on its way to the client, stored or not, in this fixed order: response fields, the
-// fields from before (rates), CORS, error pages. They apply here and not before storing, so that a changed
-// configuration takes effect at once. Errors and Meridian's own responses get only some of the rules for fields
+// A route's actions on a response on its way to the client, stored or not, in this fixed order: response headers, the
+// headers from before.ts (rate limits), CORS, error pages. They apply here and not before storing, so that a changed
+// configuration takes effect at once. Errors and Meridian's own responses get only some of the rules for headers
 // (error-caching.ts).
 
 import type { FieldLine, Fields } from "../http/fields.ts";
@@ -14,7 +14,10 @@ export interface Leaving {
   readonly status: number;
   /** As the client would get them; modified in place. */
   readonly fields: Fields;
-  /** Who made the response: the origin (through any cache) or Meridian. A preflight's response has its CORS fields already. */
+  /**
+   * Who made the response: the origin (through any cache) or Meridian. A preflight's response has its CORS headers
+   * already.
+   */
   readonly from: "origin" | "meridian" | "preflight";
   /** The client's request. */
   readonly request: Fields;

@@ -1,10 +1,10 @@
 // A route's actions on a request before it is forwarded, in this fixed order: access, preflight, rate, redirect,
-// password, signature, token, waiting room, removed fields. So a denied client uses no bucket, guesses at a password
+// password, signature, token, waiting room, removed headers. So a denied client uses no bucket, guesses at a password
 // are counted, and a redirect needs no signature.
 // A preflight has no credentials and must get a 2xx, or the script sees neither a 429 nor a redirect (Fetch standard,
-// "CORS-preflight fetch"). The first action that answers the request ends it. Pure: buckets and HMAC are ports.
-// **Decided: a preflight without a password, token or signature never reaches a protected origin.** Any client can send one, and
-// many applications answer OPTIONS like GET.
+// "CORS-preflight fetch"). The first action that responds ends the request. Pure: buckets and HMAC are ports.
+// **Decided: a preflight without a password, token or signature never reaches a protected origin.** Any client can send
+// one, and many applications handle OPTIONS like GET.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { normalHost } from "../../config/runtime/url/normal-host.ts";
@@ -65,7 +65,7 @@ export interface BeforePorts {
   readonly checkPassword: (secretName: string, authorization: string) => Promise<"right" | "wrong" | "no-key">;
 }
 
-/** The result for the request. `said` are fields for its response. */
+/** The result for the request. `said` holds headers for its response. */
 export type Before =
   | { readonly kind: "on"; readonly admitted: Admitted; readonly fields: Fields; readonly said: readonly FieldLine[] }
   | {
@@ -104,7 +104,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   }
   let said: readonly FieldLine[] = [];
   for (const [name, rate] of actions.rateLimits) {
-    // Preflights that the origin answers are limited too, but not at the expense of the requests that they announce.
+    // Preflights that the origin handles are limited too, but not at the expense of the requests that they announce.
     const counted = preflight ? `preflights of ${name}` : name;
     const taken = ports.rates.take(counted, rate, address, now);
     said = rateFields(rate, taken);
@@ -203,7 +203,7 @@ async function enter(
   ports: BeforePorts,
 ): Promise<Before & { kind: "on" | "refused" }> {
   const { config, client } = admitted;
-  // All routes must ask the same shard for turns in the site's room.
+  // All routes must get their turns in the site's room from the same shard.
   const route = name === SITE ? { name, origin: config.routes.at(-1)?.origin ?? "" } : admitted.route;
   const visitor = { route: route.name, fields, isSecure: client.scheme === "https", now };
   const room = ports.room(route, rule);

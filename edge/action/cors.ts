@@ -1,5 +1,5 @@
-// Which sites' scripts may read a route's responses (Fetch standard, "CORS protocol"). Preflights are answered here
-// without the origin. The origin's own CORS fields are replaced, because they were meant for the request that filled
+// Which sites' scripts may read a route's responses (Fetch standard, "CORS protocol"). The edge responds to preflights
+// without the origin. The origin's own CORS headers are replaced, because they were meant for the request that filled
 // the cache. `Vary: Origin` is added only for the client: shared fills never send `Origin`, so entries do not vary by
 // it.
 
@@ -30,7 +30,7 @@ export function preflightFields(rules: CorsRules, request: Fields): Fields {
   return answer;
 }
 
-/** Adds the permissions to a response's fields. */
+/** Adds the permissions to a response's headers. */
 export function addCorsFields(rules: CorsRules, request: Fields, answer: Fields): void {
   for (const name of new Set([...answer].map(([name]) => name))) {
     if (name.startsWith("access-control-")) answer.delete(name);

@@ -1,9 +1,9 @@
-// Which of a route's rules for response fields apply to an error. A rule that gives files a year would give it to the
-// 404 during a deployment too, and no purge reaches a browser. Invariant: no rule lets a cache keep a response with a
-// status from 400 for longer than the origin allows. Rules for other fields apply, and so do rules that forbid caching.
-// A single-page app's server reports a missing script with its start page and a 200. **Decided: if a rule changes that
-// page's `Cache-Control`, it becomes `no-store`.** Skipping the rule is not enough: the browser would keep the page and
-// revalidate it, and the 304, which has no media type, would get the rule's TTL.
+// Which of a route's rules for response headers apply to an error. A rule that gives files a year would give it to the
+// 404 during a deployment too, and no purge reaches a browser. Invariant: no rule lets a cache store a response with a
+// status from 400 for longer than the origin allows. Rules for other headers apply, and so do rules that forbid
+// caching. A single-page app's server reports a missing script with its start page and a 200. **Decided: if a rule
+// changes that page's `Cache-Control`, it becomes `no-store`.** Skipping the rule is not enough: the browser would
+// store the page and revalidate it, and the 304, which has no media type, would get the rule's TTL.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { parseCacheControl } from "../http/cache-control.ts";
@@ -14,15 +14,15 @@ import { membersOf } from "../http/list.ts";
 
 type Rules = NonNullable<Actions["response"]>;
 
-/** The fields by which browsers cache, and those for caches in between, such as `CDN-Cache-Control`. */
+/** The headers that control browsers' caches, and those for caches in between, such as `CDN-Cache-Control`. */
 const FOR_BROWSERS = /^(?:cache-control|expires|pragma)$/i;
 const FOR_PROXIES = /^(?:.+-cache-control|surrogate-control)$/i;
 
-/** The rules for an error that has these fields. */
+/** The rules for an error that has these headers. */
 export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: Fields): Rules {
   const applies = ([name, value]: readonly [string, string]): boolean =>
     !(FOR_BROWSERS.test(name) || FOR_PROXIES.test(name)) || forbidsReuse(name, value, error);
-  // Without its fields, a browser may guess a lifetime for a 404 (RFC 9111 section 4.2.2).
+  // Without its caching headers, a browser may guess a lifetime for a 404 (RFC 9111 section 4.2.2).
   const mayRemove = (name: string): boolean =>
     !FOR_BROWSERS.test(name) &&
     !(FOR_PROXIES.test(name) && forbidsReuse(name, error.get(name.toLowerCase()) ?? "", error));
@@ -37,7 +37,7 @@ export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error:
   };
 }
 
-/** Whether a browser gets a page where it has asked for a script or a style sheet. */
+/** Whether a browser gets a page where it has requested a script or a style sheet. */
 export const isPageForScript = (request: Fields, status: number, response: Fields): boolean =>
   status === 200 &&
   isHtml(response.get("content-type")) &&
@@ -56,14 +56,14 @@ export function rulesForOwn(rules: Rules, own: Fields): Rules {
   return { remove: remove.filter(applies), set: applying(set), add: applying(add) };
 }
 
-/** Whether this value of a caching field makes every cache ask again before it uses the response. */
+/** Whether this value of a caching header makes every cache revalidate the response before using it. */
 function forbidsReuse(name: string, value: string, error: Fields): boolean {
   if (name.toLowerCase() === "expires") {
     // An invalid date, such as "0", is in the past (RFC 9111 section 5.3).
     return (parseHttpDate(value) ?? 0) <= (parseHttpDate(error.get("date")) ?? 0);
   }
   const { noStore, maxAge, sMaxAge, staleWhileRevalidate, staleIfError } = parseCacheControl(value);
-  // With an argument, `no-cache` is only about the fields that it names (RFC 9111 section 5.2.2.4).
+  // With an argument, `no-cache` applies only to the headers that it names (RFC 9111 section 5.2.2.4).
   if (noStore || membersOf(value).some((member) => member.toLowerCase() === "no-cache")) return true;
   return maxAge === 0 && !sMaxAge && !staleWhileRevalidate && !staleIfError;
 }

@@ -1,5 +1,5 @@
-// A route's own pages, which replace the bodies of errors from the origin and from Meridian. The status and all fields
-// that explain the error stay; fields that describe the old body are removed. Programs that request JSON get the
+// A route's own pages, which replace the bodies of errors from the origin and from Meridian. The status and all headers
+// that explain the error stay; headers that describe the old body are removed. Programs that request JSON get the
 // problem document (RFC 9457), which is made for them. The page is selected when the response is sent, so a changed
 // page applies at once, even to stored errors.
 
@@ -19,7 +19,7 @@ export const errorPages = (pages: NonNullable<Actions["errorPages"]>): ErrorPage
     pages.flatMap(({ statuses, contentType, body }) => statuses.map((status) => [status, { contentType, body }])),
   );
 
-/** Fields that describe one body and would be wrong for another (RFC 9110 section 8, RFC 9530). */
+/** Headers that describe one body and would be wrong for another (RFC 9110 section 8, RFC 9530). */
 const OF_THE_BODY = [
   "accept-ranges",
   "content-digest",
@@ -38,7 +38,7 @@ const OF_THE_BODY = [
 ];
 
 /**
- * The page's text for a response, whose fields are adapted to it; undefined if the original body is sent. A page for
+ * The page's text for a response, whose headers are adapted to it; undefined if the original body is sent. A page for
  * the exact status takes precedence over one for its class. In both cases `Vary` tells later caches that the choice
  * depends on `Accept`.
  */

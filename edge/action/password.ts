@@ -24,8 +24,8 @@ export function passwordsFor(admitted: Admitted): string[] {
 const closedRoutes = memoizedFor(({ routes }: Config): Route[] => routes.filter(({ actions }) => actions?.password));
 
 /**
- * The names of the secrets that a request may carry without need. A browser that was asked at `/admin` sends the password
- * to all paths of that host (section 2.2).
+ * The names of the secrets that a request may carry without need. A browser that was challenged at `/admin` sends the
+ * password to all paths of that host (section 2.2).
  */
 export function passwordsAtHost(admitted: Admitted, fields: Fields): string[] {
   if (!/^basic /i.test(fields.get("authorization") ?? "")) return [];
@@ -35,7 +35,7 @@ export function passwordsAtHost(admitted: Admitted, fields: Fields): string[] {
 /** Whether any route has a password. */
 export const hasPasswords = (config: Config): boolean => closedRoutes(config).length > 0;
 
-/** The fields of a request whose `Authorization` was meant for the edge. */
+/** The headers of a request whose `Authorization` was meant for the edge. */
 export const withoutPassword = (fields: Fields): Fields => fields.only((name) => name !== "authorization");
 
 /** Makes a browser ask its user. Browsers remember one password for each realm, so each secret's name is a realm. */

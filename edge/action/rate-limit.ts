@@ -1,7 +1,7 @@
 // Limits the request rate of each client: one token bucket per client and route, full at first and refilled evenly. A
 // client is an IPv4 address or an IPv6 /64. The buckets are in one isolate's memory: with several isolates a client has
 // several buckets, and a full table drops the client that has been idle for longest. So this guards against a single
-// client's flood; it is not a quota. Fields: Retry-After (RFC 9110 section 10.2.3), RateLimit and RateLimit-Policy
+// client's flood; it is not a quota. Headers: Retry-After (RFC 9110 section 10.2.3), RateLimit and RateLimit-Policy
 // (draft-ietf-httpapi-ratelimit-headers).
 
 import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
@@ -59,7 +59,7 @@ export class RateTable {
   }
 }
 
-/** The rate fields of a response; a refusal also says when to retry. */
+/** The rate limit headers of a response; a refusal also says when to retry. */
 export const rateFields = (rate: RateRule, taken: RateDecision): FieldLine[] => [
   ["ratelimit-policy", `"client";q=${rate.requests};w=${Math.ceil(rate.perSeconds)}`],
   ["ratelimit", `"client";r=${taken.left};t=${taken.wait}`],

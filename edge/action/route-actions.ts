@@ -28,7 +28,7 @@ export interface RouteActions {
   readonly cors: CorsRules | undefined;
   /** Names of secrets by key id. */
   readonly signingKeys: ReadonlyMap<string, string> | undefined;
-  /** Lower-case names of request fields that are treated as not sent. */
+  /** Lower-case names of request headers that are treated as not sent. */
   readonly removed: readonly string[];
   readonly response: Actions["response"];
   readonly errorPages: ErrorPages | undefined;
@@ -39,7 +39,7 @@ export const actionsOf = (route: Route): RouteActions | undefined => route.actio
 
 /**
  * The actions for a request: its route's, with the access rules and rate limits of the other routes that guard it. If
- * one of those demands a token or a password, its `cors` answers preflights, which have neither.
+ * one of those demands a token or a password, its `cors` handles preflights, which have neither.
  */
 export function actionsFor({ config, route, guardedBy }: Admitted): RouteActions | undefined {
   // Even a route without actions must remove another route's password.

@@ -11,7 +11,7 @@ const UNUSED_TURNS_MILLIS = 10_000;
  */
 export const LONGEST_TURN_MILLIS = 3_600_000;
 
-/** What an edge asks for, for one visitor. */
+/** An edge's request for one visitor's turn. */
 export interface TurnAsked {
   readonly room: string;
   readonly perMinute: number;
@@ -20,7 +20,7 @@ export interface TurnAsked {
 /** The moment from which the visitor may enter. */
 export interface TurnGiven {
   readonly turn: EpochMillis;
-  /** All turns until then are taken, and this one is kept for nobody: the visitor has to ask again. */
+  /** All turns until then are taken, and this one is reserved for nobody: the visitor has to try again. */
   readonly isFull?: true;
 }
 

@@ -1,5 +1,5 @@
-// Turns in workerd: the shard that gives them, and the edge that asks for one. **Decided: each visitor's request asks
-// for itself.** One request for several visitors would be lost for all of them if the first one disconnects.
+// Turns in workerd: the shard that gives them, and the edge that requests one. **Decided: each visitor's request makes
+// its own call.** One call for several visitors would be lost for all of them if the first one disconnects.
 
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -16,7 +16,7 @@ import type { RoomOwner } from "./waiting-room.ts";
 /**
  * The rooms of one shard. While visitors wait, each next turn is written, so that a restart lets nobody in early. Some
  * seconds between two writes would not do: all visitors may arrive within them, and the platform may stop a shard that
- * nobody asks for a minute.
+ * gets no request for a minute.
  */
 export class TurnsShell {
   readonly #storage: DurableObjectStorage;
@@ -39,7 +39,7 @@ export class TurnsShell {
   }
 }
 
-/** The turn of a new visitor of a route. Undefined if its shard does not answer in time. */
+/** The turn of a new visitor of a route. Undefined if the room's shard does not respond in time. */
 export async function takeTurn(
   env: Environment,
   config: Config,
@@ -49,14 +49,14 @@ export async function takeTurn(
   const origin = config.origins[route.origin];
   const [region] = origin === undefined ? [] : shieldRegions(origin, config, route.residency);
   if (region === undefined) return undefined;
-  // The configured ring, because all isolates have to ask the same shard, also while the ring changes.
+  // The configured ring, because all isolates have to call the same shard, also while the ring changes.
   const shard = ringOf(config, region).owner(`waiting room ${route.name}`);
   const message: TurnAsked = { room: route.name, perMinute };
   try {
     const asked = { path: "/turns", message, timeoutMillis: EDGE_LIMITS.turnTimeoutMillis, after };
     return await askNode<TurnGiven>(nodesOf(env).shard(region, shard), asked);
   } catch {
-    // The visitor waits and asks again: letting everybody in would overload the origin.
+    // The visitor waits and tries again: letting everybody in would overload the origin.
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
 // Lets visitors enter a route at a rate that its origin bears. A new visitor gets a turn: the moment from which it may
-// enter, signed and in a cookie. Until then, the edge answers with a page by itself, so waiting visitors cost nothing
+// enter, signed and in a cookie. Until then, the edge serves a waiting page itself, so waiting visitors cost nothing
 // else. From then on, the cookie is a pass, which is renewed while the visitor is active. Turns are in the order of
 // arrival; one that is missed is lost.
 
@@ -19,7 +19,7 @@ import type { FieldLine, Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import type { TurnGiven } from "./turns.ts";
 
-/** How often a waiting visitor's page asks again. */
+/** How often a waiting visitor's page reloads. */
 const WAITING_PAGE_SECONDS = 20;
 /**
  * Turns that one client may take at an isolate in a minute, if that is more than its share of the room's rate: an
@@ -53,13 +53,13 @@ export const turnRate = ({ visitorsPerMinute }: RoomRule) => ({
 
 export interface Visitor {
   readonly route: string;
-  /** The request's fields. */
+  /** The request's headers. */
   readonly fields: Fields;
   readonly isSecure: boolean;
   readonly now: EpochMillis;
 }
 
-/** `said` are fields for the response. */
+/** `said` holds headers for the response. */
 export type Entrance =
   /** `fields`: the request's, without the cookie. */
   | { readonly kind: "open"; readonly fields: Fields; readonly said: readonly FieldLine[] }
@@ -149,7 +149,7 @@ export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
   return page.replaceAll("{{wait}}", `${count} ${isShort ? "second" : "minute"}${count === 1 ? "" : "s"}`);
 }
 
-/** When a visitor's browser asks again: often enough that the page's time is right. */
+/** When a visitor's browser reloads: often enough that the page's time is right. */
 export const askAgain = (wait: Seconds): FieldLine[] => {
   const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
   return [

@@ -58,7 +58,9 @@ import { RECIPE_PAGE } from "./withheld.ts";
 /** The most pieces of advice at a time, and the most cookies that each asks about. */
 const MAX_ADVICE = 8;
 const MAX_COOKIES = 24;
-/** A change at the origin or a check is advised only for this share of all requests, unless its URL is asked about. */
+/**
+ * A change at the origin or a check is advised only for this share of all requests, unless the user asks about its URL.
+ */
 const MIN_SHARE = 0.02;
 /** Advice without a gain is dropped after this many misses. With fewer, a repeated request may be still to come. */
 const TELLING_MISSES = 20;

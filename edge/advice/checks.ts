@@ -1,6 +1,6 @@
-// Advice for URLs whose fills the origin answers differently, for example with 403 because they lack a Referer. Traffic
-// does not show which header matters. So this advice lists the candidates and a way to test them, and promises no gain.
-// If all visitors of a URL sent the same kind of credential, the advice is to put that header into the key.
+// Advice for URLs whose fills get a different response from the origin, for example a 403 because they lack a Referer.
+// Traffic does not show which header matters. So this advice lists the candidates and a way to test them, and promises
+// no gain. If all visitors of a URL sent the same kind of credential, the advice is to put that header into the key.
 
 import { explainCause } from "../../config/runtime/explain/causes.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";

@@ -43,7 +43,7 @@ export interface Evidence {
     readonly harmlessCookies: readonly ComparedCookie[];
     /** Cookies with which a response has differed, where no other cookie explains that. */
     readonly changingCookies: readonly ComparedCookie[];
-    /** The cookies that the origin has set, also in answer to writes. */
+    /** The cookies that the origin has set, also in response to writes. */
     readonly setCookies?: readonly string[];
     readonly saves?: readonly Save[];
   };

@@ -1,6 +1,6 @@
 // Advice for a route on which first requests for files cost much: the origin sends each file for a scout, and again for
-// its fill. Traffic cannot show that an origin answers everybody alike. So the advice names that condition, its lines
-// are comments, and a tool's probes never lead to it.
+// its fill. Traffic cannot show that an origin sends everybody the same response. So the advice names that condition,
+// its lines are comments, and a tool's probes never lead to it.
 
 import { MiB } from "../../config/runtime/units.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";

@@ -42,7 +42,7 @@ function isToken(tag: string, route: PageRoute): boolean {
   if (/nonce/i.test(name) && WORDPRESS_NONCE.test(value) && sharesNonces(route)) return false;
   if (/[cx]srf/i.test(name)) return true;
   if (/^<meta/i.test(tag)) return /^_?token$/i.test(name);
-  // Joomla has the token in the field's name.
+  // Joomla has the token in the form field's name.
   return (
     type.toLowerCase() === "hidden" &&
     (/token|nonce|^form_?key$/i.test(name) || looksRandom(value) || looksRandom(name))

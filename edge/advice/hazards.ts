@@ -18,7 +18,7 @@ import { acceptanceOf, isHtml, isRendered, withoutQuery } from "./miss.ts";
 const ASSET_NAME = /\/(?!captcha)[^/]*$/i;
 /** Headers such as `X-Cart-Id`, by which a script says whose data it wants. */
 const OWNER_HEADER = /(?<!request|trace|correlation|span|cf|app|application)-id$/;
-/** One GraphQL endpoint answers for the catalogue and for the cart. */
+/** One GraphQL endpoint serves both the catalogue and the cart. */
 const GRAPHQL = /graphql|[?&](?:query|operationName|extensions)=/i;
 
 /** What the development servers of Vite, webpack, Next.js and others add to a page. */
@@ -34,7 +34,8 @@ export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">
   if (hasUnsharedName(named)) return "name";
   if (!isRendered(miss) || isHtml(miss)) return undefined;
   const { "content-type": type = "", "cache-control": control = "" } = miss.fields;
-  // JSON is not searched for tokens, so its `no-store` is believed. A 204 may be a guest's answer to "who am I?".
+  // JSON is not searched for tokens, so its `no-store` is believed. A 204 may be what a guest gets for a "who am I?"
+  // request.
   const isMomentary = /json/i.test(type) && /no-store/i.test(control);
   const isOwn = miss.withheld.some((name) => OWNER_HEADER.test(name));
   const isSecret = /jwk/i.test(type) || /token|nonce|[cx]srf/i.test(path);
@@ -140,7 +141,7 @@ export function writeTest(
           return url === own;
         case "denial":
         case "redirect":
-          // private-paths.ts judges these.
+          // private-paths.ts classifies these.
           return false;
       }
     };

@@ -50,7 +50,7 @@ export interface Exchange {
   readonly at: EpochMillis;
 }
 
-/** What the advisor needs of an exchange; undefined if that is too long to be kept. */
+/** What the advisor needs of an exchange; undefined if that is too long to be retained. */
 export function missOf({ url, route, status, cause, at, ...lines }: Exchange): Miss | undefined {
   const [request, response] = [Fields.from(lines.request), withoutPlatformCookies(Fields.from(lines.response))];
   const visitor = visitorOf(request, { url }, route);

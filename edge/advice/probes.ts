@@ -16,7 +16,7 @@ import { acceptanceOf, type Exchange, missOf, requestOf } from "./miss.ts";
 export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedMiss, "needs"> {
   /** The cause of its miss, or `hit`. `new` if it was sent straight to the origin. */
   readonly cause: string;
-  /** The origin has answered two equal requests with different bodies. */
+  /** The origin has responded to two equal requests with different bodies. */
   readonly isUnsteady?: boolean | undefined;
   /** What `hasFormToken` (form-token.ts) says of its body, if that is HTML. */
   readonly hasFormToken?: boolean | undefined;
@@ -37,7 +37,7 @@ export interface ProbedSite {
   readonly routes: readonly Route[];
   /** Whether a program is known to purge it. */
   readonly isPurged: boolean;
-  /** What a running CDN knows from visitors' requests: the answer of `/v1/top`. */
+  /** What a running CDN knows from visitors' requests: the response of `/v1/top`. */
   readonly traffic?:
     | { readonly advice?: readonly Advice[] | undefined; readonly hazards?: readonly Hazard[] | undefined }
     | undefined;

@@ -1,6 +1,6 @@
-// Lets several clients read one body while it arrives, each at its own speed. The whole body is kept while it may still
-// be cached. Otherwise the buffer is *paced*: it holds only what the slowest reader still needs, and makes the writer
-// wait. So a body of any size passes in bounded memory. A truncated body always ends with an error.
+// Lets several clients read one body while it arrives, each at its own speed. The whole body is retained while it may
+// still be cached. Otherwise the buffer is *paced*: it holds only what the slowest reader still needs, and makes the
+// writer wait. So a body of any size passes in bounded memory. A truncated body always ends with an error.
 //
 // Small chunks are copied into blocks, which take at most twice their content. Each separate chunk has hundreds of
 // bytes of overhead, so an origin that sends byte by byte could otherwise fill the isolate with uncounted memory.
@@ -97,7 +97,7 @@ export class BodyBuffer {
     return this.#held;
   }
 
-  /** Adds a chunk. A kept body that becomes too large for an entry is paced from then on. */
+  /** Adds a chunk. A retained body that becomes too large for an entry is paced from then on. */
   write(chunk: Uint8Array): void {
     if (this.#end.kind !== "open" || chunk.byteLength === 0) return;
     this.#append(chunk);

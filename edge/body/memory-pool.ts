@@ -177,7 +177,7 @@ export function collecting(
       }
       bytes.set(piece, filled);
       filled += piece.byteLength;
-      // A reader that knows the length may not ask for the end.
+      // A reader that knows the length may not read again to see the end.
       if (filled === bytes.byteLength) {
         reservation.end();
         keep(bytes);

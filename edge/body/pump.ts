@@ -1,7 +1,7 @@
-// Copies a body into a buffer at the pace of its readers, and passes on how it ended: a truncated body ends with an
-// error. It belongs to no request: it continues while a request reads, or while the buffer keeps the body for the store.
-// A body that only the store needs must arrive at a minimum rate; a slow one could otherwise occupy its flight and the
-// origin's connection indefinitely.
+// Copies a body into a buffer at the rate of its readers, and passes on how it ended: a truncated body ends with an
+// error. It belongs to no request: it continues while a request reads, or while the buffer keeps the body for the
+// store. A body that only the store needs must arrive at a minimum rate; a slow one could otherwise occupy its flight
+// and the origin's connection indefinitely.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
@@ -54,7 +54,7 @@ export async function pump(
 
 /**
  * Waits one task, in which the waiting requests attach as readers. A buffer that cannot keep the whole body would
- * otherwise drop the first bytes, and each request would ask the origin again.
+ * otherwise drop the first bytes, and each request would fetch from the origin again.
  */
 async function readersIn(after: After, buffer: BodyBuffer): Promise<void> {
   if (buffer.isRead || !(buffer.abandoned || flightMemory.isCrowded)) return;

@@ -12,7 +12,7 @@ export interface RecallPorts {
   readonly copyList: CopyList;
   readonly now: () => EpochMillis;
   readonly after: After;
-  /** Rejects if the hub does not answer in time. */
+  /** Rejects if the hub does not respond in time. */
   readonly tellHub: (request: ChangedRequest) => Promise<ChangedResponse>;
 }
 
@@ -30,7 +30,7 @@ export class CopyRecall {
 
   /**
    * Applies a change: `forget` deletes the shard's own entries, under each version of the configuration. Returns what
-   * edges may still do with responses from before. Rejects if `forget` throws, or if the hub does not answer.
+   * edges may still do with responses from before. Rejects if `forget` throws, or if the hub does not respond.
    */
   async change(change: ShardChange, forget: () => readonly { readonly isRead: boolean }[]): Promise<EdgesBefore> {
     const { copyList, now } = this.#ports;
@@ -43,7 +43,7 @@ export class CopyRecall {
     return { copied, leasedFor, isRead, isUnshielded: change.isUnshielded };
   }
 
-  /** Repeats recalls that have failed. Call it under a lease, which shows that the hub answers. */
+  /** Repeats recalls that have failed. Call it under a lease, which shows that the hub responds. */
   resume(): void {
     if (this.#messages === 0 && this.#ports.copyList.owed !== undefined) void this.#sendSoon();
   }

@@ -56,7 +56,7 @@ export async function invalidate<Ports extends ReportPorts>(
 
 /**
  * Submits the purge that a response announces, and that of the site's pages after an edit. Returns why it is not
- * accepted yet, if so. Only the edge does this, whichever tier has asked the origin. Never rejects.
+ * accepted yet, if so. Only the edge does this, whichever tier has contacted the origin. Never rejects.
  */
 export async function purgeAnnounced<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -136,7 +136,7 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   const change =
     extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
   const kept = { url: keyOfAdmitted(admitted, fields).url, regions: facts?.keptIn ?? [] };
-  // If the route says `everywhere`, the tier that asked the origin has seen to that.
+  // If the route says `everywhere`, the tier that contacted the origin has seen to that.
   const failure = change && (await invalidate(serving, { change, extent: "region", kept }, edge, ports));
   const detail = (await purgeAnnounced(serving, answer, edge, ports)) ?? failure;
   if (detail === undefined || facts === undefined) return answer;

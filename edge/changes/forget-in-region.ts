@@ -1,7 +1,7 @@
 // Notifies the shards of a region of a change by an unsafe method. While responses may move between shards, it does so
 // twice (control-plane/hub/region-ring.ts explains why). A shard that has been idle may know an old ring, and would
-// miss new shards. So it asks its hub first. If the hub's last answer is older than a lease after that, or came too
-// late to notify all shards that it names, this is a failure, and the change is sent as a purge.
+// miss new shards. So it queries its hub first. If the hub's last response is older than a lease after that, or came
+// too late to notify all shards that it names, this is a failure, and the change is sent as a purge.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
@@ -17,7 +17,7 @@ export interface Notified {
 
 export interface RegionShards {
   readonly ring: Pick<OwnRing, "shards" | "isChanging">;
-  /** `refresh` asks the hub for the ring, unless a lease of any kind has just brought it. */
+  /** `refresh` fetches the ring from the hub, unless a lease of any kind has just brought it. */
   readonly knowledge: { refresh(): Promise<unknown>; readonly newsAge: Millis };
   readonly after: After;
   /** Notifies shards by index, the own one included. Never rejects. */
@@ -27,7 +27,9 @@ export interface RegionShards {
 /** `still-shielded`: done, but a shard of an earlier release would fetch the unshielded URLs through the shields. */
 export type Forgotten = Notified["outcome"] | "still-shielded";
 
-/** Returns when no shard of the region, and no edge, answers from before the change any more. Never rejects. */
+/**
+ * Returns when no shard of the region, and no edge, serves a response from before the change any more. Never rejects.
+ */
 export async function forgetInRegion(
   { ring, knowledge, after, notify }: RegionShards,
   change: ShardChange,
@@ -50,7 +52,7 @@ export async function forgetInRegion(
   return change.isUnshielded && !answers.every(({ isUnshielded }) => isUnshielded) ? "still-shielded" : "done";
 }
 
-/** How long a change must wait until no edge answers from before it. */
+/** How long a change must wait until no edge serves a response from before it. */
 function waitForEdges(answers: readonly EdgesBefore[]): Millis {
   // A shard of an earlier release names its leases whether it has granted copies or not.
   if (!answers.some(({ copied }) => copied)) return millis(0);

@@ -1,6 +1,6 @@
-// Invalidation by unsafe methods (RFC 9111 section 4.4, RFC 9875): which URLs and groups an answer invalidates, under
+// Invalidation by unsafe methods (RFC 9111 section 4.4, RFC 9875): which URLs and groups a response invalidates, under
 // the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
-// region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
+// region. If that fails, or the route or an edge demands it, its hub makes the change a purge.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
@@ -26,7 +26,7 @@ import type { Forgotten } from "./forget-in-region.ts";
 import type { Unshielding } from "./unshielding.ts";
 
 /**
- * What an answer to a request for `url` (normalized, absolute) invalidates; undefined if nothing that may be stored.
+ * What a response to a request for `url` (normalized, absolute) invalidates; undefined if nothing that may be stored.
  */
 export function changeOf(
   method: string,
@@ -68,7 +68,7 @@ export const matchesGroup = ({ site, groups }: Change, { target, response }: Ent
 
 export interface ChangePorts {
   /**
-   * Invalidates what this region's shards store of a changed resource. "failed": not all of them answered. Never
+   * Invalidates what this region's shards store of a changed resource. "failed": not all of them responded. Never
    * rejects.
    */
   readonly invalidate: (change: ShardChange) => Promise<Forgotten>;
@@ -128,7 +128,7 @@ export interface OwedReport extends Pick<OwedChange, "extent" | "missed" | "isAn
   readonly prefixes?: readonly string[] | undefined;
 }
 
-/** The shard's answer: a failure is a word for `Cache-Status`. */
+/** The shard's response: a failure is a word for `Cache-Status`. */
 export interface ChangeReply {
   readonly v: 1;
   readonly failure?: string | undefined;
@@ -152,7 +152,9 @@ const FAILURE_WORDS = { accepted: undefined, deferred: "invalidation-delayed", f
 export class Changes {
   readonly #ports: ChangePorts;
   readonly #routes: readonly Route[];
-  /** By the message without its scopes: the latest one, until it is answered, and the one that waits to be sent. */
+  /**
+   * By the message without its scopes: the latest one, until its response arrives, and the one that waits to be sent.
+   */
   readonly #latest = new Map<string, Promise<HandedOver>>();
   readonly #unsent = new Map<string, Batch>();
 
@@ -175,9 +177,9 @@ export class Changes {
   }
 
   /**
-   * Applies a change in this region or everywhere. If a shard of the region does not answer, the change becomes a purge
-   * too, because hubs repeat a purge until every shard has applied it. Returns undefined, or the failure as a word for
-   * `Cache-Status`. Never rejects.
+   * Applies a change in this region or everywhere. If a shard of the region does not respond, the change becomes a
+   * purge too, because hubs repeat a purge until every shard has applied it. Returns undefined, or the failure as a
+   * word for `Cache-Status`. Never rejects.
    */
   async apply({
     urls,

@@ -42,7 +42,7 @@ export async function notifyShards(
 
 /** Hands changes to the region's hub, which makes them a purge. */
 export async function submitOwed({ env, region, after }: ShardSender, owed: OwedChange): Promise<HandedOver> {
-  // A hub of release 0.4.0 reads this as an ordinary purge, and answers with its receipt.
+  // A hub of release 0.4.0 reads this as an ordinary purge, and responds with its receipt.
   const message = { ...owed, severity: "hard", wait: "accepted", timeoutSeconds: 0 };
   try {
     const asked = { path: "/purges", message, timeoutMillis: SHARD_LIMITS.invalidationTimeoutMillis, after };

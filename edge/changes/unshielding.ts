@@ -20,7 +20,7 @@ export interface UnshieldingPorts {
   readonly now: () => EpochMillis;
   /** A URL's canonical forms under other versions of the configuration. */
   readonly otherUrls: (url: string) => readonly string[];
-  /** Both reject if the hub does not answer in time, or is of a release that lacks the list. */
+  /** Both reject if the hub does not respond in time, or is of a release that lacks the list. */
   readonly unshield: (request: UnshieldRequest) => Promise<UnshieldResponse>;
   readonly reshield: (request: ReshieldRequest) => Promise<ReshieldResponse>;
 }

@@ -33,7 +33,7 @@ export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promis
       keep(bytes);
       return { kind: "bytes", bytes };
     }
-    // The region was lost during the transfer. The caller tries again, or asks the next region.
+    // The region was lost during the transfer. The caller retries, or tries the next region.
     source.cancel();
     return undefined;
   }
@@ -47,7 +47,7 @@ export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promis
 export const hasRoomFor = (bytes: Uint8Array, now: Holder["now"]): boolean =>
   isShort(bytes.byteLength) || bodyMemory.hasRoom(bytes, now());
 
-/** Counts a copy's bytes while its shard is asked to confirm it. */
+/** Counts a copy's bytes while the edge waits for its shard to confirm it. */
 export const whileConfirming = (bytes: Uint8Array, holder: Holder): Reservation<unknown> | undefined =>
   isShort(bytes.byteLength) ? undefined : bodyMemory.reserveFor(bytes, undefined, holder);
 

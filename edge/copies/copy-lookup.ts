@@ -1,5 +1,5 @@
 // One request's use of copies. It looks into memory, then into the data centre's store, which may also have a lease for
-// the copy. A copy that may not answer by itself is held, so that its shard can confirm it.
+// the copy. A copy that may not be served unconfirmed is held, so that its shard can confirm it.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -12,7 +12,7 @@ import type { Copy, CopyPorts, CopyRequest } from "./copy.ts";
 import type { EdgeCache, FoundCopy } from "./edge-cache.ts";
 
 export interface LookupPorts extends CopyPorts {
-  /** A copy must not answer unless its shard confirms it. */
+  /** A copy must not be served unless its shard confirms it. */
   readonly mustConfirm: boolean;
 }
 
@@ -37,7 +37,7 @@ export class CopyLookup {
     this.#now = now;
   }
 
-  /** The response from a copy in memory, unless the store should first be asked for a lease. */
+  /** The response from a copy in memory, unless the edge should first look for a lease in the store. */
   inMemory(): Content | undefined {
     const found = this.#keep(this.#cache.inMemory(this.#request, this.#ports));
     return found && this.#leaseStore() === undefined ? this.#answerFrom(found) : undefined;
@@ -55,7 +55,7 @@ export class CopyLookup {
     return found && this.#answerFrom({ ...found, from: stored?.from ?? found.from });
   }
 
-  /** Counts the held copy's memory while shards are asked, until the reservation is ended. */
+  /** Counts the held copy's memory during calls to shards, until the reservation is ended. */
   hold(): Reservation<unknown> | undefined {
     return this.#held && whileConfirming(this.#held.body, { now: this.#now, waitUntil: this.#ports.waitUntil });
   }

@@ -1,4 +1,4 @@
-// A response that an edge keeps, and the request for which it looks for one.
+// A response that an edge stores, and the request for which the edge looks one up.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -29,7 +29,7 @@ export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary" | "cleared"> 
   readonly scopes: readonly number[];
 }
 
-/** A request that a copy of its region's response could answer. */
+/** A request that a copy of its region's response could serve. */
 export interface CopyRequest extends CacheKey {
   readonly serving: AdmittedRequest;
   readonly region: RegionId;
@@ -44,7 +44,7 @@ export interface CopyPorts {
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
-/** Whether a copy could answer a request. An edge may be anywhere, so nothing under `residency` is copied. */
+/** Whether a copy could serve a request. An edge may be anywhere, so nothing under `residency` is copied. */
 export function mayUseCopies({ handling, route }: Admitted): boolean {
   // mutant: copies-under-residency
   return handling === "lookup" && route.edgeCache === "auto" && route.residency === undefined;
@@ -82,7 +82,7 @@ export function copyOf(
 export const variantOf = (request: CopyRequest, names: readonly string[]): string =>
   variantKey(names, selectingFields(request, names));
 
-/** A request's fields as its shard selects by them: without credentials, unless the route trusts them. */
+/** A request's headers as its shard selects by them: without credentials, unless the route trusts them. */
 export function selectingFields({ serving, visitor }: CopyRequest, names: readonly string[]): Fields {
   const { admitted, fields } = serving;
   const variesByClient = names.some((name) => name === "cookie" || visitor.credentials.includes(name));

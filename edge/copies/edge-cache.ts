@@ -1,7 +1,7 @@
-// What an edge answers by itself: copies of shards' hits, in this isolate's memory and in its data centre's store. A
-// copy answers while this isolate has a lease from its region (edge-lease.ts), no purge or change may have invalidated
-// it, and it is fresh. Otherwise its shard is asked to confirm it. The shard decides what may be copied
-// (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy answers a request.
+// What an edge serves by itself: copies of shards' hits, in this isolate's memory and in its data centre's store. A
+// copy is served while this isolate has a lease from its region (edge-lease.ts), no purge or change may have
+// invalidated it, and it is fresh. Otherwise its shard must confirm it. The shard decides what may be copied
+// (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy may serve a request.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -45,14 +45,17 @@ export interface FoundCopy {
 
 type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segmentsName">;
 
-/** The tally in which an edge counts for a region. */
+/** The counters that an edge uses for a region. */
 export type TallyOf = (region: RegionId) => Tally;
 
 export class EdgeCache {
   readonly leases: Leases;
   readonly #now: () => EpochMillis;
   readonly #copies: EntryStore<Copy>;
-  /** By the hash of a URL, until when the store is not asked for it: it probably has nothing, or something outdated. */
+  /**
+   * By the hash of a URL, until when the URL is not looked up in the store, which probably has nothing, or something
+   * outdated.
+   */
   readonly #unstored = new Map<number, number>();
   /** By the same hash, when a request through this isolate has last changed it. */
   readonly #changedAt = new Map<number, EpochMillis>();
@@ -89,7 +92,7 @@ export class EdgeCache {
     return copy && this.#fits(copy, request, ports) ? { copy, from: "memory" } : undefined;
   }
 
-  /** The copy for a request in the data centre's store. It is kept in memory from then on. */
+  /** The copy for a request in the data centre's store. It stays in memory from then on. */
   async inStore(request: CopyRequest, ports: CopyPorts): Promise<FoundCopy | undefined> {
     const askedAt = this.#now();
     const isUnstored = (this.#unstored.get(hash32(request.url)) ?? 0) > askedAt;
@@ -99,7 +102,9 @@ export class EdgeCache {
     return this.#remember(copy, request, askedAt) ? { copy, from: "store" } : undefined;
   }
 
-  /** The response from a copy that was found in this task of the event loop; undefined if its shard has to be asked. */
+  /**
+   * The response from a copy that was found in this task of the event loop; undefined if its shard has to be contacted.
+   */
   answer({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamAnswer | undefined {
     const { serving, region, key } = request;
     const { requiredPurges, route } = serving.admitted;
@@ -131,7 +136,7 @@ export class EdgeCache {
 
   /**
    * Takes over what a shard's reply brings, and puts the copy in place of a confirmation. `held`: the copy that the
-   * shard was asked to confirm. Undefined if the body failed.
+   * shard was to confirm. Undefined if the body failed.
    */
   async take(
     reply: Reply,
@@ -182,7 +187,7 @@ export class EdgeCache {
   }
 
   /**
-   * A copy's status, fields and body, with the request's conditions and range applied. If that needs bytes of a large
+   * A copy's status, headers and body, with the request's conditions and range applied. If that needs bytes of a large
    * object, it is the whole manifest with `segmentsName`, as from a shard.
    */
   #contentOf(copy: Copy, request: CopyRequest, { waitUntil }: CopyPorts): CopyContent {
@@ -203,7 +208,7 @@ export class EdgeCache {
     };
   }
 
-  /** Whether HTTP lets a copy answer a request. One that is stale, or that a client has reloaded, is dropped. */
+  /** Whether HTTP lets a copy serve a request. One that is stale, or that a client has reloaded, is dropped. */
   #fits(copy: Copy, request: CopyRequest, ports: CopyPorts): boolean {
     const { serving, visitor } = request;
     const { route, config } = serving.admitted;
@@ -225,7 +230,7 @@ export class EdgeCache {
     if (this.#remember(copy, request, askedAt) && isNews) this.#share(copy, request, ports);
   }
 
-  /** Keeps a copy that was requested at `askedAt` in memory. False if it may be from before a change. */
+  /** Stores a copy that was requested at `askedAt` in memory. False if it may be from before a change. */
   #remember(copy: Copy, request: CopyRequest, askedAt: EpochMillis): boolean {
     const { region, key, url } = request;
     const changedAt = this.#changedAt.get(hash32(url)) ?? 0;

@@ -1,8 +1,8 @@
-// This isolate's permission to answer from copies of a region's responses. Every response of a shard brings a lease,
-// which counts from before the request, with the latest purges and changes. A copy is judged by these at every use,
-// whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
-// A grant may include a long lease, which only routes with `edgeLeaseSeconds` use. That one may also be another
-// isolate's (leases.ts). It then counts by another machine's clock, so it is shorter by the most that they may differ.
+// This isolate's permission to serve copies of a region's responses. Every response of a shard brings a lease, which
+// counts from before the request, with the latest purges and changes. A copy is checked against these at every use,
+// whoever made it and however long ago. While copies serve all requests, the lease is renewed in the background. A
+// grant may include a long lease, which only routes with `edgeLeaseSeconds` use. That one may also be another isolate's
+// (leases.ts). It then counts by another machine's clock, so it is shorter by the most that they may differ.
 
 import { LIMITS } from "../../config/limits.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -58,7 +58,7 @@ export class EdgeLease {
     this.#now = now;
   }
 
-  /** What a route's copies are judged by, while a lease is valid for them. */
+  /** What a route's copies are checked against, while a lease is valid for them. */
   newsFor(route: Leasing): LeaseNews | undefined {
     // mutant: long-lease-for-ever
     if (this.#isValid(this.#longFor(route))) return this.#news;
@@ -74,7 +74,10 @@ export class EdgeLease {
     return !isRecent && Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
   }
 
-  /** Whether the data centre may have a better lease for a route. If this one is only old, that is asked once a second. */
+  /**
+   * Whether the data centre may have a better lease for a route. If this one is only old, that is checked once a
+   * second.
+   */
   wantsShared(route: Leasing): boolean {
     if (longLeaseOf(route) === undefined) return false;
     if (this.newsFor(route) === undefined) return true;
@@ -92,9 +95,9 @@ export class EdgeLease {
     return { known: this.#news && stampOf(this.#news) };
   }
 
-  /** Takes over the lease in the answer to a request that was sent at `requestedAt`, unless it is of no use. */
+  /** Takes over the lease in the response to a request that was sent at `requestedAt`, unless it is of no use. */
   take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseNews | undefined {
-    // What this edge knew when it asked may have been replaced since.
+    // What this edge knew when it sent the request may have been replaced since.
     if (!this.#learn(grant)) return undefined;
     // mutant: edge-lease-from-the-answer, with addMillis(this.#now(), grant.validFor)
     const until = addMillis(requestedAt, grant.validFor);

@@ -1,8 +1,8 @@
-// An isolate's leases from all regions, and their way through the data centre's store. An isolate stores each long lease
-// that a shard grants it, with its purges and changes, so that the others can answer without a lease of their own. A
-// record says when its lease was requested. So one that is lost, late or resurrected costs a round trip at most: it can
-// only be an earlier lease, which ends earlier (control-plane/purge/README.md, on long leases). Its reader deducts
-// `dataCentreSkewMillis`, so hubs permit that much more than the routes ask for, up to the minute.
+// An isolate's leases from all regions, and their way through the data centre's store. An isolate stores each long
+// lease that a shard grants it, with its purges and changes, so that the others can serve copies without a lease of
+// their own. A record says when its lease was requested. So one that is lost, late or resurrected costs a round trip at
+// most: it can only be an earlier lease, which ends earlier (control-plane/purge/README.md, on long leases). Its reader
+// deducts `dataCentreSkewMillis`, so hubs permit that much more than the routes specify, up to the minute.
 // After a change by an unsafe method, the lease is withdrawn. Deleting the copy would miss its variants, and other isolates' memory.
 // **Decided: the lease of a second is not shared.** The assumed difference of clocks is longer than that lease, and
 // every purge would wait for it.
@@ -54,7 +54,7 @@ export class Leases {
     return lease;
   }
 
-  /** Takes over the lease in the answer to a request that was sent at `requestedAt`, and shares it if it is long. */
+  /** Takes over the lease in the response to a request that was sent at `requestedAt`, and shares it if it is long. */
   take(leaseKey: LeaseKey, grant: LeaseGrant, requestedAt: EpochMillis, { store, waitUntil }: CopyPorts): void {
     const news = this.of(leaseKey.region).take(grant, requestedAt);
     const length = grant.longFor;

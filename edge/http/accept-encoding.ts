@@ -1,7 +1,7 @@
-// Reduces the encodings that a client accepts to one of six forms (RFC 9110 section 12.5.3). Requests of one form get the
-// same variant and look the same to the origin. A preference is kept only if it contradicts ours (a client that prefers
-// gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the identity encoding
-// gets it if there is nothing else: the RFC allows that, and a body is better than an error.
+// Reduces the encodings that a client accepts to one of six forms (RFC 9110 section 12.5.3). Requests of one form get
+// the same variant and look the same to the origin. A preference is preserved only if it contradicts ours (a client
+// that prefers gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the
+// identity encoding gets it if there is nothing else: the RFC allows that, and a body is better than an error.
 
 import { memoized } from "../../config/runtime/memoized.ts";
 import { membersOf } from "./list.ts";
@@ -33,13 +33,13 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
   return told.sort().join(", ") as AcceptedForm;
 });
 
-/** What the platform writes into the field of every request, whatever the client sent. */
+/** What the platform writes into the Accept-Encoding of every request, whatever the client sent. */
 const PLATFORM_VALUES: ReadonlySet<string> = new Set(["br, gzip", "gzip, br"]);
 
 /**
  * The Accept-Encoding that a client sent to the platform; undefined for none. `field` is what has arrived, and
  * `original` is `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). Without `original`, the platform's
- * value may stand for no field at all, and an unencoded response is right for any client. A narrower value stays: the
+ * value may stand for no header at all, and an unencoded response is right for any client. A narrower value stays: the
  * platform has left it alone, or a team's own Worker has set it because it reads the body.
  */
 export function clientAcceptEncoding(field: string | undefined, original: string | undefined): string | undefined {

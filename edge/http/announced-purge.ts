@@ -17,7 +17,7 @@ export interface AnnouncedPurge {
   readonly prefixes: readonly string[];
 }
 
-/** What the response to a request for `url` (normalized, absolute) asks to purge; undefined if nothing. */
+/** The purge that the response to a request for `url` (normalized, absolute) announces; undefined if there is none. */
 export function announcedPurge(
   method: string,
   url: string,

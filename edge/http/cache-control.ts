@@ -1,6 +1,6 @@
 // Parses `Cache-Control` of requests and responses (RFC 9111 section 5.2). It never throws, and it takes the more
 // restrictive meaning of an invalid or repeated directive: an invalid lifetime is zero, of two lifetimes the shorter
-// counts, and a malformed permission is ignored. Field names in `no-cache=` and `private=` are ignored and the
+// counts, and a malformed permission is ignored. Header names in `no-cache=` and `private=` are ignored and the
 // directive applies to the whole response, as sections 5.2.2.4 and 5.2.2.7 allow and most caches do.
 
 import { memoized } from "../../config/runtime/memoized.ts";
@@ -8,7 +8,7 @@ import { type Seconds, seconds } from "../../config/runtime/units.ts";
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
 
-/** The directives of a `Cache-Control` or targeted field. Absent directives are false or undefined. */
+/** The directives of a `Cache-Control` or targeted header. Absent directives are false or undefined. */
 export interface Directives {
   readonly noStore: boolean;
   readonly noCache: boolean;
@@ -54,7 +54,7 @@ export const UNLIMITED_WINDOW = seconds(MAX_DELTA_SECONDS);
 export const parseCacheControl = (value: string | undefined): Directives =>
   value === undefined ? NO_DIRECTIVES : directivesOf(value);
 
-/** A fetched response is judged several times on its way, and a site has few values. */
+/** A fetched response is evaluated several times on its way, and a site has few values. */
 const directivesOf = memoized((value): Directives => {
   const directives: Building = { ...NO_DIRECTIVES };
   for (const member of membersOf(value)) add(directives, member);
@@ -68,7 +68,9 @@ const CONTROL_FIELDS = [
   "meridian-cdn-cache-control",
 ];
 
-/** Whether `Cache-Control` or a field for CDNs has a directive that describes the content, whichever cache reads it. */
+/**
+ * Whether `Cache-Control` or a header for CDNs has a directive that describes the content, whichever cache reads it.
+ */
 export const listsDirective = (fields: Fields, directive: "immutable" | "no-transform"): boolean =>
   CONTROL_FIELDS.some((name) => membersOf(fields.get(name) ?? "").some((member) => member.toLowerCase() === directive));
 

@@ -15,7 +15,7 @@ const CONDITIONS = ["if-match", "if-none-match", "if-range", "if"];
 /** The shortest body that the platform compresses (Cloudflare, "Content compression"). */
 const PLATFORM_COMPRESSES_FROM_BYTES = 48;
 
-/** A client's fields with the origin's tags in their conditions. */
+/** A client's headers with the origin's tags in their conditions. */
 export function withOriginTags(request: Fields): Fields {
   let fields = request;
   for (const name of CONDITIONS) {
@@ -39,8 +39,8 @@ export function tagForClient(
   if (given === undefined) return undefined;
   const tag = isWeak(given) && plainFacts(fields)?.strong ? marked(given.slice(2)) : given;
   if (status !== 304 && status !== 206) return tag;
-  // The client's cache finds its copy by this tag (RFC 9111 section 4.3.4). That copy may have another encoding.
-  // A part must also have the tag of the download that it continues (section 3.4).
+  // The client's cache finds its copy by the tag in its condition (RFC 9111 section 4.3.4). That copy may have another
+  // encoding. A part must also have the tag of the download that it continues (section 3.4).
   const condition =
     status === 304 ? request.get("if-none-match") : (request.get("if-range") ?? request.get("if-match"));
   const held = tagsIn(condition ?? "");

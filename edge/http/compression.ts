@@ -1,6 +1,6 @@
-// Whether a plain response may be stored and served encoded, and how its fields change. Together with the origin this
-// looks like a server that negotiates encodings: `Vary: Accept-Encoding`, and one representation per encoding. Entity tags
-// become weak (RFC 9110 section 8.8.1). One plain body may be encoded several times (by another shield or another
+// Whether a plain response may be stored and served encoded, and how its headers change. Together with the origin this
+// looks like a server that negotiates encodings: `Vary: Accept-Encoding`, and one representation per encoding. Entity
+// tags become weak (RFC 9110 section 8.8.1). One plain body may be encoded several times (by another shield or another
 // version of the runtime) with different bytes, so a strong tag would let a client join parts of two versions. For the
 // same reason encoded representations do not support ranges. `no-transform` responses are never encoded (section 7.7).
 
@@ -17,16 +17,18 @@ import { varyOf } from "./vary.ts";
 export const COMPRESS_TO_BYTES = EDGE_LIMITS.entryBytes;
 
 /**
- * Internal field of a stored response that the origin sent plain. It travels between tiers and never to clients. Its
- * values: `shared`, the origin sends the same for every Accept-Encoding; `strong`, the origin's tag was strong; `file`, a
- * file server sent it, which an encoded response may no longer show; `content-length=5` and the like, see `RESTORED`.
+ * Internal header of a stored response that the origin sent plain. It travels between tiers and never to clients. Its
+ * values: `shared`, the origin sends the same response for every Accept-Encoding; `strong`, the origin's tag was
+ * strong; `file`, a file server sent it, which an encoded response may no longer show; `content-length=5` and the like,
+ * see `RESTORED`.
  */
 export const PLAIN_FIELD = "meridian-internal-plain";
-/** Fields that encoding removes and decoding restores, because a client needs them to resume a download. */
+/** Headers that encoding removes and decoding restores, because a client needs them to resume a download. */
 const RESTORED = ["content-length", "accept-ranges"];
 
 /**
- * Subtypes of `application/` that are text or similarly compressible. Types with a `+suffix` are judged by the suffix.
+ * Subtypes of `application/` that are text or similarly compressible. Types with a `+suffix` are classified by the
+ * suffix.
  */
 const TEXTUAL_APPLICATIONS: ReadonlySet<string> = new Set([
   "atom+xml",
@@ -106,16 +108,18 @@ interface PlainFacts {
   readonly encoding: Encoding | undefined;
 }
 
-/** The internal facts of a stored response that the origin sent plain; undefined for any other. */
+/** The internal metadata of a stored response that the origin sent plain; undefined for any other. */
 export function plainFacts(fields: Fields): PlainFacts | undefined {
   const words = fields.get(PLAIN_FIELD)?.split(" ");
   if (words === undefined) return undefined;
-  // Only our encoder sets Content-Encoding together with the internal field.
+  // Only our encoder sets Content-Encoding together with the internal header.
   const encoding = fields.get("content-encoding") as Encoding | undefined;
   return { shared: words.includes("shared"), strong: words.includes("strong"), file: words.includes("file"), encoding };
 }
 
-/** Whether the origin sends the same for every Accept-Encoding. The response may have been encoded here since. */
+/**
+ * Whether the origin sends the same response for every Accept-Encoding. The response may have been encoded here since.
+ */
 export function isForAllEncodings(fields: Fields): boolean {
   const facts = plainFacts(fields);
   if (facts !== undefined) return facts.shared;
@@ -125,7 +129,7 @@ export function isForAllEncodings(fields: Fields): boolean {
   return vary.kind === "fields" && !vary.names.includes("accept-encoding");
 }
 
-/** The fields of a plain response that `mayEncode`, as the identity variant among its encoded siblings. */
+/** The headers of a plain response that `mayEncode`, as the identity variant among its encoded siblings. */
 export function identityFields(fields: Fields): Fields {
   const marked = Fields.from(fields);
   const tag = fields.get("etag") ?? "";
@@ -141,11 +145,13 @@ export function identityFields(fields: Fields): Fields {
   return withVary(marked);
 }
 
-/** The fields of a response that stays plain, although later ones for its URL may be encoded (RFC 9110 section 12.5.5). */
+/**
+ * The headers of a response that stays plain, although later ones for its URL may be encoded (RFC 9110 section 12.5.5).
+ */
 export const announcingEncodings = (response: { readonly status: number; readonly fields: Fields }): Fields =>
   mayEncode(response) ? withVary(Fields.from(response.fields)) : response.fields;
 
-/** Fields that are valid only for the plain bytes: lengths, digests (RFC 9530) and support for ranges. */
+/** Headers that are valid only for the plain bytes: lengths, digests (RFC 9530) and support for ranges. */
 const OF_THE_PLAIN_BYTES = [
   "content-length",
   "content-md5",
@@ -156,7 +162,7 @@ const OF_THE_PLAIN_BYTES = [
 ];
 
 /**
- * The fields of the representation in `encoding`, from those of the identity variant (`identityFields`), which
+ * The headers of the representation in `encoding`, from those of the identity variant (`identityFields`), which
  * `undefined` selects.
  */
 export function fieldsInEncoding(identity: Fields, encoding: Encoding | undefined): Fields {
@@ -169,7 +175,7 @@ export function fieldsInEncoding(identity: Fields, encoding: Encoding | undefine
   return encoded;
 }
 
-/** The fields of the identity variant, derived from an encoded sibling. The digests of the plain bytes are lost. */
+/** The headers of the identity variant, derived from an encoded sibling. The digests of the plain bytes are lost. */
 export function decodedFields(encoded: Fields): Fields {
   const identity = withoutPlainBytes(encoded);
   identity.delete("content-encoding");
@@ -190,8 +196,8 @@ export function originTag(stored: Fields): string | undefined {
 }
 
 /**
- * An origin's 304 to `originTag`, adapted to the stored response that it confirms: it varies by Accept-Encoding, even
- * if the origin omits that, and supports ranges only if the stored response does.
+ * An origin's 304 to `originTag`, adapted to the stored response that it confirms: the 304 varies by Accept-Encoding,
+ * even if the origin omits that, and supports ranges only if the stored response does.
  */
 export function confirmedFields(notModified: Fields, stored: Fields): Fields {
   const facts = plainFacts(stored);

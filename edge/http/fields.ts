@@ -1,9 +1,9 @@
-// Header (and trailer) fields as a value: lower-case names, with order and duplicates preserved (RFC 9110 section 5).
-// Pure, so that the cache core does not need a platform's `Headers`; shells convert them.
+// Headers (and trailers) as a value: lower-case names, with order and duplicates preserved (RFC 9110 section 5). Pure,
+// so that the cache core does not need a platform's `Headers`; shells convert them.
 
 import { memoized } from "../../config/runtime/memoized.ts";
 
-/** One field line: lower-case name and value. */
+/** One header line: lower-case name and value. */
 export type FieldLine = readonly [name: string, value: string];
 
 /**
@@ -19,7 +19,7 @@ interface NativeHeaders {
 
 const isHeaders = (lines: object): lines is NativeHeaders => "getSetCookie" in lines;
 
-/** An ordered list of field lines. It is mutable; copy it with `Fields.from`. */
+/** An ordered list of header lines. It is mutable; copy it with `Fields.from`. */
 export class Fields implements Iterable<FieldLine> {
   #lines: FieldLine[] = [];
 
@@ -49,7 +49,7 @@ export class Fields implements Iterable<FieldLine> {
     return combined;
   }
 
-  /** The values of all lines with that name, in order. For fields that must not be combined (`set-cookie`). */
+  /** The values of all lines with that name, in order. For headers that must not be combined (`set-cookie`). */
   all(name: string): string[] {
     const values: string[] = [];
     for (const line of this.#lines) if (line[0] === name) values.push(line[1]);

@@ -1,5 +1,5 @@
-// Which fields are forwarded to the next node (RFC 9110 section 7.6): neither hop-by-hop fields nor internal ones.
-// `Via` and `CDN-Loop` record that the message passed through Meridian. Invariant: a sender cannot remove the fields
+// Which headers are forwarded to the next node (RFC 9110 section 7.6): neither hop-by-hop headers nor internal ones.
+// `Via` and `CDN-Loop` record that the message passed through Meridian. Invariant: a sender cannot remove the headers
 // that decide who may see a response by naming them in `Connection`. The RFC forbids that, and it is a known attack on
 // caches.
 
@@ -10,7 +10,7 @@ import { membersOf } from "./list.ts";
 /** Meridian's name in `Via` and `CDN-Loop`. */
 export const PSEUDONYM = "meridian";
 
-/** End-to-end fields that `Connection` must not remove: each decides what a cache may do, or whose response it is. */
+/** End-to-end headers that `Connection` must not remove: each decides what a cache may do, or whose response it is. */
 const END_TO_END: ReadonlySet<string> = new Set([
   "authorization",
   "cache-control",
@@ -23,12 +23,12 @@ const END_TO_END: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * A copy without hop-by-hop fields and those that `Connection` names (RFC 9110 section 7.6.1, RFC 9111 section 3.1).
+ * A copy without hop-by-hop headers and those that `Connection` names (RFC 9110 section 7.6.1, RFC 9111 section 3.1).
  * Callers apply it before any other rule of this folder reads a message.
  */
 export const withoutHopByHop = (fields: Fields): Fields => fields.only(isEndToEnd(fields));
 
-/** Whether a field of this message is forwarded, by its lower-case name. */
+/** Whether a header of this message is forwarded, by its lower-case name. */
 export function isEndToEnd(fields: Fields): (name: string) => boolean {
   const connection = fields.get("connection");
   const isOwn = (name: string) => !HOP_BY_HOP.has(name) && name !== "proxy-authentication-info";
@@ -37,10 +37,10 @@ export function isEndToEnd(fields: Fields): (name: string) => boolean {
   return (name) => isOwn(name) && (!named.has(name) || END_TO_END.has(name));
 }
 
-/** Whether clients and origins may neither send nor see a field of this lower-case name. */
+/** Whether clients and origins may neither send nor see a header of this lower-case name. */
 export const isInternal = (name: string): boolean => name.startsWith(INTERNAL_PREFIX);
 
-/** A copy without internal fields. */
+/** A copy without internal headers. */
 export const withoutInternal = (fields: Fields): Fields => fields.only((name) => !isInternal(name));
 
 /** The `Via` value with Meridian appended (RFC 9110 section 7.6.3). */
@@ -53,14 +53,14 @@ export function loopOf(cdnLoop: string | undefined): number {
   return membersOf(cdnLoop).filter((member) => membersOf(member, ";")[0]?.toLowerCase() === PSEUDONYM).length;
 }
 
-// Max-Forwards (RFC 9110 section 7.6.2). An intermediary answers an OPTIONS request itself if the value is 0, and
-// otherwise forwards it with one less. With other methods, and if it is not a number, the field is forwarded unchanged.
-// The rule also applies to TRACE, which is never forwarded.
+// Max-Forwards (RFC 9110 section 7.6.2). An intermediary responds to an OPTIONS request itself if the value is 0, and
+// otherwise forwards it with one less. With other methods, and if the value is not a number, the header is forwarded
+// unchanged. The rule also applies to TRACE, which is never forwarded.
 
 /** The greatest value that is forwarded; the RFC lets each recipient choose one. */
 const MAX_FORWARDS = 2 ** 31 - 1;
 
-/** The request's fields for the next hop, or "final-recipient" if the request must not be forwarded. */
+/** The request's headers for the next hop, or "final-recipient" if the request must not be forwarded. */
 export function countForward(method: string, fields: Fields): Fields | "final-recipient" {
   const value = method === "OPTIONS" ? fields.get("max-forwards")?.trim() : undefined;
   if (value === undefined || !/^\d+$/.test(value)) return fields;
@@ -71,9 +71,10 @@ export function countForward(method: string, fields: Fields): Fields | "final-re
 }
 
 /**
- * Removes hop-by-hop fields. The platform would treat a remaining Upgrade as a real one, and framing fields of another
- * message would make the next node wait for content or for trailers, which are dropped (RFC 9110 section 6.5.1). A length
- * without content must not be forwarded either: the next node would wait for it, or take even 0 for an upload.
+ * Removes hop-by-hop headers. The platform would treat a remaining Upgrade as a real one, and framing headers of
+ * another message would make the next node wait for content or for trailers, which are dropped (RFC 9110 section
+ * 6.5.1). A length without content must not be forwarded either: the next node would wait for it, or take even 0 for an
+ * upload.
  */
 export const forNextNode = (fields: Fields, upload: unknown): Fields =>
   fields.only(

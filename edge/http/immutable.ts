@@ -1,8 +1,8 @@
 // Which responses are *immutable files*: the origin promises that their URL never gets other content (RFC 8246). A purge
 // may spare them, and they outlast their removal from the origin.
-// **Decided: an HTML page, a redirect or an error never counts.** Servers set the directive for a whole folder, so it is
-// also on their answers for missing files, such as the start page of a single-page application. Such an answer must not
-// survive the deployment that brings the file.
+// **Decided: an HTML page, a redirect or an error never counts.** Servers set the directive for a whole folder, so it
+// is also on their responses for missing files, such as the start page of a single-page application. Such a response
+// must not survive the deployment that brings the file.
 
 import { listsDirective } from "./cache-control.ts";
 import type { StoredResponse } from "./terms.ts";

@@ -1,4 +1,4 @@
-// Comma-separated lists as in HTTP before structured fields (RFC 9110 section 5.6.1): members with optional whitespace,
+// Comma-separated lists as in HTTP before Structured Fields (RFC 9110 section 5.6.1): members with optional whitespace,
 // empty members that are ignored, and quoted strings that may contain commas. An unclosed quote is an ordinary
 // character, so that it cannot hide what follows: a `no-store` after it still counts. Time is linear in the length of
 // any value, because clients and origins control these values.
@@ -51,5 +51,5 @@ function keep(members: string[], value: string, from: number, to: number): void 
  */
 const isWhitespace = (character: string | undefined): boolean => character === " " || character === "\t";
 
-/** Whether a text is a token, the syntax of field and directive names (RFC 9110 section 5.6.2). */
+/** Whether a text is a token, the syntax of header and directive names (RFC 9110 section 5.6.2). */
 export const isToken = (text: string): boolean => /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(text);

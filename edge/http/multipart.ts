@@ -6,7 +6,7 @@ import type { ByteRange } from "./range.ts";
 
 export interface Multipart {
   readonly contentType: string;
-  /** The delimiter and fields before each part, in order. */
+  /** The delimiter and headers before each part, in order. */
   readonly heads: readonly Uint8Array[];
   /** The closing delimiter. */
   readonly tail: Uint8Array;

@@ -6,14 +6,14 @@ import type { Fields } from "./fields.ts";
 
 const POLICIES = ["content-security-policy", "content-security-policy-report-only"];
 
-/** Whether the field `name` is a policy with a nonce. */
+/** Whether the header `name` is a policy with a nonce. */
 export const isNoncePolicy = (fields: Fields, name: string): boolean =>
   POLICIES.includes(name) && /'nonce-/i.test(fields.get(name) ?? "");
 
 /** Whether a response has such a policy. */
 export const hasNonce = (fields: Fields): boolean => POLICIES.some((name) => isNoncePolicy(fields, name));
 
-/** Whether a page has such a policy in a `meta` element. Its time is linear in the page's length. */
+/** Whether a page has such a policy in a `meta` element. The time is linear in the page's length. */
 export function hasNonceInMeta(html: string): boolean {
   for (const [tag] of html.matchAll(/<meta\s[^<>]*/gi)) {
     if (/content-security-policy/i.test(tag) && /nonce-/i.test(tag)) return true;

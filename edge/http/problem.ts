@@ -1,6 +1,6 @@
 // Meridian's own errors as clients get them: an RFC 9457 problem with a stable code, `Proxy-Status` with the failure
-// between Meridian and the origin (RFC 9209), and `no-store`, because no cache should keep an error beyond its cause.
-// It contains only its arguments: no stack trace and no origin address.
+// between Meridian and the origin (RFC 9209), and `no-store`, because no cache should store an error beyond its cause.
+// A problem contains only what the caller passes: no stack trace and no origin address.
 
 import { serializeItem, Token } from "structured-headers";
 import { Fields } from "./fields.ts";
@@ -10,7 +10,7 @@ export interface Problem {
   readonly status: number;
   /** Stable, in kebab case; scripts depend on it. */
   readonly code: string;
-  /** By default that of the status. */
+  /** By default the title of the status. */
   readonly title?: string | undefined;
   readonly detail: string;
   /**
@@ -38,7 +38,7 @@ const TITLES: Readonly<Record<number, string>> = {
 /** Prefix of every problem's `type`, as in the control API. */
 export const PROBLEM_TYPE = "urn:meridian:problem:";
 
-/** The response for a problem: its fields and a JSON body. The sender sets `Content-Length`. */
+/** The response for a problem: its headers and a JSON body. The sender sets `Content-Length`. */
 export function problem({ status, code, title = TITLES[status], detail, proxyError }: Problem): {
   status: number;
   fields: Fields;

@@ -8,7 +8,7 @@ import { equalsStrongly } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 
-/** Ranges of one request; zsync sends 20. A field with more is ignored: hundreds of small parts are a known attack. */
+/** Ranges of one request; zsync sends 20. A header with more is ignored: hundreds of small parts are a known attack. */
 export const MAX_RANGES = 32;
 /** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
 const RANGE_GAP_BYTES = 80;
@@ -27,7 +27,7 @@ export type RangeSelection =
   /** 416, with `Content-Range: bytes *\/length`. */
   | { readonly kind: "unsatisfiable" };
 
-/** One member of a `Range` field before the length is known; `last` is infinite if it was omitted. */
+/** One member of a `Range` header before the length is known; `last` is infinite if it was omitted. */
 export type RangeSpec =
   | { readonly kind: "from"; readonly first: number; readonly last: number }
   | { readonly kind: "suffix"; readonly wanted: number };
@@ -47,7 +47,7 @@ export function selectRange(
 ): RangeSelection {
   if (rangeHeader === undefined || stored.status !== 200) return WHOLE;
   // Parts of a body that we encoded could come from two different encodings; compression.ts marks such responses with
-  // this field.
+  // this header.
   if (stored.fields.get("accept-ranges") === "none") return WHOLE;
   if (ifRange !== undefined && !isSameVersion(ifRange, stored.fields)) return WHOLE;
   const specs = rangeSpecs(rangeHeader);
@@ -62,7 +62,7 @@ export function selectRange(
 }
 
 /**
- * The members of a `Range` field in bytes; undefined if the field must be ignored: another unit, an invalid set, or
+ * The members of a `Range` header in bytes; undefined if the header must be ignored: another unit, an invalid set, or
  * more members than `MAX_RANGES` (RFC 9110 sections 14.1.1, 14.2).
  */
 export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefined {

@@ -1,5 +1,6 @@
-// The tags by which a stored response can be purged, and the fields that clients do not get. A response with more tags
-// than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/http/tag-fields.ts reads the fields.
+// The tags by which a stored response can be purged, and the headers that clients do not get. A response with more tags
+// than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/http/tag-fields.ts reads
+// the tags from the headers.
 
 import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
 import type { Fields } from "./fields.ts";
@@ -18,8 +19,8 @@ export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, MAX_
 export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > MAX_TAGS;
 
 /**
- * Moves the tags in a route's `tagHeader` to `Edge-Cache-Tag`. Every tier reads that field without knowing the route, and
- * no client gets it.
+ * Moves the tags in a route's `tagHeader` to `Edge-Cache-Tag`. Every tier reads that header without knowing the route,
+ * and no client gets it.
  */
 export function adoptTags(fields: Fields, tagHeader: string | undefined): void {
   const name = tagHeader?.toLowerCase();
@@ -30,7 +31,8 @@ export function adoptTags(fields: Fields, tagHeader: string | undefined): void {
 }
 
 /**
- * Fields meant for this cache alone. CDN-Cache-Control and Cache-Groups are kept, because later caches may use them.
+ * Headers meant for this cache alone. CDN-Cache-Control and Cache-Groups are preserved, because later caches may use
+ * them.
  */
 const CONTROL_FIELDS: ReadonlySet<string> = new Set([
   "cache-tag",
@@ -41,5 +43,5 @@ const CONTROL_FIELDS: ReadonlySet<string> = new Set([
   OWN_TARGETED_FIELD,
 ]);
 
-/** Whether a field of this lower-case name is meant only for this cache. Clients do not get it, but other tiers do. */
+/** Whether a header of this lower-case name is meant only for this cache. Clients do not get it, but other tiers do. */
 export const isControlField = (name: string): boolean => CONTROL_FIELDS.has(name);

@@ -3,7 +3,7 @@
 
 import { Fields } from "./fields.ts";
 
-/** The value of a cookie, and the request's fields without it. Undefined, and the same fields, if there is none. */
+/** The value of a cookie, and the request's headers without it. Undefined, and the same headers, if there is none. */
 export function takeCookie(
   fields: Fields,
   name: string,

@@ -1,8 +1,8 @@
-// Which field controls this cache (RFC 9213): the first valid, non-empty field of the target list, else
+// Which header controls this cache (RFC 9213): the first valid, non-empty header of the target list, else
 // `Cache-Control`. By default the list is `Meridian-CDN-Cache-Control`, `Cloudflare-CDN-Cache-Control`,
-// `CDN-Cache-Control`, and the `Surrogate-Control` of older CDNs, which has its own syntax. Only that one field counts,
-// and `Expires` counts only together with `Cache-Control`. A targeted field that does not parse is ignored; a lifetime
-// in it that is not an integer is zero (section 2.1).
+// `CDN-Cache-Control`, and the `Surrogate-Control` of older CDNs, which has its own syntax. Only that one header
+// counts, and `Expires` counts only together with `Cache-Control`. A targeted header that does not parse is ignored; a
+// lifetime in it that is not an integer is zero (section 2.1).
 
 import { dictionaryOf } from "../../config/runtime/http/structured.ts";
 import { type Seconds, seconds } from "../../config/runtime/units.ts";
@@ -16,12 +16,12 @@ import {
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
 
-/** Meridian's own field, the first of every target list (RFC 9213 section 2.2). */
+/** Meridian's own header, the first of every target list (RFC 9213 section 2.2). */
 export const OWN_TARGETED_FIELD = "meridian-cdn-cache-control";
-/** The only target that is not a structured field. */
+/** The only target that is not in the syntax of Structured Fields. */
 export const SURROGATE_FIELD = "surrogate-control";
 
-/** The directives that apply here, and whether they come from a field meant for CDNs only. */
+/** The directives that apply here, and whether they come from a header meant for CDNs only. */
 export interface Selected {
   readonly directives: Directives;
   readonly targeted: boolean;
@@ -69,9 +69,9 @@ function parseTargeted(value: string): Directives | undefined {
 }
 
 /**
- * `Surrogate-Control`, a W3C note of 2001 that preceded targeted fields and that origins behind other CDNs still send,
+ * `Surrogate-Control`, a W3C note of 2001 that preceded targeted headers and that origins behind other CDNs still send,
  * in the syntax of `Cache-Control`. A directive with `;target` is for the device of that name; ours is in
- * `Surrogate-Capability`. If the field has no directive about storing (`content="ESI/1.0"`), it is ignored.
+ * `Surrogate-Capability`. If the header has no directive about storing (`content="ESI/1.0"`), it is ignored.
  */
 function surrogateDirectives(value: string, fields: Fields): Directives | undefined {
   const ours = membersOf(value)
@@ -80,7 +80,7 @@ function surrogateDirectives(value: string, fields: Fields): Directives | undefi
     .map(([directive]) => directive);
   const directives = parseCacheControl(ours.join(", "));
   if (directives.maxAge === undefined && !directives.noStore && !directives.private) return undefined;
-  // No standard lets this field override `private`, and neither does the CDN that made it popular.
+  // No standard lets this header override `private`, and neither does the CDN that made it popular.
   return { ...directives, private: directives.private || parseCacheControl(fields.get("cache-control")).private };
 }
 

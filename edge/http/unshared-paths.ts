@@ -1,5 +1,5 @@
-// Names of paths that usually answer for one visitor or one moment, such as /cart and /health. They get no lifetime from
-// `ttl.pageSeconds` or from advice. The list is a second defence, after cookies and observed requests.
+// Names of paths that usually serve content for one visitor or one moment, such as /cart and /health. They get no
+// lifetime from `ttl.pageSeconds` or from advice. The list is a second defence, after cookies and observed requests.
 
 /** These also count in a query. The others do not, because `?order=price` and `?status=open` select ordinary lists. */
 const PREVIEW_OR_TOKEN = "preview|csrf|token";

@@ -2,8 +2,9 @@
 // evaluated once, by the origin or on release.
 // **Decided: the origin gets no `If-None-Match`.** A bare 304 would not show that a file is public, so its returning
 // visitors would never get it cached.
-// **Decided: `If-Modified-Since` is ignored.** Sending it would do the same harm. Judging it would let the next member at
-// a browser keep the last one's picture, because a date does not say whose response the browser has.
+// **Decided: `If-Modified-Since` is ignored.** Sending it would do the same harm. Evaluating it would let the next
+// member who uses a browser keep the previous member's picture, because a date does not say whose response the browser
+// has.
 
 import { Fields } from "./fields.ts";
 import { evaluateConditions } from "./validate.ts";

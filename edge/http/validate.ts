@@ -1,6 +1,6 @@
 // Validation: the conditions that we send to the next tier and the effect of its 304 on the stored response (RFC 9111
 // sections 3.2, 4.3.1, 4.3.3, 4.3.4), and clients' conditions on stored responses (section 4.3.2, RFC 9110 section
-// 13.2.2). Invariant: a 304 never changes the fields that describe the stored bytes, and a 304 for another version
+// 13.2.2). Invariant: a 304 never changes the headers that describe the stored bytes, and a 304 for another version
 // changes nothing.
 
 import { unmarked } from "../../config/runtime/http/marked-tag.ts";
@@ -16,8 +16,8 @@ import type { Policy, StoredResponse } from "./terms.ts";
 type Validated = Pick<StoredResponse, "status" | "fields">;
 
 /**
- * Fields that describe the stored bytes. A 304 has no body, so its values for them do not apply (RFC 9111 section 3.2).
- * Content-Type is not included: the RFC requires that it is updated.
+ * Headers that describe the stored bytes. A 304 has no body, so its values for them do not apply (RFC 9111 section
+ * 3.2). Content-Type is not included: the RFC requires that it is updated.
  */
 const OF_THE_BYTES: ReadonlySet<string> = new Set([
   "content-length",
@@ -29,19 +29,19 @@ const OF_THE_BYTES: ReadonlySet<string> = new Set([
   "digest",
 ]);
 
-/** Whether the field `name` of a response holds only for that response's body. */
+/** Whether the header `name` of a response holds only for that response's body. */
 const isOfBytes = (fields: Fields, name: string): boolean => OF_THE_BYTES.has(name) || isNoncePolicy(fields, name);
 
 /**
- * Internal fields of a response that has passed a team's `fetchOrigin` (own-code/whole.worker.ts): the origin's own
+ * Internal headers of a response that has passed a team's `fetchOrigin` (own-code/whole.worker.ts): the origin's own
  * headers, and the names of those that the hook has added.
  */
 export const HOOK_FIELDS = { original: "meridian-internal-original", added: "meridian-internal-added" } as const;
 
-/** The internal field that says since when the origin lacks a stored file (shard/fetch/dropped-file.ts). */
+/** The internal header that says since when the origin lacks a stored file (shard/fetch/dropped-file.ts). */
 export const DROPPED_AT_FIELD = "meridian-internal-dropped-at";
 
-/** Servers evaluate conditions only where they would otherwise answer 2xx (RFC 9110 section 13.2.1). */
+/** Servers evaluate conditions only where they would otherwise respond with 2xx (RFC 9110 section 13.2.1). */
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
 /**
@@ -58,10 +58,11 @@ function mayChangeUnnoticed(fields: Fields): boolean {
   return lastModified !== undefined && lastModified === parseHttpDate(fields.get("date"));
 }
 
-/** The conditions with which the next tier can answer 304 (RFC 9111 section 4.3.1); undefined if there are none. */
+/** The conditions with which the next tier can return 304 (RFC 9111 section 4.3.1); undefined if there are none. */
 export function conditionsOf(stored: Validated): Fields | undefined {
   if (!canBeConfirmed(stored) || mayChangeUnnoticed(stored.fields)) return undefined;
-  // Nuxt's 304 lacks this directive, and would end it for good. No client waits for such a refresh.
+  // Nuxt's 304 lacks the unlimited `stale-while-revalidate`, and would end it for good. No client waits for such a
+  // refresh.
   if (parseCacheControl(stored.fields.get("cache-control")).staleWhileRevalidate === UNLIMITED_WINDOW) return undefined;
   const conditions = new Fields();
   const tag = stored.fields.get("etag");
@@ -74,7 +75,7 @@ export function conditionsOf(stored: Validated): Fields | undefined {
 }
 
 /**
- * The result of a client's conditions on a GET or HEAD that a stored response would answer, in the order of RFC 9110
+ * The result of a client's conditions on a GET or HEAD that a stored response would serve, in the order of RFC 9110
  * section 13.2.2. A cache may ignore If-Match and If-Unmodified-Since, but a client that fetches an object in parts
  * would then join two versions. Conditions apply only to successful responses (section 13.2.1).
  */
@@ -112,10 +113,10 @@ function matches(value: string, tag: string | undefined, equals: (left: string, 
 }
 
 /**
- * Whether a 304 applies to the stored response (RFC 9111 section 4.3.4). It answers a request with our validators, so a
- * 304 without validators applies. A different validator means a different version: fetch without conditions. Tags are
- * compared weakly, because servers that encode on the fly weaken the tag of the 200 and omit it in the 304. A `lenient`
- * route accepts every 304.
+ * Whether a 304 applies to the stored response (RFC 9111 section 4.3.4). The 304 is the response to a request with our
+ * validators, so a 304 without validators applies. A different validator means a different version: fetch without
+ * conditions. Tags are compared weakly, because servers that encode on the fly weaken the tag of the 200 and omit it in
+ * the 304. A `lenient` route accepts every 304.
  */
 export function answersFor(
   stored: Pick<StoredResponse, "fields">,
@@ -135,8 +136,8 @@ export function answersFor(
 
 /**
  * What a response to HEAD shows about the stored response to GET (RFC 9111 section 4.3.5). A different length proves a
- * change, but an equal one proves nothing. If the encodings differ, it describes another representation. A resource that
- * no longer exists has changed.
+ * change, but an equal one proves nothing. If the encodings differ, the HEAD describes another representation. A
+ * resource that no longer exists has changed.
  */
 export function headSays(stored: Validated, head: Validated): "same" | "changed" | "nothing" {
   if (head.status === 404 || head.status === 410) return stored.status === head.status ? "nothing" : "changed";
@@ -154,9 +155,9 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
 }
 
 /**
- * The stored response's fields after a 304 that applies to it (RFC 9111 section 3.2). Each field of the update replaces
- * all lines with its name, except the tag and the fields that describe the bytes. Age and Date come from the update or
- * are removed: the old ones would falsify the response's age.
+ * The stored response's headers after a 304 that applies to it (RFC 9111 section 3.2). Each header of the update
+ * replaces all lines with its name, except the tag and the headers that describe the bytes. Age and Date come from the
+ * update or are removed: the old ones would falsify the response's age.
  */
 export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update: { readonly fields: Fields }): Fields {
   const news = withoutInternal(withoutHopByHop(update.fields));
@@ -177,8 +178,8 @@ export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update:
 }
 
 /**
- * The fields of a 304 to a client or to the previous tier: all that may update its stored copy (RFC 9110 section 15.4.5
- * allows that), but none that describe the missing body.
+ * The headers of a 304 to a client or to the previous tier: all that may update its stored copy (RFC 9110 section
+ * 15.4.5 allows that), but none that describe the missing body.
  */
 export function notModifiedFields(fields: Fields): Fields {
   const kept = new Fields();
@@ -187,18 +188,20 @@ export function notModifiedFields(fields: Fields): Fields {
 }
 
 /**
- * Request fields that a cache never forwards: they refer to one client's copy, or the cache sets them itself (RFC 9111
+ * Request headers that a cache never forwards: they refer to one client's copy, or the cache sets them itself (RFC 9111
  * section 4.3.1).
  */
 const OWN_FIELDS = ["if-none-match", "if-modified-since", "if-match", "if-unmodified-since", "if-range", "range"];
 
-/** A request's fields without those that concern the client's own copy. */
+/** A request's headers without those that concern the client's own copy. */
 export function withoutOwnFields(request: Fields): Fields {
   const fields = Fields.from(request);
   for (const name of OWN_FIELDS) fields.delete(name);
   return fields;
 }
 
-/** Names a response's version. Weak and strong tags with the same text name the same (RFC 9110 section 8.8.3.2). */
+/**
+ * Names a response's version. Weak and strong tags with the same text name the same version (RFC 9110 section 8.8.3.2).
+ */
 export const versionOf = (fields: Fields): string | undefined =>
   unmarked(fields.get("etag") ?? "").replace(/^W\//, "") || fields.get("last-modified");

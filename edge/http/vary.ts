@@ -1,8 +1,9 @@
-// Which requests a stored response answers (RFC 9111 section 4.1): the values of the fields in its `Vary` form the key
-// of the variant. The same values must be forwarded: requests that share a variant must look the same to the origin, or
-// one client would get a response made for another. **Decided: values stay as the client wrote them**, although the RFC
-// lets a cache normalize them. Origins prefer the first of equal weights, tell `*/*` from no field, and split lists
-// without trimming their members. Only Accept-Encoding is reduced, because it selects an encoding and not the content.
+// Which requests a stored response may serve (RFC 9111 section 4.1): the values of the headers in its `Vary` form the
+// key of the variant. The same values must be forwarded: requests that share a variant must look the same to the
+// origin, or one client would get a response made for another. **Decided: values stay as the client wrote them**,
+// although the RFC lets a cache normalize them. Origins prefer the first of equal weights, tell `*/*` from an absent
+// header, and split lists without trimming their members. Only Accept-Encoding is reduced, because it selects an
+// encoding and not the content.
 
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -12,9 +13,9 @@ import { Fields } from "./fields.ts";
 import { isToken, membersOf } from "./list.ts";
 
 export type Vary =
-  /** Lower-case, sorted and without duplicates; empty for a response that answers every request. */
+  /** Lower-case, sorted and without duplicates; empty for a response that serves every request. */
   | { readonly kind: "fields"; readonly names: readonly string[] }
-  /** `Vary: *` or an invalid value: the response answers no other request. */
+  /** `Vary: *` or an invalid value: the response serves no other request. */
   | { readonly kind: "any" };
 
 /** Parses `Vary`. `*` anywhere in it means anything; so does an invalid name, which may hide a real one. */
@@ -25,26 +26,26 @@ export function varyOf(fields: Fields): Vary {
 
 const NO_VARY: Vary = { kind: "fields", names: [] };
 
-/** Every hit asks for it, and a site has few values. */
+/** Every hit needs the parsed value, and a site has few values. */
 const parseVary = memoized((value): Vary => {
   const names = membersOf(value).map((name) => name.toLowerCase());
   if (names.some((name) => name === "*" || !isToken(name))) return { kind: "any" };
   return { kind: "fields", names: [...new Set(names)].sort() };
 });
 
-/** The value of a selecting request field, as its variant and the origin have it. Idempotent. */
+/** The value of a selecting request header, as its variant and the origin have it. Idempotent. */
 export const normalizeSelecting = (name: string, value: string): string =>
   name === "accept-encoding" ? acceptedForm(value) : value;
 
 /**
- * The key of a request's variant, from the values of these fields in their order. An absent field differs from an empty
- * one, except for Accept-Encoding, where both mean that nothing may be encoded.
+ * The key of a request's variant, from the values of these headers in their order. An absent header differs from an
+ * empty one, except for Accept-Encoding, where both mean that nothing may be encoded.
  */
 export function variantKey(names: readonly string[], request: Fields): string {
   let key = "";
   for (const name of names) {
     const value = request.get(name) ?? (name === "accept-encoding" ? "" : undefined);
-    // A value cannot contain a line feed, so it cannot imitate another field.
+    // A value cannot contain a line feed, so it cannot imitate another header.
     key += value === undefined ? `${name}\n` : `${name}:${inVariant(name, value)}\n`;
   }
   return key;
@@ -60,16 +61,16 @@ function inVariant(name: string, value: string): string {
   return isSecret && !DIGEST.test(value) ? ` ${credentialDigest(value)}` : normalizeSelecting(name, value);
 }
 
-/** The request fields that select a variant, from its key. Credentials remain digests. */
+/** The request headers that select a variant, from its key. Credentials remain digests. */
 export function fieldsOfVariant(variant: string): Fields {
   const lines = variant.split("\n").filter((line) => line.includes(":"));
   return Fields.from(lines.map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1)]));
 }
 
 /**
- * The fields that every fill of a route sends to the origin, and that separate requests before the first response has
+ * The headers that every fill of a route sends to the origin, and that separate requests before the first response has
  * named what it varies by; lower-case, sorted. These are Accept-Encoding, which has six forms, and the route's own. If
- * the route forwards everything, they include the fields in which clients most often differ.
+ * the route forwards everything, they include the headers in which clients most often differ.
  */
 export const candidateNames = memoizedFor((route: Route): readonly string[] => {
   const negotiating = route.forward === "all" ? ["accept", "accept-encoding", "accept-language"] : ["accept-encoding"];
@@ -77,8 +78,8 @@ export const candidateNames = memoizedFor((route: Route): readonly string[] => {
 });
 
 /**
- * The route's own selecting fields. They always select, whether a response names them or not, because it was made with
- * them.
+ * The route's own selecting headers. They always select, whether a response names them or not, because the response was
+ * made with them.
  */
 export const ownNames = memoizedFor((route: Route): readonly string[] => {
   const listed = route.variantHeaders.map((name) => name.toLowerCase());
@@ -87,7 +88,7 @@ export const ownNames = memoizedFor((route: Route): readonly string[] => {
 });
 
 /**
- * GraphQL servers answer by these fields without naming them in `Vary`. Accept selects the media type, and Apollo
- * Server refuses a GET that has none of the others as a possible forgery.
+ * GraphQL servers vary their responses by these headers without naming them in `Vary`. Accept selects the media type,
+ * and Apollo Server refuses a GET that has none of the others as a possible forgery.
  */
 const GRAPHQL_FIELDS = ["accept", "content-type", "apollo-require-preflight", "x-apollo-operation-name"];

@@ -1,4 +1,4 @@
-// Decides at the edge which rendition of an image a visitor asks for. The route's guards have run before.
+// Decides at the edge which rendition of an image a visitor requests. The route's guards have run before.
 // A rendition is requested like a fill, so nothing of its visitor shapes it, and that request never goes from an edge to
 // the origin. If it brings no rendition, the visitor's whole request for the original follows
 // (scout.ts, stand-in.ts).
@@ -18,7 +18,7 @@ import { type VisitorFacts, visitorOf } from "../sharing/visitor.ts";
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
 
 /**
- * The fields that a request for a rendition keeps, besides those that its route names. A date or a range may refer to
+ * The headers that a request for a rendition keeps, besides those that its route names. A date or a range may refer to
  * the original, which the client may have got under the same URL.
  */
 const KEPT = ["cookie", "user-agent", "sec-ch-ua-mobile", "if-none-match", "cache-control", "pragma", "cdn-loop"];

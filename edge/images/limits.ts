@@ -6,10 +6,13 @@
 export const IMAGE_LIMITS = {
   /** Transformations of one shard at a time. Each holds its original, and one of the shard's six connections. */
   atOnce: 2,
-  /** Visitors then get the original. It outlasts the wait after which a stale rendition answers for a slow origin. */
+  /**
+   * Visitors then get the original. It outlasts the wait after which a stale rendition is served because the origin is
+   * slow.
+   */
   patienceMillis: 15_000,
   /** A transformation is then given up, including the wait for its turn. It ends before its request's budget. */
   transformMillis: 90_000,
-  /** For how long caches note that there is no rendition, and browsers keep the original in its place. */
+  /** For how long caches note that there is no rendition, and browsers cache the original in its place. */
   noteSeconds: 60,
 } as const;

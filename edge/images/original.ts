@@ -1,5 +1,5 @@
-// Whether a rendition can be made of a response, according to its header. The edge asks that of a scout's response, and
-// the shield of its cached original.
+// Whether a rendition can be made of a response, according to its head. The edge checks that for a scout's response,
+// and the shield for its cached original.
 
 import type { Route } from "../../config/schema/schema.ts";
 import { lengthOf } from "../body/body-parts.ts";
@@ -53,7 +53,7 @@ export function imageTypeOf(fields: Fields, url: string): string {
   return UNTYPED.test(stated) ? typeByName(url) : stated;
 }
 
-/** The terms under which a fill's response with this header is stored; undefined if it is not. */
+/** The freshness with which a fill's response with this head is stored; undefined if it is not stored. */
 export function termsOf(answer: Original, policy: Policy): StoredResponse["terms"] | undefined {
   const response = { ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt };
   const decision = decideStore({ method: "GET", fields: new Fields() }, response, policy);

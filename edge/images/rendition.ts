@@ -1,5 +1,5 @@
-// Answers the fill of a rendition, in the shard that would contact the origin. The original comes from that shard's own
-// cache, if the rules of sharing allow that (standing.ts).
+// Responds to the fill of a rendition, in the shard that would contact the origin. The original comes from that shard's
+// own cache, if the rules of sharing allow that (standing.ts).
 // Invariant: a rendition has its original's stamp, age, lifetime and tags, so receipts of purges stay true.
 // If there can be none, a *note* is stored in its place, so that a private or broken image is not tried for each visitor.
 
@@ -89,7 +89,7 @@ async function madeFrom(
   const objection = isOwn ? "private" : objectionTo(original, { url, route, policy, rendition });
   if (objection !== undefined) {
     leaveUnread(original);
-    // A note would replace a stale rendition, which may answer during an outage.
+    // A note would replace a stale rendition, which may be served during an outage.
     if (!isOriginError(original.status)) return note(objection);
     return answer(original.status, Fields.from([["cache-control", "no-store"]]), NO_BODY);
   }
@@ -134,7 +134,7 @@ async function confirmedOriginal({ askOwnCache, now }: RenditionPorts, fill: Ups
 /** The request for a rendition's original. */
 function fillOfOriginal(request: UpstreamRequest, fill: RequestContext["fill"]): UpstreamRequest {
   const { takesOvertaken: _old, takesOver: _edge, has: _has, lease: _lease, sentAt: _at, ...rest } = request.context;
-  // As a shield, the cache sends nothing stale and asks no other region.
+  // As a shield, the cache sends nothing stale and contacts no other region.
   const context: RequestContext = { ...rest, tier: "shield", askedAs: "owner", vector: request.vector, fill };
   return { ...request, method: "GET", fields: withoutInternal(withoutOwnFields(request.fields)), context };
 }
@@ -147,7 +147,7 @@ function leaveUnread({ body, facts }: UpstreamAnswer): void {
 /** In a 304, the original's type would replace that of the stored rendition. */
 const NOT_INHERITED = ["etag", "content-type", "accept-ranges"];
 
-/** The fields of a rendition and of its 304. */
+/** The headers of a rendition and of its 304. */
 function inheritedFields(
   original: UpstreamAnswer,
   { rendition, type }: Readonly<Record<"rendition" | "type", string>>,
@@ -167,7 +167,7 @@ function inheritedFields(
   // The route gives files a lifetime, and only the original's strong tag has shown that this is one.
   const lifetime = `max-age=${Math.floor(toSeconds(terms.freshFor))}`;
   fields.set(OWN_TARGETED_FIELD, terms.mustRevalidate ? `${lifetime}, must-revalidate` : lifetime);
-  // A 304 cannot remove that field, so it must not confirm this rendition once the origin sends a lifetime.
+  // A 304 cannot remove that header, so it must not confirm this rendition once the origin sends a lifetime.
   tagWith("lifetime");
   return fields;
 }

@@ -1,9 +1,9 @@
 // The first request for a picture. Its original is fetched anonymously only where the ordinary rules would do that
 // (sharing/decide.ts), so the first visitor gets a size of what a reload would have brought:
 //
-// 1. A shield that does not know the original answers that it needs a scout (standing.ts).
+// 1. A shield that does not know the original responds that it needs a scout (standing.ts).
 // 2. The edge sends the visitor's whole request. The visitor keeps a private, unsuitable or possibly one-off response.
-// 3. Otherwise the edge drops the body, and asks for the rendition once more.
+// 3. Otherwise the edge drops the body, and requests the rendition once more.
 //
 // **Decided: the body is not held.** Unread, it would keep the connection and the origin's slot that the fill needs.
 
@@ -20,7 +20,7 @@ import { NEEDS_SCOUT } from "./standing.ts";
 
 type Scout = ImageChoice & { readonly kind: "scout" };
 
-/** The scout for a rendition, if `reply` asks for one. A request has at most one. */
+/** The scout for a rendition, if `reply` demands one. A request has at most one. */
 export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { image, sharing } = serving;
   if (image?.kind !== "rendition" || sharing?.original !== undefined) return undefined;
@@ -50,7 +50,7 @@ export function objectionToScout(
   made: "own" | "shared",
 ): ImageReason | undefined {
   const { url, route, config } = whole.admitted;
-  // The answer to a visitor's own range or condition stands for the whole picture.
+  // The response to a visitor's own range or condition stands for the whole picture.
   const answer = given.status === 206 || given.status === 304 ? { ...given, status: 200 } : given;
   const policy = policyOf(route, config.maxRetentionSeconds);
   const objection = objectionTo(answer, { url, route, policy, rendition: renditionIn(rendition.fields, route) ?? "" });

@@ -1,5 +1,5 @@
-// The one way in which an image fails: the original stands in for its rendition. The edge takes a reply only if it
-// says that it is a rendition. So notes, errors, and the answers of shards without `images` all lead to the visitor's
+// The one way in which an image fails: the original stands in for its rendition. The edge takes a reply only if it says
+// that it is a rendition. So notes, errors, and the responses of shards without `images` all lead to the visitor's
 // whole request, under the ordinary rules of sharing.
 
 import { IMAGE_REASONS, type ImageReason } from "../../config/runtime/explain/image-reasons.ts";
@@ -26,7 +26,7 @@ export const PASSING_REASONS: readonly ImageReason[] = ["settling", "per-day", "
 export const nextForImage = (serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined =>
   scoutFor(serving, reply) ?? afterScout(serving, reply) ?? standInFor(serving, reply);
 
-/** The request for the original, if `reply` lacks the rendition that was asked for. Its body is then discarded. */
+/** The request for the original, if `reply` lacks the requested rendition. Its body is then discarded. */
 export function standInFor({ image, fields }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   if (image?.kind !== "rendition") return undefined;
   const reason = reply.kind === "response" ? whyUnusable(reply.answer, fields, image.original) : "unavailable";
@@ -41,7 +41,7 @@ export function reasonIn(fields: Fields): ImageReason | undefined {
   return Object.hasOwn(IMAGE_REASONS, word) ? (word as ImageReason) : undefined;
 }
 
-/** Meridian negotiates the first two itself and answers CORS. `mayAnswer` judges cookies. */
+/** Meridian negotiates the first two itself and handles CORS. `mayAnswer` checks cookies. */
 const ANSWERED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
 
 function whyUnusable(answer: UpstreamAnswer, sent: Fields, whole: AdmittedRequest): ImageReason | undefined {
@@ -77,7 +77,7 @@ function whyOriginal(image: ImageChoice, given: Original): ImageReason | undefin
 
 const PROLONGING = /^(?:max-age|s-maxage|stale-while-revalidate|immutable)\b/i;
 
-/** Invariant: no cache may keep the response longer than before, or share it with more clients. */
+/** Invariant: no cache may store the response longer than before, or share it with more clients. */
 function shortenLifetime(fields: Fields): void {
   const given = fields.get("cache-control") ?? "";
   const { maxAge = 0, sMaxAge, noStore, noCache } = parseCacheControl(given);

@@ -5,13 +5,13 @@ import type { Route } from "../../config/schema/schema.ts";
 import type { Known } from "../sharing/known.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
-/** The answer of a shield that has seen no visitor get the original (scout.ts). No client sees this word. */
+/** The response of a shield that has seen no visitor get the original (scout.ts). No client sees this word. */
 export const NEEDS_SCOUT = "needs-scout";
 
 /** What the ordinary rules know of an original. `shared`: it is stored, or was before. */
 export type Standing = "shared" | "scouted" | "private" | "doubted" | "unknown";
 
-/** The standing of an original, from its shard's entry and hints. */
+/** The status of an original, from its shard's entry and hints. */
 export function standingOf(entry: "fresh" | "stale" | "none", { fills, markers }: Known): Standing {
   if (entry === "fresh") return "shared";
   if (fills.kind === "refused" || (entry === "none" && markers.length > 0)) return "private";
@@ -22,7 +22,7 @@ export function standingOf(entry: "fresh" | "stale" | "none", { fills, markers }
 
 /**
  * `compared-fill`: its response must agree with what visitors got. `blind-fill`: nothing is known to compare it with.
- * The other two are answers without an original.
+ * The other two are responses without an original.
  */
 export type Approach = "compared-fill" | "blind-fill" | "private" | typeof NEEDS_SCOUT;
 

@@ -29,7 +29,7 @@ export async function addressReader(env: Environment): Promise<Database> {
 export const databaseFor = async (headers: Headers, env: Environment): Promise<Database> =>
   namesPublicAddress(headers) ? addressReader(env) : () => undefined;
 
-/** Whether the database could know an address in these fields. */
+/** Whether the database could know an address in these headers. */
 function namesPublicAddress(headers: Headers): boolean {
   const addresses = [headers.get("meridian-from"), parseClientAssertion(headers.get(CLIENT_FIELD) ?? "")?.address];
   return addresses.some((address) => address && parseIpAddress(address.trim())?.lookup !== undefined);

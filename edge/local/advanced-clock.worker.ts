@@ -30,7 +30,7 @@ if (atStart !== undefined) advanceTo(Number(atStart));
 
 function advanceTo(millis: number): void {
   // The front door signs by the machine's clock, and regions jump one after the other. So a signature may have any age.
-  // Nonces are kept for as long as signatures are valid, and would fill their table.
+  // Nonces are retained for as long as signatures are valid, and would fill their table.
   Object.assign(LIMITS, { peerSignatureWindowMillis: Number.POSITIVE_INFINITY });
   Nonces.prototype.admit = () => true;
   advancedMillis = millis;
@@ -38,9 +38,9 @@ function advanceTo(millis: number): void {
 }
 
 /**
- * Answers `POST /advance?to=MILLISECONDS&when=quiet|now&mac=MAC`, signed with the cluster key: sets the clock so much
- * ahead of the machine's, unless it is further already. With `quiet`, the answer is 409 while a fill or a short call is
- * under way.
+ * Handles `POST /advance?to=MILLISECONDS&when=quiet|now&mac=MAC`, signed with the cluster key: sets the clock so much
+ * ahead of the machine's, unless it is further already. With `quiet`, the response is 409 while a fill or a short call
+ * is under way.
  */
 export async function advanceClock(request: Request, env: Environment, fills: () => number): Promise<Response> {
   const { to = "", when, mac = "" } = Object.fromEntries(new URL(request.url).searchParams);
@@ -126,7 +126,7 @@ OriginClient.prototype.request = async function (this: OriginClient<unknown>, as
   return { ...outcome, fields: datedAt(epochMillis(Date.now() - advancedMillis), outcome.fields) };
 };
 
-/** An origin's fields, in a form that means the same to a clock that has jumped. */
+/** An origin's headers, in a form that means the same to a clock that has jumped. */
 function datedAt(originNow: EpochMillis, fields: readonly OriginField[]): OriginField[] {
   const dated = fields.map(([name, value]): OriginField => {
     const isDeletedAt = (now: number): boolean => cookieSetBy(value, epochMillis(now)).isDeleted;

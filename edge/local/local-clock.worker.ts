@@ -23,7 +23,7 @@ export function setAdvance(millis: number): void {
 }
 
 /**
- * Answers `POST /clock?ahead=MILLISECONDS&mac=MAC` from the launcher, signed with the cluster key. A negative number
+ * Handles `POST /clock?ahead=MILLISECONDS&mac=MAC` from the launcher, signed with the cluster key. A negative number
  * sets the clock back. Undefined for any other request.
  */
 export async function setClock(request: Request, env: Environment): Promise<Response | undefined> {

@@ -56,7 +56,7 @@ export default {
   fromOwnObject,
 };
 
-/** Answers `POST /waits?waits=WAITS&mac=MAC` from the launcher. Undefined for any other request. */
+/** Handles `POST /waits?waits=WAITS&mac=MAC` from the launcher. Undefined for any other request. */
 async function takeWaits(request: Request, env: Environment): Promise<Response | undefined> {
   const { pathname, searchParams } = new URL(request.url);
   if (request.method !== "POST" || pathname !== WAITS_PATH) return undefined;

@@ -1,5 +1,6 @@
-// The limits that a local run lifts while it waits endlessly (config/runtime/time/waits.ts): every wait of one node for another,
-// and everything that takes a late answer for a sign of failure. Waits for origins and clients are not among them.
+// The limits that a local run lifts while it waits endlessly (config/runtime/time/waits.ts): every wait of one node for
+// another, and everything that takes a late response for a sign of failure. Waits for origins and clients are not among
+// them.
 
 import { LIMITS } from "../../config/limits.ts";
 import { ENDLESS_MILLIS, type Waits } from "../../config/runtime/time/waits.ts";

@@ -1,5 +1,5 @@
-// The local run's script for tests. It has endless patience, and tells how many fills and reports of changes are under
-// way. Some run in the background, so no response shows when they have ended. Its clock can be advanced
+// The local run's script for tests. Its timeouts are lifted, and it tells how many fills and reports of changes are
+// under way. Some run in the background, so no response shows when they have ended. Its clock can be advanced
 // (advanced-clock.worker.ts). Deployed code carries nothing for either.
 
 import { ADVANCE_PATH, FILLS_PATH } from "../../config/runtime/testing/test-run.ts";

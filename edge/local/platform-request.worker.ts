@@ -36,7 +36,7 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   const from = headers.get("meridian-from")?.trim();
   const recordOf = await databaseFor(headers, env);
   const place = locate({ from, address: assertedAddress, recordOf, region: ownRegion(env) });
-  // Meridian answers an invalid Meridian-From with 400.
+  // Meridian rejects an invalid Meridian-From with 400.
   const {
     coordinates,
     country = "XX",

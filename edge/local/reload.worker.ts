@@ -1,12 +1,12 @@
-// Takes the launcher's commands after a file was saved (config/rpc/reload.ts). Without them, an edge would
-// answer redirects and bypassed requests by the old routes for five more seconds, and hits until its lease ends.
+// Takes the launcher's commands after a file was saved (config/rpc/reload.ts). Without them, an edge would handle
+// redirects and bypassed requests by the old routes for five more seconds, and hits until its lease ends.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { LINKS_PATH, RENEW_PATH, setLinkedOrigins } from "../../config/rpc/reload.ts";
 import { WorkerPorts } from "../serve/ports.worker.ts";
 
-/** Answers `POST PATH?value=VALUE&mac=MAC` for the two paths. Undefined for any other request. */
+/** Handles `POST PATH?value=VALUE&mac=MAC` for the two paths. Undefined for any other request. */
 export async function takeReload(request: Request, env: Environment): Promise<Response | undefined> {
   const { pathname, searchParams } = new URL(request.url);
   if (request.method !== "POST" || (pathname !== LINKS_PATH && pathname !== RENEW_PATH)) return undefined;

@@ -1,6 +1,6 @@
-// Lines on their way to a receiver. They are kept until the receiver has them: the platform may end a delivery without
-// a result, and another one then sends the same batch. A receiver that fails must not cost the site its memory, so the
-// buffer is bounded: new lines are dropped once it is full, and counted.
+// Lines on their way to a receiver. They are retained until the receiver has them: the platform may end a delivery
+// without a result, and another one then sends the same batch. A receiver that fails must not cost the site its memory,
+// so the buffer is bounded: new lines are dropped once it is full, and counted.
 
 /** Lines that are sent together. All of it stays the same if they are sent again, so that a receiver can tell. */
 export interface LineBatch {
@@ -11,7 +11,7 @@ export interface LineBatch {
 }
 
 export interface BufferLimits {
-  /** Characters of all lines that are kept. */
+  /** Characters of all buffered lines. */
   readonly characters: number;
   /** A batch of this size is worth sending early. */
   readonly batchCharacters: number;

@@ -13,7 +13,7 @@ export type CookieComparison = {
   readonly route: string;
   /** The names that were not cleared for the URL, without "=". */
   readonly cookies: readonly string[];
-  /** `different` includes a private answer. `unknown`: no content could be compared. */
+  /** `different` includes a private response. `unknown`: no content could be compared. */
   readonly verdict: "same" | "different" | "unknown";
 };
 

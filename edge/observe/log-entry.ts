@@ -1,4 +1,4 @@
-// One line of the request log (config/schema/telemetry-schema.ts). It describes the response's header: `took` is the
+// One line of the request log (config/schema/telemetry-schema.ts). It describes the response's headers: `took` is the
 // time until then, and `bytes` the announced length. Counting the bytes would pass every body through the script.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";

@@ -1,5 +1,5 @@
 // Reads a few uncached pages on their way to the client, so that the advisor knows which have a form's token. Only the
-// verdict leaves the isolate. The client sets the pace and gets the same bytes, and no hit is read.
+// verdict leaves the isolate. The client sets the rate and gets the same bytes, and no hit is read.
 
 import { isAdvised } from "../../config/runtime/explain/causes.ts";
 import { shortHash } from "../../config/runtime/hash.ts";

@@ -52,7 +52,7 @@ export class PathSums {
     if (isExcluded(answered)) sum.excluded = (sum.excluded ?? 0) + 1;
     if (sum.isShared === undefined && sharingOf(record).isShared) sum.isShared = true;
     if (status >= 400 && status < 500) sum.clientErrors = { count: (sum.clientErrors?.count ?? 0) + 1, at, status };
-    // A waiting room answers with 503, which is no failure.
+    // A waiting room responds with 503, which is no failure.
     const isError = status >= 500 ? answered?.outcome !== "refused" : status >= 400;
     sum.failedInRow = isError ? (sum.failedInRow ?? 0) + 1 : 0;
     addClient(sum, record);
@@ -74,7 +74,7 @@ export class PathSums {
   }
 }
 
-/** Notes who was served or refused, so that one robot's refusals are not taken for a fault of the site. */
+/** Notes who was served or refused, so that one robot's refusals are not taken for a failure of the site. */
 function addClient(sum: PathSum, { request: { admitted, received }, response }: RequestRecord): void {
   if (admitted.kind === "refused") return;
   const client = clientSetOf(admitted.client.address, received.fields.get("user-agent"));

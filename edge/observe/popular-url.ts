@@ -30,7 +30,7 @@ const FROM_STORE: ReadonlySet<string> = new Set(["hit", "stale", "revalidated", 
 const CACHEABLE = /;stored\b|;detail=(?:scout|compared)\b|^(?!.*;detail=).*;collapsed\b/;
 const STORED = /;stored\b/;
 const SHARED = { isShared: true } as const;
-/** Answers for a page that is missing or has moved for good. */
+/** Statuses for a page that is missing or has moved for good. */
 const GONE: ReadonlySet<number> = new Set([301, 308, 404, 410]);
 const MEDIA_TYPE = /^[\w.+-]{1,32}\/[\w.+-]{1,80}(?=\s*(?:;|$))/;
 
@@ -75,7 +75,7 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
   };
 }
 
-/** Whether a request shows that its URL is public: the store has answered it, or it is cacheable and no link. */
+/** Whether a request shows that its URL is public: the store has served it, or it is cacheable and no link. */
 function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
   const { status, given, answeredAt: bornAt } = response;
   if (status >= 400 || !isFromStoreOr(CACHEABLE, response)) return false;
@@ -86,8 +86,8 @@ function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
 }
 
 /**
- * Whether a URL may be shown unmasked, as a part of its counts. A single-page application answers `/reset/SECRET` with
- * its one file, so a page from a disk needs a hit too.
+ * Whether a URL may be shown unmasked, as a part of its counts. A single-page application responds to `/reset/SECRET`
+ * with its one file, so a page from a disk needs a hit too.
  */
 export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
   if (!isPublic(record)) return {};
@@ -98,7 +98,7 @@ export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
 
 const isFromStore = ({ answered }: RecordedResponse): boolean => FROM_STORE.has(answered?.outcome ?? "");
 
-/** Whether the store has answered, or the region's member of `Cache-Status` matches. */
+/** Whether the store has served the request, or the region's member of `Cache-Status` matches. */
 function isFromStoreOr(member: RegExp, response: RecordedResponse): boolean {
   if (isFromStore(response)) return true;
   const members = response.given?.facts?.cacheStatus ?? [];

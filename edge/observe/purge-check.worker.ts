@@ -1,4 +1,4 @@
-// Asks a region's hub now and then for its complete purges, and checks the next responses against them
+// Queries a region's hub now and then for its complete purges, and checks the next responses against them
 // (purge-check.ts). No request waits for that.
 
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
@@ -17,9 +17,9 @@ import { PurgeCheck, type ReportedPurge } from "./purge-check.ts";
 import type { RequestRecord } from "./record.ts";
 import { edgeTally } from "./tally.worker.ts";
 
-/** Timeout for the hub's answer, for which no client waits. */
+/** Timeout for the hub's response, for which no client waits. */
 const SELF_CHECK_TIMEOUT_MILLIS = 5_000;
-/** Purges that a check knows, and responses that it judges, each in about 20 us. */
+/** Purges that a check knows, and responses that it evaluates, each in about 20 us. */
 const SELF_CHECK_PURGES = 100;
 const SELF_CHECK_RESPONSES = 50;
 
@@ -30,14 +30,14 @@ interface RegionCheck {
 
 const regions = new Map<RegionId, RegionCheck>();
 
-/** Checks a cached response if it is one of the first after the hub's answer. */
+/** Checks a cached response if it is one of the first after the hub's response. */
 export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
   const { requestId, arrivedAt, received, admitted } = request;
   const { answeredAt, status, given } = response;
   if (given?.facts?.seen === undefined || admitted.kind === "refused") return;
   let check = regions.get(region);
   if (check === undefined) {
-    // Isolates that start together, as after a deploy, ask at different times.
+    // Isolates that start together, as after a deploy, query the hub at different times.
     check = { askedAt: answeredAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
     regions.set(region, check);
   }

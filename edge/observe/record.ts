@@ -1,6 +1,6 @@
-// The record of an answered request. Counts, top, tail, the request log, traces, the self-check and the look-up by
-// request id all read this one. It outlives the response, so it holds no body. Whatever takes time to derive is derived
-// when a reader first needs it, and only once: a reader that is off costs nothing.
+// The record of a request whose response has begun. Counts, top, tail, the request log, traces, the self-check and the
+// look-up by request id all read this one. It outlives the response, so it holds no body. Whatever takes time to derive
+// is derived when a reader first needs it, and only once: a reader that is off costs nothing.
 // Signatures and clients' full addresses are not for every operator's eyes. URLs leave a record without their
 // signatures, and the configuration decides how much of an address is shown.
 
@@ -37,22 +37,22 @@ export interface RecordedRequest {
 
 export interface RecordedResponse {
   readonly answeredAt: EpochMillis;
-  /** The region that answered, if one did. */
+  /** The region that responded, if one did. */
   readonly region: RegionId | undefined;
   readonly route: string;
   readonly status: number;
   readonly answered: Answered | undefined;
   /** The body's length, if it was known in advance. */
   readonly bytes: number | undefined;
-  /** The field Cache-Status, as the client received it. */
+  /** The Cache-Status header, as the client received it. */
   readonly cacheStatus: string | undefined;
-  /** Why it is our own answer: the code of a refusal or an error, `redirect` or `preflight`. */
+  /** Why Meridian made the response itself: the code of a refusal or an error, `redirect` or `preflight`. */
   readonly code?: string;
-  /** The answer of a shard or an origin; absent if it is our own. */
+  /** The response of a shard or an origin; absent if Meridian made the response itself. */
   readonly given?: {
     readonly fields: Fields;
     readonly facts?: ResponseFacts | undefined;
-    /** From sending the request to the region or origin until the response's header. */
+    /** From sending the request to the region or origin until the response's headers. */
     readonly took: Millis;
   };
 }
@@ -69,12 +69,15 @@ export class RequestRecord {
     this.response = response;
   }
 
-  /** From the request's arrival to the response's header. */
+  /** From the request's arrival to the response's headers. */
   get took(): Millis {
     return millis(this.response.answeredAt - this.request.arrivedAt);
   }
 
-  /** Why it is our own answer, or why the region's store did not answer. Undefined if the store did. */
+  /**
+   * Why Meridian made the response itself, or why the region's store did not serve the request. Undefined if the store
+   * did.
+   */
   cause(): string | undefined {
     const { admitted } = this.request;
     const { answered, given, bytes = 0, code, status } = this.response;
@@ -127,7 +130,7 @@ export class RequestRecord {
 
   /**
    * The response as the meter of `region` keeps it for a look-up by request id. An edge has no address at which it
-   * could be asked, so this report travels with the counts. There is none:
+   * could be queried, so this report travels with the counts. There is none:
    * - for responses of shards, which remember their own, unless the request took another one's at the edge, or the
    *   shard knew it by the route of an earlier version;
    * - for hits from an edge's copies, which are the hottest path, and which Cache-Status explains;

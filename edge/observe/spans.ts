@@ -57,7 +57,7 @@ interface Period {
   readonly took: number;
 }
 
-/** The tiers behind the edge, each with the time of those behind it. None if no region and no origin was asked. */
+/** The tiers behind the edge, each with the time of those behind it. None if no region and no origin was contacted. */
 function tiersOf({ given }: RecordedResponse): { name: SpanName; took: number }[] {
   if (given?.facts === undefined || given.facts.answered.by === "edge") return [];
   const { route: _route, ...behind } = given.facts.timings;
@@ -104,7 +104,7 @@ const FORWARD = /^[^;]+;fwd=(?:miss;detail=([\w-]+)|[\w-]+(?:;fwd-status=(\d+))?
 
 /**
  * The request to the origin. Its status may differ from the client's, as after a revalidation, so it is read from the
- * member of the tier that asked the origin. For a client's span, the conventions count 4xx as an error too.
+ * member of the tier that contacted the origin. For a client's span, the conventions count 4xx as an error too.
  */
 function clientSpan({ line, request: { admitted }, response }: RequestRecord) {
   const [, failure, status, named] = FORWARD.exec(response.given?.facts?.cacheStatus[0] ?? "") ?? [];

@@ -1,5 +1,5 @@
 // Whether somebody listens to a region's requests, and the reports to its meter. An isolate learns of listeners from
-// shards' answers. A request never waits for a report: lines are collected, and sent later in the background. Without
+// shards' responses. A request never waits for a report: lines are collected, and sent later in the background. Without
 // listeners, a request costs one comparison.
 
 import { askNode } from "../../config/rpc/ask-node.worker.ts";
@@ -19,7 +19,7 @@ import { LineSample } from "./sampler.ts";
 const TAIL_GATHERED_MILLIS = 100;
 /**
  * An isolate reports at most this often, and at most so many requests at once, until the region's meter sets another
- * pace.
+ * rate.
  */
 const TAIL_PAUSE_MILLIS = 1_000;
 const TAIL_LINES = 100;
@@ -39,7 +39,7 @@ interface Watched {
 /** The regions with listeners. */
 const regions = new Map<RegionId, Watched>();
 
-/** Takes over what a shard's answer says of listeners. */
+/** Takes over what a shard's response says of listeners. */
 export function learnWatch(region: RegionId, watch: TailWatch | undefined): void {
   if (watch === undefined) return;
   const until = Date.now() + watch.lasts;

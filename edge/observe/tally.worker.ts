@@ -1,7 +1,7 @@
 // Counts on their way to a region's meter. An edge sends its counts along with its requests to the region's shards,
 // which add them to their own. The meter collects from the shards that have announced counts. So no Durable Object sets
-// a timer for counts, and an edge sends no request for them, unless it has had nothing to ask for a while. Timers of an
-// edge are not billed.
+// a timer for counts, and an edge sends no request for them, unless it has had no request to send for a while. Timers
+// of an edge are not billed.
 //
 //   edge --(with a request)--> shard --(first counts: push)--> meter --(every 5 s while there are counts: collect)--> shard
 //   edge --(after 20 s without a request: push)--> meter
@@ -43,7 +43,7 @@ const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), reg
  */
 interface EdgeCounts {
   readonly tally: Tally;
-  /** Requests that are not in the tally yet. */
+  /** Requests that are not in the counters yet. */
   readonly requests: RequestSums;
   /** When counts were last sent along. */
   sentAt: number;
@@ -58,14 +58,14 @@ const edgeCounts = (region: RegionId): EdgeCounts =>
     return { tally, requests: new RequestSums(tally), sentAt: 0, waitsSince: 0 };
   });
 
-/** The tally of this edge for requests that `region` answered. */
+/** This edge's counters for requests that `region` served. */
 export const edgeTally = (region: RegionId): Tally => edgeCounts(region).tally;
 
-/** Counts a request that `region` answered. */
+/** Counts a request that `region` served. */
 export const countRequest = (region: RegionId, record: RequestRecord): void => edgeCounts(region).requests.add(record);
 
 /**
- * Adds the edge's counts to a request to a shard, at most once a second. Call `arrived` once the shard has answered.
+ * Adds the edge's counts to a request to a shard, at most once a second. Call `arrived` once the shard has responded.
  */
 export function sendAlong(
   { region, shard }: { readonly region: RegionId; readonly shard: number },
@@ -105,7 +105,7 @@ export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Ba
   );
 }
 
-/** A request that failed may have brought its counts to a shard. Only that shard knows, so it is asked first. */
+/** A request that failed may have brought its counts to a shard. Only that shard knows, so it is queried first. */
 async function pushRest(tally: Tally, region: RegionId, env: Environment): Promise<void> {
   const to = tally.recipient;
   const nodes = nodesOf(env);
@@ -124,7 +124,7 @@ const shards = new Map<RegionId, Tally>();
 /** When the meter last collected counts, or was told that there are some. */
 const collectedAt = new Map<RegionId, number>();
 
-/** The tally of this isolate's shards of `region`. */
+/** The counters of this isolate's shards of `region`. */
 export const shardTally = (region: RegionId): Tally => remembered(shards, region, () => newTally(region));
 
 /** Counts a comparison that has ended, for the list of cookies in `meridian top`. */

@@ -39,7 +39,7 @@ export function copyHeaders(names: readonly string[], from: Headers, to: Headers
   }
 }
 
-/** Notices whether code has asked for its headers. If not, the original response can be sent, which saves a copy. */
+/** Notices whether code has accessed its headers. If not, the original response can be sent, which saves a copy. */
 class Shown extends Response {
   mayBeChanged = false;
   override get headers(): Headers {

@@ -1,5 +1,5 @@
-// Shows a compressed response as it is to code that has asked for an encoding and decodes it, as code for releases up to
-// 0.9.0 had to. The same file may also read responses in the later way. So whatever needs text still gets it plain.
+// Shows a compressed response as it is to code that has requested an encoding and decodes it, as code for releases up
+// to 0.9.0 had to. The same file may also read responses in the later way. So whatever needs text still gets it plain.
 
 import { after } from "../../config/runtime/time/timers.worker.ts";
 import { copyHeaders, decoded, type View, withBody } from "./decoded.worker.ts";

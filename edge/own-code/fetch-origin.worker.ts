@@ -86,7 +86,7 @@ class HookRun {
       if (!request.signal.aborted) this.#failures.set(failure, undefined);
       throw failure;
     });
-    // Where the local runtime rejects, Cloudflare answers with a status such as 521.
+    // Where the local runtime rejects, Cloudflare responds with a status such as 521.
     const error = failureOfStatus(response.status);
     if (error !== undefined) {
       const failure = new Error(`the origin has failed: ${error}`);
@@ -107,7 +107,7 @@ class HookRun {
     return withUrl(view.shown, request);
   }
 
-  /** A hook that asks for a range of its own, such as the end of an archive, gets the real 206. */
+  /** A hook that requests a range of its own, such as the end of an archive, gets the real 206. */
   #isPartial(sent: Request, { status }: Response): boolean {
     const { headers } = this.#request;
     const causes = status === 304 ? CONDITIONS : status === 206 ? ["range"] : [];
@@ -140,7 +140,7 @@ class HookRun {
       return withMadeBody(result, received, { onEnd: () => this.#end(), onFault: (fault) => this.#report(fault) });
     }
     this.#end(passedOn);
-    // The hook has read a clone. It will need the body next time too, so no original is kept for a revalidation.
+    // The hook has read a clone. It will need the body next time too, so no original is stored for a revalidation.
     if (passedOn.body !== result.body) return withBody(result.body, result);
     const { ok, headers } = passedOn.response;
     const restored = passedOn.restore(result);

@@ -40,7 +40,7 @@ export interface Visit {
 /** Not found by `ctx`, because libraries for tracing pass on a wrapper of it. Meridian's own code runs outside. */
 export const visits = new AsyncLocalStorage<Visit | undefined>();
 
-/** The fields that say who and where a visitor is, on the platform and in the local run. */
+/** The headers that say who and where a visitor is, on the platform and in the local run. */
 const VISITOR_FIELDS = ["cf-connecting-ip", CLIENT_FIELD, DATA_CENTRE_FIELD, "meridian-from"];
 
 /**

@@ -38,7 +38,7 @@ export function inFrontOf(
   platform: Platform,
 ): Handler | OwnClass {
   if (isClass(own)) return subclassOf(own, meridian, platform);
-  // A router such as itty-router answers every unknown property with a function, so only one that exists counts.
+  // A router such as itty-router returns a function for every unknown property, so only one that exists counts.
   const fetchOrigin = "fetchOrigin" in Object(own) ? own?.fetchOrigin : undefined;
   const given = [own?.fetch, fetchOrigin].filter((handler) => handler !== undefined);
   if (own === undefined || given.length === 0 || given.some((handler) => typeof handler !== "function")) {

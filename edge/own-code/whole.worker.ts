@@ -9,7 +9,7 @@ import { readContentRange } from "../http/range.ts";
 import { HOOK_FIELDS, mergeNotModified } from "../http/validate.ts";
 import { byteStream, copyHeaders, type View, withBody } from "./decoded.worker.ts";
 
-/** Longer headers are not kept twice. Such a response is fetched again when it has expired. */
+/** Longer headers are not stored twice. Such a response is fetched again when it has expired. */
 const ORIGINAL_CHARACTERS = 8 * KiB;
 
 export const CONDITIONS = ["if-none-match", "if-modified-since"] as const;
@@ -21,7 +21,7 @@ export function wholeFields({ status, headers }: Response, original: Fields | un
   return status === 304 && original !== undefined ? mergeNotModified({ fields: original }, { fields }) : fields;
 }
 
-/** Notes the origin's headers in internal fields of the hook's result. A cookie was meant for one response only. */
+/** Notes the origin's headers in internal headers of the hook's result. A cookie was meant for one response only. */
 export function keepOriginal(original: Fields, result: Headers): void {
   const text = JSON.stringify([...original].filter(([name]) => name !== "set-cookie"));
   if (!(original.has("etag") || original.has("last-modified")) || text.length > ORIGINAL_CHARACTERS) return;

@@ -1,4 +1,4 @@
-// The errors that a client gets when no region answers a request.
+// The errors that a client gets when no region responds to a request.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type RefusedRequest, refused } from "../request/admit.ts";

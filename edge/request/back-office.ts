@@ -56,7 +56,7 @@ export function purgingRouteOf(answered: AnsweredRequest, { config, place }: Adm
 /** Whether a link was redirected within the site, other than for a login or to correct its final slash or scheme. */
 function isActingLink({ method, url, request, status, response }: AnsweredRequest, config: Config): boolean {
   if (method !== "GET" || status < 301 || status > 303) return false;
-  // Images and scripts' calls are no links. A script that follows one for the browser asks for HTML.
+  // Images and scripts' calls are no links. A script that follows one for the browser requests HTML.
   if (request.has("sec-fetch-dest") && !request.get("accept")?.includes("text/html")) return false;
   const next = urlOnSite(response.get("location"), url, config);
   const plain = (one: string): string => one.replace(/^https?|\/(?=\?|$)/g, "");

@@ -1,7 +1,7 @@
-// The fields in which Meridian itself tells an origin about one client: its address, country, device class and trace.
-// No request brings their values along, so no variant can be selected by them, and a response that varies by one is
-// its client's own. The requests of two clients that differ in everything but the cache key are
-// forwarded as a test, so a field that forwarded.ts or a route's `request.set` gains is known here at once.
+// The headers in which Meridian itself tells an origin about one client: its address, country, device class and trace.
+// No request brings their values along, so no variant can be selected by them, and a response that varies by one is its
+// client's own. The requests of two clients that differ in everything but the cache key are forwarded as a test, so a
+// header that forwarded.ts or a route's `request.set` gains is known here at once.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -15,7 +15,7 @@ const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "oth
 /** The platform derives these from `X-Real-IP` on the way to the origin. */
 const FROM_REAL_IP = ["cf-connecting-ip", "true-client-ip"];
 
-/** The lower-case names of the fields that Meridian sets differently for clients that have the same cache key. */
+/** The lower-case names of the headers that Meridian sets differently for clients that have the same cache key. */
 export const clientFieldsOf = memoizedFor((route: Route): readonly string[] => {
   const [one, other] = [setFor(route, ONE), setFor(route, OTHER)];
   const all = new Set([...one, ...other].map(([name]) => name));
@@ -23,7 +23,7 @@ export const clientFieldsOf = memoizedFor((route: Route): readonly string[] => {
   return names.includes("x-real-ip") ? [...names, ...FROM_REAL_IP] : names;
 });
 
-/** The fields that Meridian adds to a client's whole request, or changes in it. */
+/** The headers that Meridian adds to a client's whole request, or changes in it. */
 function setFor(route: Route, client: typeof ONE): Fields {
   const { country } = route.key.country ? ONE : client;
   const { isMobile } = route.key.device ? ONE : client;

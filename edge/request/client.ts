@@ -1,12 +1,12 @@
-// Which facts about a client are trusted. In production: the platform's address and `request.cf`. Locally: what the
-// front door signs, and the place or address that the client claims, which is a purpose of local mode. Fields that a client
-// could have sent are never trusted: locally the runtime invents `cf` and forwards `CF-Connecting-IP`, and in
-// production `Meridian-From` has no meaning. Untrusted facts do not leave this file.
+// Which information about a client is trusted. In production: the platform's address and `request.cf`. Locally: what
+// the front door signs, and the place or address that the client claims, which is a purpose of local mode. Headers that
+// a client could have sent are never trusted: locally the runtime invents `cf` and forwards `CF-Connecting-IP`, and in
+// production `Meridian-From` has no meaning. Untrusted information does not leave this file.
 
 import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import type { CfPlace } from "../route/geo/locate.ts";
 
-/** The platform's facts about a connection. */
+/** The platform's information about a connection. */
 export interface CfFacts extends CfPlace {
   readonly connectingIp?: string | undefined;
   readonly scheme?: "http" | "https" | undefined;
@@ -23,8 +23,8 @@ export interface TrustedClient {
 }
 
 /**
- * Selects the trusted facts. `assertion` is an address from a field whose signature and age have been verified.
- * `assertedScheme` is from the same field.
+ * Selects the trusted information. `assertion` is an address from a header whose signature and age have been verified.
+ * `assertedScheme` is from the same header.
  */
 export function clientOf(input: {
   readonly cf?: CfFacts | undefined;

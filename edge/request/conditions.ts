@@ -13,7 +13,7 @@ export interface ConditionSubject {
   readonly country: string | undefined;
 }
 
-/** Whether all conditions hold. Without a value, a field or cookie matches no pattern, not even `*`. */
+/** Whether all conditions hold. Without a value, a header or cookie matches no pattern, not even `*`. */
 export function meets(conditions: Conditions, { fields, country }: ConditionSubject): boolean {
   const { fields: wanted = {}, cookies = {}, countries, devices, share } = conditions;
   return (
@@ -41,7 +41,7 @@ function matches(pattern: string, text: string): boolean {
   return isUnfinished ? text.startsWith(part) : text === part;
 }
 
-/** A visitor always has the same position among 100 percent, whatever region or isolate answers. */
+/** A visitor always has the same position among 100 percent, whatever region or isolate responds. */
 function isInShare({ test, from, to }: NonNullable<Conditions["share"]>, visitor: string | undefined): boolean {
   if (visitor === undefined || visitor === "") return false;
   const position = (hash32(`${test} ${visitor}`) / 2 ** 32) * 100;

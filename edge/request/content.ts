@@ -3,8 +3,8 @@
 // within limits. If it is too large, too slow or may change something, the request is forwarded like any other upload.
 // **Decided: from then on the request is a GET with content.** Coalescing, retries, stale responses and purges need no
 // rules of their own, and only the message to the origin has the client's method again. **Decided: ranges are
-// ignored**, as RFC 9110 section 14.2 allows. So are the conditions of a POST, for which an origin would have to answer
-// 412 instead of 304 (section 13.1.2).
+// ignored**, as RFC 9110 section 14.2 allows. So are the conditions of a POST, for which an origin would have to
+// respond with 412 instead of 304 (section 13.1.2).
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -19,7 +19,7 @@ export const isCachedByContent = (method: string, { safePost }: Pick<Route, "saf
 export const onlyReads = (method: string, { safePost }: Pick<Route, "safePost">, fields: Fields, content: Uint8Array) =>
   method === "QUERY" || safePost === "always" || isGraphqlQuery(fields, content);
 
-/** The fields of a request that is cached by its content. */
+/** The headers of a request that is cached by its content. */
 export function fieldsWithContent(method: string, route: Route, sent: Fields): Fields {
   const fields = Fields.from(withoutUnkeyedToken(route, sent));
   for (const name of method === "POST" ? [...RANGES, ...CONDITIONS] : RANGES) fields.delete(name);
@@ -29,11 +29,12 @@ export function fieldsWithContent(method: string, route: Route, sent: Fields): F
 const RANGES = ["range", "if-range"];
 const CONDITIONS = ["if-none-match", "if-modified-since", "if-match", "if-unmodified-since"];
 
-/** The fields that say what content means. The origin gets them together with it. */
+/** The headers that say what content means. The origin gets them together with it. */
 export const CONTENT_FIELDS = ["content-type", "content-encoding"] as const;
 
 /**
- * What the digest in a cache key is made of: the content and the fields that say what it means (RFC 10008 section 2.7).
+ * What the digest in a cache key is made of: the content and the headers that say what it means (RFC 10008 section
+ * 2.7).
  */
 export const keyedBytes = (fields: Fields, content: Uint8Array): Uint8Array => {
   const meaning = JSON.stringify(CONTENT_FIELDS.map((name) => fields.get(name) ?? null));

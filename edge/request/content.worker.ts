@@ -10,7 +10,7 @@ import { readUploadAhead } from "../../origin/upload.worker.ts";
 
 /**
  * How long an upload of unknown length may take to its first byte or its end, which shows whether it has content. An
- * empty upload ends together with its header, and a client that waits for a response before it sends must not be
+ * empty upload ends together with its headers, and a client that waits for a response before it sends must not be
  * delayed for long.
  */
 const FIRST_BYTE_OF_UPLOAD_MILLIS = 100;

@@ -1,6 +1,6 @@
 // The class of a client's device, as coarse as page layouts need it: four keys per URL instead of one per browser.
 // `Sec-CH-UA-Mobile` takes precedence, because it exists for this purpose; then known words in `User-Agent`. It is a
-// guess from the client's own fields, so it must never decide about access.
+// guess from the client's own headers, so it must never decide about access.
 
 import type { DEVICES } from "../../config/schema/conditions.ts";
 import type { Fields } from "../http/fields.ts";

@@ -1,7 +1,7 @@
 // Tells an editor's save from other writes, for routes with `invalidation: "site"` and for the advice that names them.
 // If the owner has named the editors' paths, every write there is a save, except a login. Only on a route for the whole
 // site must names and cookies tell saves from carts and searches. In doubt a write is an edit: a needless purge costs a
-// fetch, and a missing one leaves old pages. Anybody can send a cookie, so the hubs pace these purges
+// fetch, and a missing one leaves old pages. Anybody can send a cookie, so the hubs limit the rate of these purges
 // (control-plane/hub/follow-ups.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -11,7 +11,7 @@ import type { Fields } from "../http/fields.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "./cookies.ts";
 
-/** A request that the origin has answered. `url` is normalized. */
+/** A request that the origin has responded to. `url` is normalized. */
 export interface AnsweredRequest {
   readonly method: string;
   readonly url: string;

@@ -1,14 +1,14 @@
-// Fields that a route removes, sets and adds: in the client's request (as if they had not been sent), in the origin's
+// Headers that a route removes, sets and adds: in the client's request (as if they had not been sent), in the origin's
 // request, and in the response to the client. The order is always: remove, set, add. The allowed names are checked with
-// the configuration (config/schema/action-fields.ts). On shared fills the values are constants or facts in the key:
-// callers of `toOrigin` pass only those, and an unknown fact sets nothing.
+// the configuration (config/schema/action-fields.ts). On shared fills the values are constants or client details that
+// are in the key: callers of `toOrigin` pass only those, and an unknown detail sets nothing.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { asGatewaysRead, readsAs } from "../../config/schema/reserved-fields.ts";
 import type { Fields } from "../http/fields.ts";
 import type { Device } from "./device.ts";
 
-/** Facts about a client that the origin may be sent. */
+/** Information about a client that the origin may be sent. */
 export interface ClientFacts {
   readonly country?: string | undefined;
   readonly device?: Device | undefined;
@@ -17,17 +17,19 @@ export interface ClientFacts {
   readonly host: string;
 }
 
-/** The client's request without the fields that the route removes. */
+/** The client's request without the headers that the route removes. */
 export function withoutRemoved(fields: Fields, names: readonly string[]): Fields {
   // A gateway such as PHP's reads `X_Market` as `X-Market`.
   return fields.only((name) => !names.includes(name) && !names.includes(asGatewaysRead(name)));
 }
 
-/** Sets and adds the route's fields in the origin's request. If a fact is unknown, `set` removes the field. */
+/**
+ * Sets and adds the route's headers in the origin's request. If a client detail is unknown, `set` removes the header.
+ */
 export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>, facts: ClientFacts): void {
   for (const [name, value] of Object.entries(rules.set ?? {})) {
     const text = typeof value === "string" ? value : facts[value.client];
-    // Also removes other spellings by the client, which gateways in front of an origin would read as the same field.
+    // Also removes other spellings by the client, which gateways in front of an origin would read as the same header.
     for (const [other] of [...fields]) if (readsAs(other, name.toLowerCase())) fields.delete(other);
     if (text !== undefined) fields.set(name, text);
   }
@@ -37,7 +39,7 @@ export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>,
   }
 }
 
-/** Applies the route's rules to a response's fields. */
+/** Applies the route's rules to a response's headers. */
 export function toClient(fields: Fields, rules: NonNullable<Actions["response"]>): void {
   for (const name of rules.remove ?? []) fields.delete(name.toLowerCase());
   for (const [name, value] of Object.entries(rules.set ?? {})) fields.set(name, value);

@@ -1,13 +1,13 @@
-// The request fields that an origin receives. There are two extents:
-//   "key"         a cached route: fields that are in the key, fields that select variants, and facts that the key
-//                 determines. Nothing else, so no client can influence a response that others get (a property test
+// The request headers that an origin receives. There are two extents:
+//   "key"         a cached route: headers that are in the key, headers that select variants, and information that the
+//                 key determines. Nothing else, so no client can influence a response that others get (a property test
 //                 compares pairs of requests). Not even the client's address or trace, because a shared response
 //                 belongs to many.
 //   "everything"  bypass routes, `forward: all`, and requests without the cache (methods other than GET and HEAD,
-//                 WebSockets, requests for one client's own response): all fields except hop-by-hop ones, with the
+//                 WebSockets, requests for one client's own response): all headers except hop-by-hop ones, with the
 //                 client's address.
-// In both, the client's identity comes from trusted facts (client.ts), never from its own X-Forwarded-For or similar
-// fields. RFC 9110 section 7.6 (forwarding), RFC 7239 (Forwarded), RFC 8586 (CDN-Loop).
+// In both, the client's identity comes from trusted information (client.ts), never from its own X-Forwarded-For or
+// similar headers. RFC 9110 section 7.6 (forwarding), RFC 7239 (Forwarded), RFC 8586 (CDN-Loop).
 
 import { DEVICE_AGENTS, FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
 import { isClaim } from "../../config/schema/reserved-fields.ts";
@@ -40,17 +40,17 @@ export interface ForwardInput {
   /** Meridian's member of CDN-Loop. */
   readonly loop: string;
   /**
-   * Fields that select variants of this URL in addition to the route's own, because its responses named them in `Vary`.
-   * Lower-case.
+   * Headers that select variants of this URL in addition to the route's own, because its responses named them in
+   * `Vary`. Lower-case.
    */
   readonly selecting?: readonly string[] | undefined;
-  /** The request has content that is in its key, with the fields that say what it means. */
+  /** The request has content that is in its key, with the headers that say what it means. */
   readonly hasContent?: boolean | undefined;
   /** "everything" treats the request like that of a bypass route; by default the route decides. */
   readonly extent?: "key" | "everything" | undefined;
 }
 
-/** The fields to send to the origin. A fill adds its own conditions and range. */
+/** The headers to send to the origin. A fill adds its own conditions and range. */
 export function forwardedFields(input: ForwardInput): Fields {
   const { route } = input;
   const extent = extentOf(input);
@@ -62,8 +62,8 @@ export function forwardedFields(input: ForwardInput): Fields {
 }
 
 /**
- * The fields that the route itself names, for a bucket: those that it sets or adds, and those in its key, such as a
- * `Referer` that the bucket's policy requires. A client's Authorization or `x-amz-*` field would change the signature.
+ * The headers that the route itself names, for a bucket: those that it sets or adds, and those in its key, such as a
+ * `Referer` that the bucket's policy requires. A client's Authorization or `x-amz-*` header would change the signature.
  */
 export function configuredFields(input: ForwardInput): Fields {
   const { request, route } = input;
@@ -79,7 +79,7 @@ export function configuredFields(input: ForwardInput): Fields {
 const extentOf = ({ route, extent }: ForwardInput): "key" | "everything" =>
   extent ?? (route.mode === "cache" && route.forward === "key" ? "key" : "everything");
 
-/** The client facts that the route's own fields may contain: on shared fills only those in the key. */
+/** The client details that the route's own headers may contain: on shared fills only those in the key. */
 function factsFor({ route, request, client }: ForwardInput, extent: "key" | "everything"): ClientFacts {
   const { scheme, host } = client;
   if (extent === "everything") return { ...client, device: deviceOf(request) };
@@ -96,8 +96,8 @@ function keyFields(input: ForwardInput): Fields {
   const { hasContent = false } = input;
   const fields = new Fields();
   fields.append("host", originHost);
-  // Set by the key: some origins refuse requests without this field, and the client's own value would be an input that no
-  // key contains.
+  // Set by the key: some origins refuse requests without this header, and the client's own value would be an input that
+  // no key contains.
   fields.append("user-agent", route.key.device ? DEVICE_AGENTS[deviceOf(request)] : FILL_AGENT);
   const own = [...route.key.headers.map((name) => name.toLowerCase()), ...candidateNames(route)];
   const names = new Set([...own, ...selecting]);
@@ -154,12 +154,12 @@ function allFields(input: ForwardInput): Fields {
 }
 
 /**
- * Cloudflare takes the `CF-Connecting-IP` of a Worker's request from this field (its documents, "HTTP headers").
+ * Cloudflare takes the `CF-Connecting-IP` of a Worker's request from this header (its documents, "HTTP headers").
  * Servers behind Cloudflare read the visitor's address there.
  */
 const REAL_IP = "x-real-ip";
 
-/** The field holds one address, so a route that adds its own value gets no second one. */
+/** The header holds one address, so a route that adds its own value gets no second one. */
 const addsRealIp = ({ actions }: Route): boolean =>
   Object.keys(actions?.request?.add ?? {}).some((name) => name.toLowerCase() === REAL_IP);
 
@@ -167,7 +167,7 @@ const addsRealIp = ({ actions }: Route): boolean =>
 const obeysSurrogateControl = ({ targets }: Route): boolean =>
   targets.some((name) => name.toLowerCase() === SURROGATE_FIELD);
 
-/** Fields that `allFields` sets itself. */
+/** Headers that `allFields` sets itself. */
 const SET_HERE: ReadonlySet<string> = new Set(["host", "cdn-loop", "via", "traceparent"]);
 
 /** Adds the client's address and host, as `X-Forwarded-*` and `Forwarded`. */

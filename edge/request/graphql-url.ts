@@ -1,7 +1,8 @@
 // GraphQL queries that are sent as GETs (GraphQL over HTTP, "GET"; Apollo's automatic persisted queries). They need no
-// setting: the URL shows them, by a document in `query` or a persisted query in `extensions`. A search for words is none.
-// Two rules follow. The fields by which GraphQL servers answer select their variants (http/vary.ts). And purges and
-// changes find them under their endpoint's URL, like queries in POSTs, so that a mutation invalidates them all.
+// setting: the URL shows them, by a document in `query` or a persisted query in `extensions`. A search for words is
+// none. Two rules follow. The headers by which GraphQL servers vary their responses select these queries' variants
+// (http/vary.ts). And purges and changes find them under their endpoint's URL, like queries in POSTs, so that a
+// mutation invalidates them all.
 
 import { withoutParameters } from "./twins.ts";
 

@@ -1,9 +1,9 @@
 // Decides which WebSocket handshakes go to the origin when their URL may also be a stored page. Any client can add the
-// fields of a handshake to a request, and an origin without a socket there ignores them and renders the page. So only a
-// few handshakes for a cache key are tried at a time, until one opens a connection. If the origin answers them with a
-// page, further ones are ordinary requests for a while (RFC 9110 section 7.8). A socket may share its URL with a page
-// and accept only some handshakes, so no client gets all the attempts. Every attempt expires: the platform may end a
-// request before it reports its result.
+// headers of a handshake to a request, and an origin without a socket there ignores them and renders the page. So only
+// a few handshakes for a cache key are tried at a time, until one opens a connection. If the origin responds to them
+// with a page, further ones are ordinary requests for a while (RFC 9110 section 7.8). A socket may share its URL with a
+// page and accept only some handshakes, so no client gets all the attempts. Every attempt expires: the platform may end
+// a request before it reports its result.
 
 import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
@@ -28,11 +28,11 @@ export interface Handshake {
   /** A hash of the cache key. */
   readonly key: string;
   readonly client: string;
-  /** Equal for handshakes of one client that an origin would answer alike. */
+  /** Equal for handshakes of one client that an origin would treat alike. */
   readonly form: string;
 }
 
-/** `send` it to the origin and report the result, `wait` and ask again, or serve it as an `ordinary` request. */
+/** `send` it to the origin and report the result, `wait` and try again, or serve it as an `ordinary` request. */
 export type HandshakeVerdict = "send" | "wait" | "ordinary";
 
 interface HandshakeAttempt {
@@ -47,7 +47,7 @@ interface KeyState {
   attempts: readonly HandshakeAttempt[];
 }
 
-/** The fields by which origins accept or decline a handshake. */
+/** The headers by which origins accept or decline a handshake. */
 const DECIDING = ["sec-websocket-protocol", "sec-websocket-version", "origin", "cookie", "authorization"];
 
 /** Describes the handshake of a client for a URL with this cache key. */

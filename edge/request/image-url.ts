@@ -45,5 +45,5 @@ export const withoutSize = (url: string): string => (WIDTH.test(url) ? withoutPa
 /** The URL of an image's original. Any other URL stays as it is. */
 export const originalUrl = (url: string, route: Route): string => (isImage(url, route) ? withoutSize(url) : url);
 
-/** The rendition that a request between tiers asks for, if any. */
+/** The rendition that a request between tiers names, if any. */
 export const renditionIn = (fields: Fields, { images }: Route): string | undefined => images && fields.get(IMAGE_FIELD);

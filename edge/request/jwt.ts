@@ -1,6 +1,6 @@
-// Requests with a token of an identity provider (`actions.jwt`). If a cache may answer the request, the token is
-// removed once it has been checked: clients that may use the route share its responses. Other requests, such as
-// uploads, bring it to the origin. So do all requests if the token is in the route's key.
+// Requests with a token of an identity provider (`actions.jwt`). If a cache may serve the request, the token is removed
+// once it has been checked: clients that may use the route share its responses. Other requests, such as uploads, bring
+// it to the origin. So do all requests if the token is in the route's key.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
@@ -11,7 +11,7 @@ import { takeCookie } from "../http/take-cookie.ts";
 
 export type JwtRule = NonNullable<Actions["jwt"]>;
 
-/** The request's token, and its fields without it. */
+/** The request's token, and its headers without it. */
 export function takeToken(
   { cookie }: JwtRule,
   fields: Fields,
@@ -28,7 +28,7 @@ export function takeToken(
   return { token, fields: without };
 }
 
-/** The fields of a request that a cache may answer. The route's token stays only if it is in the key. */
+/** The headers of a request that a cache may serve. The route's token stays only if it is in the key. */
 export function withoutUnkeyedToken(route: Route, fields: Fields): Fields {
   const rule = route.actions?.jwt;
   if (rule === undefined) return fields;

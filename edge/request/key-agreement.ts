@@ -1,6 +1,6 @@
-// No node keeps or shares a response under other key rules than it was made for. During a deployment, a shard may have
-// Authorization in a key and its edge not, so the edge would copy one token's response for everybody. So a request names
-// its sender's rules, and the answer says whether the receiver has the same. If they differ:
+// No node stores or shares a response under other key rules than it was made for. During a deployment, a shard may have
+// Authorization in a key and its edge not, so the edge would copy one token's response for everybody. So a request
+// names its sender's rules, and the response says whether the receiver has the same. If they differ:
 //
 //     an edge    gets the response without grants, so the region's hits continue
 //     a shard    does without its shield or neighbour, and stores what the origin sends it
@@ -50,7 +50,7 @@ export function isForOtherKeys(config: Config, { context }: TierRequest): boolea
   return isForStore(context) && !agrees(config, context);
 }
 
-/** The facts that a shard sends with its answer to a request that it has not declined. */
+/** The metadata that a shard sends with its response to a request that it has not declined. */
 export function factsForSender(config: Config, { context }: TierRequest, facts: ResponseFacts): ResponseFacts {
   // mutant: granted-under-other-key-rules
   if (!isForStore(context) && !agrees(config, context)) return { ...facts, ...NO_GRANTS };
@@ -58,7 +58,7 @@ export function factsForSender(config: Config, { context }: TierRequest, facts: 
   return { ...facts, hasSameKeyRules: facts.hasSameKeyRules ?? true };
 }
 
-/** Another node's answer, as far as its receiver may use it. The body of an unusable one is discarded. */
+/** Another node's response, as far as its receiver may use it. The body of an unusable one is discarded. */
 export function underOwnKeyRules(
   { context }: TierRequest,
   answer: UpstreamAnswer,

@@ -1,5 +1,5 @@
-// The request fields and cookies in a route's key. The key and the origin's request use the same values, so that
-// one determines the other. The key of a page also has its locale cookies (cookies.ts).
+// The request headers and cookies in a route's key. The key and the origin's request use the same values, so that one
+// determines the other. The key of a page also has its locale cookies (cookies.ts).
 
 import type { Route } from "../../config/schema/schema.ts";
 import {
@@ -16,8 +16,8 @@ import { commonRoleOf, cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
 
 /**
- * The value of a field that selects responses, in the spelling that the key, the variants and the origin share. For
- * variants an absent Accept-Encoding equals an empty one, so both are sent as "identity": without the field an origin
+ * The value of a header that selects responses, in the spelling that the key, the variants and the origin share. For
+ * variants an absent Accept-Encoding equals an empty one, so both are sent as "identity": without the header an origin
  * may encode.
  */
 export function selectingValue(fields: Fields, name: string): string | undefined {
@@ -26,7 +26,7 @@ export function selectingValue(fields: Fields, name: string): string | undefined
 }
 
 /**
- * The values of the route's key fields, in the route's order; null if the request does not have them. Keys are stored
+ * The values of the route's key headers, in the route's order; null if the request does not have them. Keys are stored
  * and shown, so a credential is replaced by its digest.
  */
 export const keyHeaders = (fields: Fields, route: Route): readonly (string | null)[] =>
@@ -53,7 +53,7 @@ function keyCookieValues(fields: Fields, route: Route): readonly (readonly strin
   );
 }
 
-/** A Cookie field with only the key cookies; undefined if the request has none. */
+/** A Cookie header with only the key cookies; undefined if the request has none. */
 export function keyCookieField(fields: Fields, route: Route): string | undefined {
   if (route.key.cookies.length === 0) return undefined;
   const values = keyCookieValues(fields, route);
@@ -77,7 +77,7 @@ export function localeCookies(fields: Fields, route: Route, url: string): string
 export const isPersonal = (fields: Fields, route: Route): boolean =>
   hasOwnCredential(fields, route) || cookiesOf(fields, route).some(({ name }) => !route.key.cookies.includes(name));
 
-/** A request's fields without its client's credentials: of the cookies, only those in the key of `url` remain. */
+/** A request's headers without its client's credentials: of the cookies, only those in the key of `url` remain. */
 export function withoutCredentials(sent: Fields, route: Route, url: string): Fields {
   const fields = sent.only((name) => name !== "cookie" && !isOwnCredential(route, name));
   const cookies = [keyCookieField(sent, route) ?? [], localeCookies(sent, route, url)].flat();
@@ -94,8 +94,8 @@ export const wholeCookieField = (fields: Fields): string => fields.all("cookie")
 
 /**
  * Whether a value by which the route distinguishes responses is longer than `EDGE_LIMITS.selectingCharacters`: one of
- * its key or variant fields, or its key cookies together. The response would not be worth its memory, so no cache takes
- * part. A credential in a header may have any length, because only its digest is kept.
+ * its key or variant headers, or its key cookies together. The response would not be worth its memory, so no cache
+ * takes part. A credential in a header may have any length, because only its digest is stored.
  */
 export const selectsByTooMuch = (fields: Fields, route: Route): boolean =>
   [route.key.headers, candidateNames(route)].some((names) =>

@@ -1,8 +1,8 @@
-// A deployment's visitors on plain HTTP, if their route's origin is https. Without Meridian they reach the server's port
-// 80, which redirects them or answers a certificate's challenge (Cloudflare's documents, "Encryption modes"). So the
-// edge sends their requests there (origin/port-80.worker.ts). If it cannot, it redirects them to https.
+// A deployment's visitors on plain HTTP, if their route's origin is https. Without Meridian they reach the server's
+// port 80, which redirects them or responds to a certificate's challenge (Cloudflare's documents, "Encryption modes").
+// So the edge sends their requests there (origin/port-80.worker.ts). If it cannot, it redirects them to https.
 // **Decided: no cache takes part.** Port 80 then takes no slot and no connection of a shard, and none of its failures
-// concerns an https visitor. Invariant: such a request is never answered from the origin's https port.
+// concerns an https visitor. Invariant: such a request is never served from the origin's https port.
 
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
@@ -17,14 +17,14 @@ export const PLAIN_HTTP = "plain-http";
 export const isUnencrypted = (url: string, fields: Fields): boolean =>
   url.startsWith("http:") && /"http"/i.test(fields.get("cf-visitor") ?? "");
 
-/** Whether a visitor on plain HTTP asks for an https origin. A bucket has neither redirects nor logins. */
+/** Whether a visitor on plain HTTP requests an https origin. A bucket has neither redirects nor logins. */
 export function isPlainHttp(url: string, fields: Fields, route: Route, { origins }: Pick<Config, "origins">): boolean {
   if (!isUnencrypted(url, fields)) return false;
   const origin = origins[route.origin];
   return origin !== undefined && /^https:/i.test(origin.url) && origin.s3 === undefined;
 }
 
-/** Whether a certificate authority asks for its token (RFC 8555 section 8.3). */
+/** Whether a certificate authority requests its token (RFC 8555 section 8.3). */
 export const isCertificateChallenge = (method: string, url: string): boolean =>
   (method === "GET" || method === "HEAD") && /^http:\/\/[^/]+\/\.well-known\/acme-challenge\/[\w-]+$/.test(url);
 

@@ -1,5 +1,5 @@
 // What a refill must send to reach the stored response that a visitor got, and how it sends that. A refill has no
-// cookie and no credential. It repeats only the fields by which browsers negotiate, and the class of the device.
+// cookie and no credential. It repeats only the headers by which browsers negotiate, and the class of the device.
 // Invariant: a request that repeats a variant has the visitor's cache key and variant. If no such request exists, the
 // visitor has no repeatable variant, so a refill never warms a response that only its own request would find.
 
@@ -15,7 +15,7 @@ import { withoutRemoved } from "./field-rules.ts";
 import { keyCookieField, localeCookies } from "./keyed-fields.ts";
 import { selectingNames } from "./withheld.ts";
 
-/** The selecting fields that identify no visitor. */
+/** The selecting headers that identify no visitor. */
 const REPEATED: readonly string[] = ["accept", "accept-encoding", "accept-language", "origin", "sec-ch-ua-mobile"];
 
 /** What a refill sends for those of them that browsers always have, while they select nothing. */
@@ -33,7 +33,7 @@ const AGENTS: Readonly<Record<Device, string>> = {
   bot: "user-agent:Mozilla/5.0 (compatible; Meridian bot)\n",
 };
 
-/** The request fields that select a response: those in its `Vary`, and those in its route's key and variants. */
+/** The request headers that select a response: those in its `Vary`, and those in its route's key and variants. */
 export function selectingIn(route: Route, response: Fields): string[] {
   const vary = varyOf(response);
   const named = vary.kind === "fields" ? vary.names : [];
@@ -42,8 +42,8 @@ export function selectingIn(route: Route, response: Fields): string[] {
 }
 
 /**
- * Whether a refill may use a route without meeting its conditions. It may not if the origin gets every field, because
- * the response may depend on the field that has chosen the route.
+ * Whether a refill may use a route without meeting its conditions. It may not if the origin gets every header, because
+ * the response may depend on the header that has chosen the route.
  */
 export const isReachable = ({ match, forward }: Route): boolean => match.when === undefined || forward !== "all";
 
@@ -75,7 +75,7 @@ function needsCookies(route: Route, url: string, request: Fields): boolean {
   );
 }
 
-/** The fields of a request for a variant. */
+/** The headers of a request for a variant. */
 export function fieldsToRepeat(variant: string): Record<string, string> {
   const fields = Object.fromEntries(fieldsOfVariant(variant));
   for (const [name, value] of Object.entries(USUAL)) {
@@ -84,7 +84,7 @@ export function fieldsToRepeat(variant: string): Record<string, string> {
   return fields;
 }
 
-/** Whether a response has begun to vary by a field that every browser sends, and that the variant does not record. */
+/** Whether a response has begun to vary by a header that every browser sends, and that the variant does not record. */
 export const variesMore = (variant: string, route: Route, response: Fields): boolean =>
   selectingIn(route, response).some((name) => Object.hasOwn(USUAL, name) && !selects(variant, name));
 

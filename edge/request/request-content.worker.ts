@@ -1,6 +1,6 @@
 // How a request with content is handled. An upload is forwarded as it arrives. If a request may be cached by its
-// content (request/content.ts), the edge reads the content, within limits, and decides whether the cache can answer. If
-// it cannot, the request is forwarded like any other upload. An edge that learns of another version of the
+// content (request/content.ts), the edge reads the content, within limits, and decides whether the cache can serve the
+// request. If it cannot, the request is forwarded like any other upload. An edge that learns of another version of the
 // configuration serves a request once more, so it reads the content once and keeps it.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -29,7 +29,7 @@ export const KEYED_CONTENT_BYTES = 64 * KiB;
 export const KEYED_CONTENT_MILLIS = 5_000;
 /** All such contents of an isolate, within the flights' share: a thousand of 8 KiB. */
 const KEYED_CONTENTS_BYTES = 8 * MiB;
-/** After this time a request has been answered, or the platform has ended it. */
+/** After this time a request has got its response, or the platform has ended it. */
 const KEYED_CONTENT_HELD_MILLIS = LIMITS.requestBudgetMillis;
 
 const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MILLIS), (size) =>

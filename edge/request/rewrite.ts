@@ -1,7 +1,7 @@
-// Which path the origin is asked for. A rewrite applies only to the origin's request, after the key: purges, keys and
-// explanations use the URL that clients know, and two URLs rewritten to one path stay two entries, each purged under
-// its own URL. The new path depends only on the client's path, so the key still determines the request. URLs in the
-// origin's fields are mapped back, but not those in pages. Invariant: a client cannot leave the folder that a rule
+// Which path is requested from the origin. A rewrite applies only to the origin's request, after the key: purges, keys
+// and explanations use the URL that clients know, and two URLs rewritten to one path stay two entries, each purged
+// under its own URL. The new path depends only on the client's path, so the key still determines the request. URLs in
+// the origin's headers are mapped back, but not those in pages. Invariant: a client cannot leave the folder that a rule
 // leads to. With `/static*` to `/assets/*`, `/static../vip` would become `/assets/../vip`, which is another route's
 // page, without that route's protection. Such a path is not rewritten.
 

@@ -1,4 +1,4 @@
-// Translates between the site's name, which clients use, and the names of its origins. Response fields that name an
+// Translates between the site's name, which clients use, and the names of its origins. Response headers that name an
 // origin are rewritten to name the site. A request that a page of the site has made is presented to the origin as
 // coming from its own page, so that it passes checks against request forgery. Bodies are never rewritten. Invariants:
 // an `Origin` or `Referer` of another site is never changed. The results depend only on the configuration and on the
@@ -52,7 +52,7 @@ export function presentAsSameOrigin(fields: Fields, { config, route, origin, sit
   fields.set("forwarded", [...client, `host="${host}"`, `proto=${scheme}`].join(";"));
 }
 
-/** Rewrites the URLs and cookies in an origin's response fields for clients of the site. */
+/** Rewrites the URLs and cookies in an origin's response headers for clients of the site. */
 export function nameSite(fields: Fields, status: number, request: NamedRequest): void {
   const cookies = fields.all("set-cookie");
   if (cookies.length === 0 && !hasReferences(fields)) return;
@@ -140,11 +140,11 @@ function siteCookie(cookie: string, hosts: ReadonlySet<string>, { route, site, t
     });
 }
 
-// The URLs in response fields: `Location` and `Content-Location` (RFC 9110 sections 10.2.2 and 8.7), `Link` (RFC 8288)
-// and `Refresh` (HTML). They are found and replaced as text, so everything else in a field keeps its spelling: a path
+// The URLs in response headers: `Location` and `Content-Location` (RFC 9110 sections 10.2.2 and 8.7), `Link` (RFC 8288)
+// and `Refresh` (HTML). They are found and replaced as text, so everything else in a header keeps its spelling: a path
 // or a query may be signed.
 
-/** For each field, a pattern whose groups are the text before a URL, and the URL. */
+/** For each header, a pattern whose groups are the text before a URL, and the URL. */
 const PATTERNS: ReadonlyMap<string, RegExp> = new Map([
   ["location", /^()(.+)/],
   ["content-location", /^()(.+)/],
@@ -153,13 +153,13 @@ const PATTERNS: ReadonlyMap<string, RegExp> = new Map([
   ["link", /"(?:[^"\\]|\\.)*"?|(<)([^<>]*)/g],
 ]);
 
-/** Whether a response has a field with URLs. */
+/** Whether a response has a header with URLs. */
 function hasReferences(fields: Fields): boolean {
   for (const [name] of fields) if (PATTERNS.has(name)) return true;
   return false;
 }
 
-/** Replaces each URL, absolute or relative, in place. `rewrite` also gets the name of the field. */
+/** Replaces each URL, absolute or relative, in place. `rewrite` also gets the name of the header. */
 function rewriteReferences(fields: Fields, rewrite: (reference: string, name: string) => string): void {
   for (const [name, pattern] of PATTERNS) {
     const value = fields.get(name);

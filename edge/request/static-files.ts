@@ -44,7 +44,7 @@ export type RequestPurpose = "asset" | "download" | "embedded" | "events" | "pag
 
 const EMBEDDED = /^(?:image|style|script|font|audio|video|track)$/;
 
-/** What a request asks for. */
+/** What kind of resource a request is for. */
 export function purposeOf(url: string, fields: Fields): RequestPurpose {
   const accept = fields.get("accept") ?? "";
   const comma = accept.indexOf(",");

@@ -1,6 +1,6 @@
 // The trace that a request belongs to (W3C Trace Context, level 1): the client's if it sent a valid one, else a new one
 // with the request's id. All identifiers and the choice of traced requests depend on the request id only. So each tier
-// and attempt sends the same field to the origin, and it names a span of edge/observe/spans.ts.
+// and attempt sends the same header to the origin, and it names a span of edge/observe/spans.ts.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 

@@ -1,19 +1,19 @@
-// What happens if a response's `Vary` names a request field that was not sent to the origin (RFC 9111 section 4.1).
-// Fills on cached routes send few fields, so that nothing else can influence shared responses. But a response made
-// without a field does not answer a request that has it: a full page does not answer `RSC: 1`. So such a field selects
-// variants, and the request is repeated with it. There are three kinds of fields:
+// What happens if a response's `Vary` names a request header that was not sent to the origin (RFC 9111 section 4.1).
+// Fills on cached routes send few headers, so that nothing else can influence shared responses. But a response made
+// without a header cannot serve a request that has it: a full page cannot serve `RSC: 1`. So such a header selects
+// variants, and the request is repeated with it. There are three kinds of headers:
 //   learned    Accept, Accept-Language and Origin, and with `detectVary` all others: later fills of this URL send them,
 //              and its variants are stored by them. That is safe, because everything that a fill sends is a part of its
 //              variant.
-//   unlisted   any other field: the whole request goes to the origin, and the response to its client alone.
-//              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and field: the route should
-//              list the field. Every request has the fields that Meridian sets for its client (client-fields.ts).
+//   unlisted   any other header: the whole request goes to the origin, and the response to its client alone.
+//              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and header: the route should
+//              list the header. Every request has the headers that Meridian sets for its client (client-fields.ts).
 //   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all whose own
 //              responses turn out the same (sharing/traits.ts), and it is reported in the same way.
 //              `key.device` or `variantHeaders` give an origin what it varies by.
-// **Decided: only Accept-Encoding is sent before a response has named a field.** Some origins vary by Accept without a
+// **Decided: only Accept-Encoding is sent before a response has named a header.** Some origins vary by Accept without a
 // `Vary`; if it were always sent, one client's Accept would select what all others get. A scout's response names the
-// fields. Those in `variantHeaders` are always sent and always select.
+// headers. Those in `variantHeaders` are always sent and always select.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
@@ -25,15 +25,15 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { clientFieldsOf } from "./client-fields.ts";
 
 /**
- * Request fields beyond the standard ones by which `detectVary` may select variants of one URL: frameworks name up to
+ * Request headers beyond the standard ones by which `detectVary` may select variants of one URL: frameworks name up to
  * five.
  */
 export const DETECTED_FIELDS = 8;
 
-/** Fields that may select variants of any URL: web standards make origins vary by them. */
+/** Headers that may select variants of any URL: web standards make origins vary by them. */
 const STANDARD: ReadonlySet<string> = new Set(["accept", "accept-encoding", "accept-language", "origin"]);
 
-/** The request fields that a response varies by and that were not sent to the origin. */
+/** The request headers that a response varies by and that were not sent to the origin. */
 export interface Withheld {
   /** Will be sent, and select variants from now on. */
   readonly learned: readonly string[];
@@ -43,7 +43,7 @@ export interface Withheld {
   readonly constant: readonly string[];
 }
 
-/** Whether a request field with this lower-case name can select among a route's responses. */
+/** Whether a request header with this lower-case name can select among a route's responses. */
 function selects(route: Route, name: string): boolean {
   // The key separates tokens already, and a variant would store them as plain text.
   if (name === "authorization") return !keysByToken(route);
@@ -52,18 +52,18 @@ function selects(route: Route, name: string): boolean {
   return whyReserved(name) === undefined && name !== "user-agent" && !isSetHere(route, name);
 }
 
-/** Whether Meridian sets the field itself, or the origin never gets it, so that the client's value has no effect. */
+/** Whether Meridian sets the header itself, or the origin never gets it, so that the client's value has no effect. */
 function isSetHere(route: Route, name: string): boolean {
   if (name === "origin" && route.actions?.cors !== undefined) return true;
   const set = route.actions?.request?.set;
   return set !== undefined && Object.keys(set).some((own) => own.toLowerCase() === name);
 }
 
-/** Whether a shared fill and a whole request give the origin the same value of a field other than Cookie. */
+/** Whether a shared fill and a whole request give the origin the same value of a header other than Cookie. */
 export const isSentByRoute = (route: Route, name: string): boolean =>
   route.forward === "all" ? !isOwnCredential(route, name) : keptOf(route).includes(name) || isSetHere(route, name);
 
-/** The fields in `vary` that a fill may send and by which its response may be stored; lower-case. */
+/** The headers in `vary` that a fill may send and by which its response may be stored; lower-case. */
 export function learnable(route: Route, vary: readonly string[]): string[] {
   const candidates = candidateNames(route);
   const names = vary.filter((name) => !candidates.includes(name) && selects(route, name) && !isCredential(route, name));
@@ -73,8 +73,9 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
 }
 
 /**
- * The fields in `vary` for whose values an origin may have other content, and other uses for a cookie. So each value is
- * compared by itself. Encodings have the same content, and User-Agent has too many values to learn anything about one.
+ * The headers in `vary` for whose values an origin may have other content, and other uses for a cookie. So each value
+ * is compared by itself. Encodings have the same content, and User-Agent has too many values to learn anything about
+ * one.
  */
 export function contentFields(route: Route, vary: readonly string[]): string[] {
   if (route.forward !== "all") return learnable(route, vary);
@@ -84,7 +85,7 @@ export function contentFields(route: Route, vary: readonly string[]): string[] {
   return names.filter((name) => STANDARD.has(name) || detected.includes(name));
 }
 
-/** Whether no shared fill may send a field, even if a response varies by it. */
+/** Whether no shared fill may send a header, even if a response varies by it. */
 export const isNeverSent = (route: Route, name: string): boolean =>
   !isSentByRoute(route, name) &&
   selects(route, name) &&
@@ -92,7 +93,7 @@ export const isNeverSent = (route: Route, name: string): boolean =>
   !STANDARD.has(name) &&
   !route.detectVary;
 
-/** The fields in `vary` that a request has and that no fill may send. */
+/** The headers in `vary` that a request has and that no fill may send. */
 export function unlistedIn(route: Route, vary: readonly string[], request: Fields): string[] {
   if (route.forward === "all") return [];
   const learned = learnable(route, vary);
@@ -104,7 +105,8 @@ export function unlistedIn(route: Route, vary: readonly string[], request: Field
 }
 
 /**
- * The withheld fields of a request that its response varies by. `sent` lists those sent in addition to the route's own.
+ * The withheld headers of a request that its response varies by. `sent` lists those sent in addition to the route's
+ * own.
  */
 export function withheldFrom(
   route: Route,
@@ -120,7 +122,7 @@ export function withheldFrom(
   return { learned, unlisted, constant: isConstant ? ["user-agent"] : [] };
 }
 
-/** Fields in the key and in the route's variants, which every fill sends. */
+/** Headers in the key and in the route's variants, which every fill sends. */
 const keptOf = memoizedFor((route: Route): readonly string[] => [
   ...candidateNames(route),
   ...route.key.headers.map((name) => name.toLowerCase()),
@@ -135,7 +137,7 @@ const isCredential = (route: Route, name: string): boolean => name === "cookie" 
 const isTooLong = (request: Fields, name: string): boolean =>
   (request.get(name)?.length ?? 0) > EDGE_LIMITS.selectingCharacters;
 
-/** The request fields that select a URL's variants: those that its responses name, and all that its fills sent. */
+/** The request headers that select a URL's variants: those that its responses name, and all that its fills sent. */
 export function selectingNames(
   route: Route,
   {

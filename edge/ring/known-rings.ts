@@ -1,6 +1,6 @@
-// The rings by which an isolate selects shards of any region: the configured ones, until an answer brings another. A
-// shard adds its ring to its answer if the request names another version. So edges learn of a change without a message
-// of its own. Until then, the shard that they ask forwards the request to the owner.
+// The rings by which an isolate selects shards of any region: the configured ones, until a response brings another. A
+// shard adds its ring to its response if the request names another version. So edges learn of a change without a
+// message of its own. Until then, the shard that they call forwards the request to the owner.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -25,7 +25,7 @@ export class KnownRings {
     return { region, shard: this.of(config, region).owner(key) };
   }
 
-  /** Takes over the weights in an answer from `region`, if there are any. */
+  /** Takes over the weights in a response from `region`, if there are any. */
   learn(region: RegionId, weights: readonly number[] | undefined): void {
     if (weights !== undefined) this.#learned.set(region, ringWith(region, weights));
   }

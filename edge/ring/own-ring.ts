@@ -84,7 +84,10 @@ export class OwnRing {
   }
 }
 
-/** While a deployment removes a region, its shards still get requests. Each then owns whatever it is asked for. */
+/**
+ * While a deployment removes a region, its shards still get requests. Each then owns every key for which it gets a
+ * request.
+ */
 const configuredRing = ({ config, region, shard }: ShardSetup): Ring =>
   config.regions[region] === undefined
     ? ringWith(region, [...new Array<number>(shard).fill(0), 1])

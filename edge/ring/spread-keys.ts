@@ -1,5 +1,5 @@
 // The keys whose requests an isolate spreads over several shards, because one shard would have too many. The owner says
-// so in its answers (shard/request/hot-keys.ts). The others are those that would own the key next, so all isolates
+// so in its responses (shard/request/hot-keys.ts). The others are those that would own the key next, so all isolates
 // choose the same ones.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -8,7 +8,7 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { Ring } from "./ring.ts";
 
-/** How long a hot key is spread over several shards after its owner asked for that, and for how many keys. */
+/** How long a hot key is spread over several shards after its owner requested that, and for how many keys. */
 const SPREAD_MILLIS = 60_000;
 const SPREAD_KEYS = 1_024;
 

@@ -1,12 +1,12 @@
-// Asks regions one after the other until one answers. The edge uses it for the regions that may serve a request, and a
-// shard for its shield regions. There are four rules:
-// 1. If a region does not respond to a probe, the next one is asked, and the region is avoided for a while
+// Tries regions one after the other until one responds. The edge uses it for the regions that may serve a request, and
+// a shard for its shield regions. There are four rules:
+// 1. If a region does not respond to a probe, the next one is tried, and the region is avoided for a while
 //    (region-health.ts).
-// 2. A request that must not arrive twice goes only to a region that has just answered a probe, and is never sent
+// 2. A request that must not arrive twice goes only to a region that has just responded to a probe, and is never sent
 //    again.
 // 3. **Decided**: if living regions abort a request `MAX_ABORTS` times, it is not sent again. The request
 //    itself may be the cause, and each region contacts the origin again.
-// 4. **Decided**: an overloaded region ends the request, and no other region is asked. The others have other keys
+// 4. **Decided**: an overloaded region ends the request, and no other region is tried. The others have other keys
 //    stored, so they would pass the load on to the shield and to the origin, and one overloaded region could overload
 //    all. Handing over only a few requests is no better: the platform refuses requests before a Durable Object sees
 //    them, so the next region can neither report its load nor prefer its own clients.
@@ -24,7 +24,7 @@ import type { RegionHealth } from "./region-health.ts";
  */
 const MAX_ABORTS = 2;
 
-/** The answer of one of the regions, or why there is none. */
+/** The response of one of the regions, or why there is none. */
 export type InOrder<Answer> =
   | {
       readonly kind: "answer";
@@ -68,7 +68,7 @@ export interface Attempt {
   readonly sentAt: EpochMillis;
 }
 
-/** A region has not answered the probe before a request that must not arrive twice. */
+/** A region has not responded to the probe before a request that must not arrive twice. */
 export const UNSENT = { kind: "lost", unsent: true } as const;
 
 interface Observer {
@@ -78,7 +78,7 @@ interface Observer {
 
 /** The way of one request through the regions. Its owner sends the messages. */
 export class RegionOrder {
-  /** Each region must answer a probe before it gets the request. */
+  /** Each region must respond to a probe before it gets the request. */
   readonly once: boolean;
   readonly #left: RegionId[];
   readonly #observer: Observer;
@@ -91,7 +91,7 @@ export class RegionOrder {
     this.#observer = observer;
   }
 
-  /** Why there is no answer, once no region is left. */
+  /** Why there is no response, once no region is left. */
   get failure(): InOrder<never> & { readonly kind: "broke-off" | "lost" } {
     return this.#brokenOff > 0 ? { kind: "broke-off" } : { kind: "lost", storage: this.#storage };
   }
@@ -105,7 +105,7 @@ export class RegionOrder {
     return { region, sentAt };
   }
 
-  /** Ends a region's turn. Undefined if the next region should be asked. */
+  /** Ends a region's turn. Undefined if the next region should be tried. */
   end<Answer>({ region, sentAt }: Attempt, reply: CallResult<Answer>): InOrder<Answer> | undefined {
     const { health, now } = this.#observer;
     if (reply.kind === "lost") health.failed(region, now());
@@ -131,7 +131,7 @@ export class RegionOrder {
   }
 }
 
-/** Asks the regions in order. */
+/** Tries the regions in order. */
 export async function askInOrder<Answer>(
   question: RegionQuestion<Answer>,
   observer: Observer,

@@ -1,4 +1,4 @@
-// Which regions may serve a client on a route, in the order in which they are asked, each with the reason for its rank.
+// Which regions may serve a client on a route, in the order in which they are tried, each with the reason for its rank.
 // Residency always holds: a region outside it is never listed, even if the list is then empty and the client gets an
 // error. Drained regions are excluded. Unhealthy regions come last instead of being excluded, so that clients are still
 // served if all of them are wrongly considered unhealthy. Then come the route's preferences, country before continent,
@@ -39,7 +39,7 @@ export interface ChoiceInput {
   readonly trips?: readonly Trip[] | undefined;
 }
 
-/** The regions to ask, best first. Empty if the route's residency and the drained regions leave none. */
+/** The regions to try, best first. Empty if the route's residency and the drained regions leave none. */
 export function chooseRegion(input: ChoiceInput): RegionChoice[] {
   const { place, route, drained, unhealthy, trips = tripsByDistance(input) } = input;
   const preferred = preferredRegions(route, place);

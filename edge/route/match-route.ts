@@ -13,7 +13,7 @@ import type { Config, Route } from "../../config/schema/schema.ts";
 export interface RouteSubject {
   /** The requested host in any case; a port is ignored. */
   readonly host: string;
-  /** The host that the client asked for, if that is an alias of `host`. It selects passwords, but no route. */
+  /** The host that the client requested, if that is an alias of `host`. It selects passwords, but no route. */
   readonly alias?: string | undefined;
   /** Path without query, normalized. */
   readonly path: string;

@@ -1,7 +1,7 @@
 // What one isolate has learned of the regions from its own requests. After a failure, or some seconds of very slow
-// responses, a region is *avoided*: it is asked last. After a pause, one request tries it, and the others avoid it until
-// that one is answered. A lost region must first answer a probe, for which no client waits. The probe alone does not
-// restore trust, because a region without its storage answers probes too.
+// responses, a region is *avoided*: it comes last in the order. After a pause, one request tries it, and the others
+// avoid it until that one has its response. A lost region must first respond to a probe, for which no client waits. The
+// probe alone does not restore trust, because a region without its storage responds to probes too.
 // Only requests start probes, so an idle isolate sends nothing and has no timer.
 // A mistake costs distance, never a response: an avoided region is still at the end of the list (choose-region.ts).
 
@@ -23,7 +23,7 @@ export const SLOW_TIMES = 5;
  */
 export const VERY_SLOW_FROM_MILLIS = 1_000;
 
-/** Why a region is avoided: it did not answer, or its responses were many times slower than usual. */
+/** Why a region is avoided: it did not respond, or its responses were many times slower than usual. */
 export type AvoidedBecause = "lost" | "slow";
 
 interface Pause {
@@ -69,14 +69,14 @@ export class RegionHealth {
   }
 
   /**
-   * Like `asked`, for a message whose answer shows only that the region is alive. It cannot end the pause of a slow
+   * Like `asked`, for a message whose response shows only that the region is alive. It cannot end the pause of a slow
    * region, so it does not begin the next one either: a region that gets nothing else would be avoided for ever.
    */
   notified(region: RegionId, now: EpochMillis): void {
     if (this.#of(region).pause?.because !== "slow") this.asked(region, now);
   }
 
-  /** Records that the region answered, which ends its pause unless the region is still slow. */
+  /** Records that the region responded, which ends its pause unless the region is still slow. */
   answered(region: RegionId, { sentAt, at, onTheWay }: Heard): void {
     const known = this.#of(region);
     if (onTheWay === undefined) {
@@ -100,11 +100,11 @@ export class RegionHealth {
     if (isSlowForLong || known.pause?.because === "slow") this.#avoid(known, "slow", at);
   }
 
-  /** Records that a request to the region failed, and that the region did not answer a probe either. */
+  /** Records that a request to the region failed, and that the region did not respond to a probe either. */
   failed(region: RegionId, now: EpochMillis): void {
     const known = this.#of(region);
     known.troubledAt = now;
-    // A slow region that stops answering is lost like any other.
+    // A slow region that stops responding is lost like any other.
     if (known.pause?.because === "slow") known.pause = { ...known.pause, because: "lost" };
     this.#avoid(known, "lost", now);
   }
@@ -118,7 +118,7 @@ export class RegionHealth {
     const pause = this.#regions.get(region)?.pause;
     if (pause === undefined || !isProbeDue(pause, now)) return undefined;
     pause.probedAt = now;
-    // A failure in the meantime begins another pause, which this answer does not end.
+    // A failure in the meantime begins another pause, which this response does not end.
     return isAlive(region).then((hasAnswered) => {
       if (hasAnswered) pause.hasAnsweredProbe = true;
     });
@@ -129,7 +129,7 @@ export class RegionHealth {
     return isSlow(onTheWay, this.#of(region));
   }
 
-  /** The regions to ask last at `now`. */
+  /** The regions to try last at `now`. */
   unhealthy(now: EpochMillis): ReadonlySet<RegionId> {
     const regions = new Set<RegionId>();
     for (const [region, { pause }] of this.#regions) if (isAvoided(pause, now)) regions.add(region);

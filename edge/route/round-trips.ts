@@ -33,7 +33,7 @@ interface KnownTrip extends Trip {
 /** One measurement of the way to a region. */
 export interface TripSample {
   readonly region: RegionId;
-  /** From the request to the response's header, without the time that the region reports as its own. */
+  /** From the request to the response's headers, without the time that the region reports as its own. */
   readonly roundTrip: Millis;
   readonly at: EpochMillis;
 }

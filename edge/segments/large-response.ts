@@ -1,8 +1,8 @@
-// The edge's response from a large object: it has the manifest, and joins the segments from their owners. Freshness, purges
-// and conditions were decided on the manifest. Every segment request names the version, so a response never mixes
-// versions. The response begins only once its first bytes have arrived, and until then another one can replace it.
-// A manifest that is a copy leads to segments in the data centre's store. The edge answers without the region only if that
-// store has all bytes of the response, so that `meridian-edge;hit` is true.
+// The edge's response from a large object: it has the manifest, and joins the segments from their owners. Freshness,
+// purges and conditions were decided on the manifest. Every segment request names the version, so a response never
+// mixes versions. The response begins only once its first bytes have arrived, and until then another one can replace
+// it. A manifest that is a copy leads to segments in the data centre's store. The edge responds without the region only
+// if that store has all bytes of the response, so that `meridian-edge;hit` is true.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
@@ -26,7 +26,7 @@ import { type AskForPart, resuming } from "./resume.ts";
 import { SEGMENT_REPLACED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
-/** How long an answer waits for a missing segment, which shows whether the object has been replaced. */
+/** How long a response waits for a missing segment, which shows whether the object has been replaced. */
 export const VERSION_CHECK_MILLIS = 2_000;
 
 /** The way to the owners of one object's segments. */
@@ -45,7 +45,7 @@ export interface EdgeSegmentPorts {
   readonly askOrigin?: AskForPart | undefined;
 }
 
-/** A response whose first bytes have arrived, and the answer that brought them. */
+/** A response whose first bytes have arrived, and the shard's response that brought them. */
 interface BegunResponse {
   readonly kind: "begun";
   readonly answer: UpstreamAnswer;
@@ -73,7 +73,7 @@ export class LargeResponse {
   /** Segments that this response had fetched before it read them. They are stored by then. */
   readonly #fetchedEarly = new Set<number>();
 
-  /** `head`: a shard's answer to `request`. `isLast`: the request fails if the object was replaced. */
+  /** `head`: a shard's response to `request`. `isLast`: the request fails if the object was replaced. */
   constructor(ports: EdgeSegmentPorts, request: TierRequest, manifest: ManifestAnswer, isLast: boolean) {
     this.#isLast = isLast;
     this.#ports = ports;
@@ -85,7 +85,7 @@ export class LargeResponse {
   /** The response, or an error in its place. */
   async begin(): Promise<UpstreamAnswer | AskAgain> {
     if (this.#isEdgeHit) return this.#beginNear();
-    // Both may find it replaced, and its owner invalidates it before answering. The next fill must begin after that,
+    // Both may find it replaced, and its owner invalidates it before responding. The next fill must begin after that,
     // or it would not be stored.
     const [started, survey] = await Promise.all([this.#start(), this.#survey()]);
     if (started.kind !== "begun") return this.#instead(started);
@@ -94,7 +94,7 @@ export class LargeResponse {
     if (survey.kind === "replaced") return this.#instead(survey);
     // 1. The first segment is sent under a lease.
     // 2. The lease expires during the survey, or before the first bytes arrive. A purge may be complete by now.
-    // 3. The segment's owner is asked again. It has the bytes by now, so this costs only the round trip.
+    // 3. The segment's owner gets another request. It has the bytes by now, so this costs only the round trip.
     for (let sends = 1; sends < EDGE_LIMITS.regionSends; sends += 1) {
       const again = await this.#start("owner");
       if (again.kind !== "begun") return this.#instead(again);
@@ -170,7 +170,7 @@ export class LargeResponse {
     const source = sourceOf(answer.body);
     const taken: Uint8Array[] = [];
     try {
-      // A multipart body starts with the header of its first part.
+      // A multipart body starts with the headers of its first part.
       do taken.push((await source.read()) ?? new Uint8Array());
       while (first === undefined && taken.length < 2);
     } catch (cause) {

@@ -1,7 +1,8 @@
-// How a large object travels between tiers. The shard that owns its manifest answers with the manifest alone, and the receiver
-// requests the segments from their owners. **Decided: no shard joins segments of its own region.** The platform charges
-// an object's calls to its newest request and ends a chain at 16, so shards that keep calling each other reach that
-// limit. An edge's calls all have the same depth. The bytes of a download also stay out of the shard with the manifest.
+// How a large object travels between tiers. The shard that owns its manifest responds with the manifest alone, and the
+// receiver requests the segments from their owners. **Decided: no shard joins segments of its own region.** The
+// platform charges an object's calls to its newest request and ends a chain at 16, so shards that keep calling each
+// other reach that limit. An edge's calls all have the same depth. The bytes of a download also stay out of the shard
+// with the manifest.
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis } from "../../config/runtime/units.ts";
@@ -36,7 +37,7 @@ export function withContent(
   return { ...answer, ...selectContent({ method, fields: asked, requestId }, { status: answer.status, fields }, body) };
 }
 
-/** The request for a segment of the object whose manifest answered `request`. */
+/** The request for a segment of the object whose manifest was the response to `request`. */
 export function segmentRequest(
   request: TierRequest,
   { fields, facts }: ManifestAnswer,
@@ -58,7 +59,7 @@ export function segmentRequest(
   };
 }
 
-/** The segment in an owner's answer. Throws a `SegmentError` if the answer is anything else. */
+/** The segment in an owner's response. Throws a `SegmentError` if the response is anything else. */
 export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSegment {
   if (result.kind === "failure") throw new SegmentError(result);
   if (isSegment(result, asked) && result.body.kind !== "none") {
@@ -70,8 +71,8 @@ export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSe
 }
 
 /**
- * A shard's next tier, with a body for each manifest that it answers with. A shard that stores the manifest never reads that
- * body. One that only passes the response on does, and each segment is then requested from the next tier.
+ * A shard's next tier, with a body for each manifest that the tier returns. A shard that stores the manifest never
+ * reads that body. One that only passes the response on does, and each segment is then requested from the next tier.
  */
 export const withBodies =
   (upstream: Upstream): Upstream =>

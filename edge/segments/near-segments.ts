@@ -1,7 +1,8 @@
 // The segments of a large object in the data centre's store, for one response. Their names contain the identity of one
-// fetch or revalidation of the manifest, and only a manifest that may be released leads to them. So nothing has to judge or
-// delete them: after a purge or a change the manifest has another identity, even if the origin reuses its entity tag.
-// The store cannot list its records, so one more record says which segments it probably has. That is only a hint.
+// fetch or revalidation of the manifest, and only a manifest that may be released leads to them. So nothing has to
+// check or delete them: after a purge or a change the manifest has another identity, even if the origin reuses its
+// entity tag. The store cannot list its records, so one more record says which segments it probably has. That is only a
+// hint.
 
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { bodyMemory, collecting, type Holder, type Sending, sending } from "../body/memory-pool.ts";
@@ -49,7 +50,7 @@ export class NearSegments {
     return new Set(indexes.slice(0, STORE_SEGMENTS).filter((index) => listed.has(index)));
   }
 
-  /** A segment from the store; undefined if its owner has to be asked. */
+  /** A segment from the store; undefined if it has to be fetched from its owner. */
   async open(index: number): Promise<ByteSource | undefined> {
     if (this.#stalled.has(index) || this.#lookups >= STORE_SEGMENTS) return undefined;
     const { store, now } = this.#ports;

@@ -61,7 +61,7 @@ export function segmentPorts(
   };
 }
 
-/** Asks a shard which segments it has stored; none if it does not answer. */
+/** Queries a shard for the segments that it has stored; none if it does not respond. */
 async function askStored(node: Node, request: TierRequest, indexes: readonly number[]): Promise<readonly number[]> {
   const init = { ...toNodeInit({ ...request, method: "PUT" }), body: JSON.stringify(indexes) };
   try {

@@ -12,7 +12,7 @@ import type { SegmentSet } from "../tier/wire.ts";
 import { SegmentError } from "./assemble.ts";
 import { coveredBy } from "./segments.ts";
 
-/** Sends the client's request to the origin, with these fields in place of its own range and conditions. */
+/** Sends the client's request to the origin, with these headers in place of its own range and conditions. */
 export type AskForPart = (part: Fields) => Promise<UpstreamAnswer>;
 
 /** The failures that concern only a segment's owner, so that the edge's own request may succeed. */

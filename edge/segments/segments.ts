@@ -17,7 +17,7 @@ import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
  */
 export const SEGMENT_BYTES = 1 * MiB;
 /**
- * A larger object is stored in segments if possible, and otherwise stays in memory. With its header, this much fits
+ * A larger object is stored in segments if possible, and otherwise stays in memory. With its headers, this much fits
  * the platform's row of 2 MB. Less would split most parts of video streams, which multiplies the requests to shards.
  */
 export const WHOLE_BYTES = 1.75 * MiB;
@@ -103,7 +103,7 @@ export function mismatchOf({ status, fields }: AnswerHead, { etag, total }: Segm
       const isSame = fields.get("etag") === etag && (given === undefined || given.total === total);
       return isSame ? "unranged" : "replaced";
     }
-    // The requested range lies within the object, so a server that answers 416 does not support ranges.
+    // The requested range lies within the object, so a server that responds with 416 does not support ranges.
     case 416:
       return (readUnsatisfiedLength(contentRange) ?? total) === total ? "unranged" : "replaced";
     default:

@@ -1,4 +1,4 @@
-// How much of a response came from the store and how much was fetched. The header is sent before most of the body is
+// How much of a response came from the store and how much was fetched. The headers are sent before most of the body is
 // read, so it reports what the segments' owners had stored at the start: all (a hit) or some (a partial hit, RFC 9211
 // section 2.2). Segments may still be evicted meanwhile; metrics count the actual bytes at the end.
 
@@ -7,7 +7,7 @@ import type { TierRequest, TierResponse } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
 
-/** Bytes of an answer's content. */
+/** Bytes of a response's content. */
 export interface ServedBytes {
   readonly stored: number;
   readonly fetched: number;

@@ -70,7 +70,7 @@ export type AfterFetch =
   | { readonly kind: "retry"; readonly learned?: readonly string[] }
   /** The request needs a fetch of this kind, unless a new lookup finds a response. */
   | { readonly kind: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string | undefined }
-  /** The fill has changed what is known of the URL, so `decide` is asked again. */
+  /** The fill has changed what is known of the URL, so `decide` is called again. */
   | { readonly kind: "decide-again" }
   | (SharingDecision & { readonly kind: "private" });
 

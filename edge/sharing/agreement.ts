@@ -1,6 +1,7 @@
-// Checks that the origin answers a fill as it answers visitors. A fill is Meridian's own request, without any visitor's
-// headers, so an origin may refuse it for lacking Accept-Language, or redirect it to /en. Its response is shared only
-// if it has the status, media type and redirect target that visitors got. In three cases the bodies must be equal too:
+// Checks that the origin responds to a fill as it does to visitors. A fill is Meridian's own request, without any
+// visitor's headers, so an origin may refuse it for lacking Accept-Language, or redirect it to /en. Its response is
+// shared only if it has the status, media type and redirect target that visitors got. In three cases the bodies must be
+// equal too:
 //
 // - The fill's response sets a cookie, such as `csrftoken`, whose value the body may contain.
 // - A guest got another strong ETag. A different body alone proves nothing, because many pages have a timestamp.

@@ -1,6 +1,7 @@
-// Digests bodies with the runtime's SHA-256 and `node:zlib`. Plain bytes are hashed as they arrive. Encoded ones are kept
-// until their end, and decoded in one piece. **Decided: no streaming decoder.** Each would hold the origin's window, up
-// to 16 MiB, for as long as its body lasts. Encoded pages are small, and this way one decoder exists at a time.
+// Digests bodies with the runtime's SHA-256 and `node:zlib`. Plain bytes are hashed as they arrive. Encoded ones are
+// buffered until their end, and decoded in one piece. **Decided: no streaming decoder.** Each would hold the origin's
+// window, up to 16 MiB, for as long as its body lasts. Encoded pages are small, and this way one decoder exists at a
+// time.
 
 import { createHash, type Hash, hash } from "node:crypto";
 import { brotliDecompressSync, unzipSync, zstdDecompressSync } from "node:zlib";

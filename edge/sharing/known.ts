@@ -18,7 +18,7 @@
 //   when predictor.ts has forgotten it.
 // - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
 //   cache until its next purge. After a 429 it also gets one whenever `Retry-After` has passed.
-// - After an error or a response that cannot be shared, each encoding of a crowd asks by itself.
+// - After an error or a response that cannot be shared, each encoding of a crowd sends its own request.
 // - A HEAD or a range that finds nothing stored brings no whole body. So it may cost a request of its own, and so may
 //   each request that has waited for such a range.
 
@@ -42,7 +42,7 @@ export type Fills =
       readonly hasDiffered?: boolean;
     }
   | { readonly kind: "shared" }
-  /** The last fill failed. The origin may still answer some visitors, such as staff during maintenance. */
+  /** The last fill failed. The origin may still serve some visitors, such as staff during maintenance. */
   | { readonly kind: "failing" }
   /** A fill differed from the scout, and another scout must show why. `fill` is absent if it was private. */
   | { readonly kind: "doubted"; readonly scout: ResponseOutline; readonly fill?: ResponseOutline | undefined }
@@ -70,7 +70,7 @@ export interface Known {
   readonly retryAfter: number;
   /** Present if the last fill got a 429: when the next may be sent. */
   readonly limitEndsAt?: EpochMillis | undefined;
-  /** Hashes of the last two addresses whose own requests got a 429, since the origin last answered anybody. */
+  /** Hashes of the last two addresses whose own requests got a 429, since the origin last served anybody. */
   readonly limitedClients?: readonly string[] | undefined;
   /** When the last spare fill was sent. */
   readonly triedAt: EpochMillis;

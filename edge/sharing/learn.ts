@@ -64,15 +64,15 @@ export type Observation =
       readonly blamed: readonly HashedTrait[];
       readonly sentAt: EpochMillis;
     }
-  /** The origin has answered a visitor's own request with an error. For a 429, with the hash of its address. */
+  /** The origin has responded to a visitor's own request with an error. For a 429, with the hash of its address. */
   | { readonly kind: "error"; readonly limitedClient?: string | undefined }
   /** A visitor was sent to the origin as private. */
   | ({ readonly kind: "passed" } & Passed)
-  /** The cache that this one asks, such as the origin shield, has cleared these traits. */
+  /** The cache that this one fetches from, such as the origin shield, has cleared these traits. */
   | { readonly kind: "cleared"; readonly traits: readonly HashedTrait[] }
   /** A request with a new credential is forwarded for comparison. */
   | { readonly kind: "sampling" }
-  /** A stored response has answered. */
+  /** A stored response has served a request. */
   | { readonly kind: "hit" }
   /** A spare fill is sent: one in the background, for which no visitor waits. */
   | { readonly kind: "spare-fill" }
@@ -96,7 +96,7 @@ export type Observation =
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
   /** A fill has got an error. For a 429, with the end of its `Retry-After`, or else its own time. */
   | { readonly kind: "fill-fails"; readonly limitEndsAt?: EpochMillis | undefined }
-  /** The cache that this one asks has stopped sending fills for this URL. */
+  /** The cache that this one fetches from has stopped sending fills for this URL. */
   | { readonly kind: "refused"; readonly reason: Disagreement }
   /** All pages of the host were purged, as after an editor's save. Most of them are unchanged. */
   | { readonly kind: "saved" }

@@ -2,8 +2,9 @@
 // a script that browsers must revalidate: `max-age=0` and an `ETag`. Only a second response tells the two apart.
 //
 // So a response without a TTL reaches a second request only once the origin has *confirmed* it, by a 304 or by sending
-// it again. Usually a scout has got it before the fill (agreement.ts). If not, as after an edit, the fill answers only
-// the request that began it, and the others share a revalidation. If that is new again, they stop waiting for each other.
+// it again. Usually a scout has got it before the fill (agreement.ts). If not, as after an edit, the fill serves only
+// the request that began it, and the others share a revalidation. If that is new again, they stop waiting for each
+// other.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { isStaticFile, lifetimeOf, predatesRequest } from "../http/freshness.ts";

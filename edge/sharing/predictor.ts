@@ -1,6 +1,6 @@
 // Stores what is known of each URL (known.ts), for all shards of an isolate. It decides nothing. It is separate from
 // the cached responses, and bounded in bytes and in time. A forgotten URL costs one more scout.
-// Records are kept as JSON text. That takes a quarter of the memory of objects, and retains no request's strings.
+// Records are stored as JSON text. That takes a quarter of the memory of objects, and retains no request's strings.
 
 import { LRUCache } from "lru-cache";
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -95,7 +95,7 @@ export class Predictor {
     this.#items.clear();
   }
 
-  /** What is known of a request's variant, and the fields that the last response for its key varied by. */
+  /** What is known of a request's variant, and the headers that the last response for its key varied by. */
   knownOf(request: Predicted, present: Present): { readonly known: Known; readonly vary: readonly string[] } {
     const item = this.#items.get(idOf(request, present));
     if (item !== undefined) return { known: this.#knownIn(item, request, present), vary: item.vary };

@@ -43,7 +43,9 @@ export const hasLifetime = ({ alwaysRevalidate, freshFor, staleWhileRevalidateFo
 export const isReusable = (response: StoredResponse): boolean =>
   hasLifetime(response.terms) || canBeConfirmed(response);
 
-/** Why the rest of a file is not worth fetching, by the fields of a cacheable 206; undefined if it may be. */
+/**
+ * Why the rest of a file is not worth fetching, according to the headers of a cacheable 206; undefined if it may be.
+ */
 export function objectionToRest(part: StoredResponse): PrivateReason | undefined {
   const { fields } = part;
   if (!isReusable(part)) return "never-usable";

@@ -13,14 +13,14 @@ import { guestCookiesOf, missesCookies } from "./guest-cookies.ts";
 import { isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
-/** The request for which a response was fetched: the fields that selected it, sorted, and their values as one text. */
+/** The request for which a response was fetched: the headers that selected it, sorted, and their values as one text. */
 export interface MadeFor {
   readonly vary: readonly string[];
   readonly variant: string;
 }
 
 export interface OfferedResponse extends Pick<StoredResponse, "status" | "fields"> {
-  /** The names of its guest cookies, if its fields may lack them, as those of a 304 do. */
+  /** The names of its guest cookies, if its headers may lack them, as those of a 304 do. */
   readonly guestCookies?: readonly string[] | undefined;
 }
 
@@ -30,7 +30,7 @@ export interface Pairing {
   readonly madeFor: MadeFor;
 }
 
-/** Why a response does not answer a request. All but the first are details in `Cache-Status`. */
+/** Why a response cannot serve a request. All but the first are details in `Cache-Status`. */
 export type Mismatch =
   /** The request has other values of the headers in `Vary`. */
   | "other-variant"
@@ -42,7 +42,7 @@ export type Mismatch =
   /** The visitor lacks a cookie that the origin would set, or has one that it would delete. */
   | "set-cookie";
 
-/** Whether a response may answer a visitor, or why not. "same-variant": a lookup has already matched the variant. */
+/** Whether a response may serve a visitor, or why not. "same-variant": a lookup has already matched the variant. */
 export function mayAnswer(
   response: OfferedResponse,
   visitor: VisitorFacts,
@@ -71,7 +71,7 @@ export function mayAnswer(
   return "yes";
 }
 
-/** Whether a response may answer any request but the one for which it was fetched. */
+/** Whether a response may serve any request but the one for which it was fetched. */
 export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorFacts): boolean =>
   mayAnswer(response, visitor, "same-variant") !== "vary";
 

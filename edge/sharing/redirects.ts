@@ -21,7 +21,9 @@ export function leavesSite(response: MaybeRedirect, url: string): boolean {
   return !URL.canParse(location, url) || new URL(location, url).hostname !== new URL(url).hostname;
 }
 
-/** The fields of a shared response for the visitor who requested `url`. The target's own parameters take precedence. */
+/**
+ * The headers of a shared response for the visitor who requested `url`. The target's own parameters take precedence.
+ */
 export function withOwnParameters(
   response: MaybeRedirect,
   { url, written, route }: Pick<Admitted, "url" | "written" | "route">,

@@ -1,7 +1,7 @@
 // A *referral* is a shard's reply that a request is private, and that the edge should forward it to the origin itself.
 // The shard never sees that response, so the edge reports a cacheable one. Otherwise a draft that was private once
-// would stay uncached after it is published. It also reports what the shield has answered after a handover, so that
-// the region gets that response too (shard/fetch/handover.ts).
+// would stay uncached after it is published. It also reports the shield's response after a handover, so that the region
+// gets it too (shard/fetch/handover.ts).
 
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -18,7 +18,7 @@ import { outlineOf } from "./outline.ts";
 import { shareabilityOf } from "./suitability.ts";
 import { visitorOf } from "./visitor.ts";
 
-/** A request that the shard of `region` has not answered itself. */
+/** A request that the shard of `region` has not served itself. */
 export interface ReferredRequest extends Pick<Finding, "isAtShield"> {
   readonly serving: AdmittedRequest;
   readonly region: RegionId;

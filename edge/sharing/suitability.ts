@@ -25,13 +25,13 @@ import type { Trait, VisitorFacts } from "./visitor.ts";
 export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>
   unkeyed === "session" && (wants === "page" || wants === "events");
 
-/** Whether a shared response answers a visitor, once the visitor's traits are cleared. */
+/** Whether a shared response may serve a visitor, once the visitor's traits are cleared. */
 export const suits = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>
   objectionTo(response, visitor, policy) === undefined;
 
 export type Head = Pick<StoredResponse, "status" | "fields">;
 
-/** Rebuilds a header from an outline, so that these rules can judge a response before it is fetched. */
+/** Rebuilds a response's head from an outline, so that these rules can evaluate the response before it is fetched. */
 export function headOf({ status, type, location, vary, allowsOrigins, cookies }: ResponseOutline): Head {
   const fields = new Fields();
   if (type) fields.set("content-type", type);
@@ -64,7 +64,7 @@ export const unclearedTraits = (
 export const equalsFill = ({ unkeyed, isTrusted, isForwarded }: VisitorFacts): boolean =>
   unkeyed === "nothing" || (isTrusted && isForwarded);
 
-/** Why a cacheable response must not answer this visitor, whatever comparisons show; undefined if it may. */
+/** Why a cacheable response must not serve this visitor, whatever comparisons show; undefined if it may. */
 export function objectionTo(
   response: StoredResponse,
   visitor: VisitorFacts,
@@ -92,7 +92,7 @@ export function objectionByHead(response: Head, visitor: VisitorFacts): PrivateR
 
 /** What a response shows about its URL. */
 export type Shareability =
-  /** An error of the origin, or an answer to the client's own range or condition. */
+  /** An error of the origin, or a response to the client's own range or condition. */
   | { readonly kind: "nothing" }
   | { readonly kind: "shareable" }
   /** `unless`: it is private for setting these cookies, so visitors who already have them may still share. */

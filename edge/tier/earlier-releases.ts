@@ -5,7 +5,7 @@ import { Fields } from "../http/fields.ts";
 import type { SharingReport, TierRequest, TierResponse } from "./tier.ts";
 import type { RequestContext, ResponseFacts, ResponseOutline } from "./wire.ts";
 
-/** Adds the facts that a node of a release up to 0.15.0 gives only as words of `Cache-Status`. */
+/** Adds the metadata that a node of a release up to 0.15.0 gives only as words of `Cache-Status`. */
 export function withTypedFacts(facts: ResponseFacts): ResponseFacts {
   const { answered, cacheStatus, failure, isTooLarge } = facts;
   if (failure === undefined && answered.by === "none")
@@ -24,7 +24,7 @@ export function reportIn(request: TierRequest): SharingReport | undefined {
   return { request: { ...request, context }, kind: longPoll === undefined ? "cacheable" : "long-poll", outline };
 }
 
-/** The answer that its sender expects. After any other, an edge would send the request again. */
+/** The response that a report's sender expects. After any other, an edge would send the request again. */
 export const reportTaken = (): TierResponse => ({
   status: 204,
   fields: new Fields(),

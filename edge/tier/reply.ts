@@ -1,10 +1,10 @@
-// What a shard's answer is. On the wire, optional facts say that (wire.ts). They are read here, once, so that the edge
-// handles a closed set of replies.
+// Classifies a shard's response. On the wire, optional members of its metadata say what kind it is (wire.ts). They are
+// read here, once, so that the edge handles a closed set of replies.
 
 import type { UpstreamAnswer } from "./tier.ts";
 import type { CopyGrant, ManifestFacts, ResponseFacts, ShareGrant } from "./wire.ts";
 
-/** An answer that consists of a large object's manifest. */
+/** A response that consists of a large object's manifest. */
 export type ManifestAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: ManifestFacts } };
 
 /** What the receiver may do with a reply besides sending it to its client. */
@@ -15,7 +15,7 @@ interface Grants {
   readonly share: ShareGrant | undefined;
 }
 
-/** A reply from which a client can be answered. The edge joins the segments of a `manifest`. */
+/** A reply from which a client can be served. The edge joins the segments of a `manifest`. */
 export type Content = Grants &
   (
     | { readonly kind: "response"; readonly answer: UpstreamAnswer }
@@ -30,7 +30,7 @@ type Confirmation = Grants & { readonly kind: "confirmation"; readonly answer: U
 
 export type Reply = Content | Referral | Confirmation;
 
-/** Decodes a shard's answer. */
+/** Decodes a shard's response. */
 export function replyOf(answer: UpstreamAnswer): Reply {
   const content = contentOf(answer);
   const { referred: reason, confirmed } = answer.facts ?? {};
@@ -38,7 +38,7 @@ export function replyOf(answer: UpstreamAnswer): Reply {
   return confirmed ? { ...content, kind: "confirmation" } : content;
 }
 
-/** Decodes an answer that is known to have content, such as one that was made from a copy. */
+/** Decodes a response that is known to have content, such as one that was made from a copy. */
 export function contentOf(answer: UpstreamAnswer): Content {
   const { personal, copyable: copy, share, head } = answer.facts ?? {};
   const isOwn = personal === true;

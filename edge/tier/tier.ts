@@ -54,15 +54,15 @@ export interface KeyedRequest extends TierRequest {
 
 /** A shard's request to the next tier: the shield, or the origin if the shard is the shield itself. */
 export interface UpstreamRequest extends KeyedRequest {
-  /** The fields of the stored response that it revalidates. */
+  /** The headers of the stored response that it revalidates. */
   readonly stored?: Fields | undefined;
-  /** The purges known now: the response must not be based on older knowledge. */
+  /** The purges known now: the response must not be based on an older purge state. */
   readonly vector: Vector;
   /** Cancels the request: no client waits for its response any more. */
   readonly signal?: CancelSignal | undefined;
-  /** Fields that select variants of this URL in addition to the route's own. They are sent to the origin. */
+  /** Headers that select variants of this URL in addition to the route's own. They are sent to the origin. */
   readonly selecting?: readonly string[];
-  /** The response is for one client alone, so the origin is sent all of the client's fields. */
+  /** The response is for one client alone, so the origin is sent all of the client's headers. */
   readonly isOwn?: boolean;
   /** The request shares no fetch with requests in other encodings, because its page has a token for each visitor. */
   readonly isAlone?: true | undefined;
@@ -77,17 +77,18 @@ export interface UpstreamAnswer {
   readonly status: number;
   readonly fields: Fields;
   readonly body: Body;
-  /** The shield's facts; absent from an origin's response. */
+  /** The shield's metadata; absent from an origin's response. */
   readonly facts?: ResponseFacts;
   /**
-   * Set if the next tier was not asked for it: it was made from what is stored in another encoding or in another shard,
-   * or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has. `header`: an edge
-   * has got the response under a lent slot, and reported only its header. `image`: it was made from an image's original.
+   * Set if the response was not fetched from the next tier: it was made from what is stored in another encoding or in
+   * another shard, or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has.
+   * `header`: an edge has got the response under a lent slot, and reported only its head. `image`: it was made from an
+   * image's original.
    */
   readonly madeOf?: "stored" | "under-way" | "dropped" | "header" | "image";
   /** Its length is unknown, and the last response for its key was too large to be stored. */
   readonly wasTooLarge?: true;
-  /** When the request was sent, and when the response's header arrived. */
+  /** When the request was sent, and when the response's headers arrived. */
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
   readonly timings: ResponseFacts["timings"];
@@ -104,7 +105,8 @@ export interface UpstreamAnswer {
 }
 
 /**
- * The time until the header, without what the tier reports as spent there and beyond. Undefined if it reports nothing.
+ * The time until the response's headers, without what the tier reports as spent there and beyond. Undefined if it
+ * reports nothing.
  */
 export const timeOnTheWay = ({ facts, requestAt, responseAt }: UpstreamAnswer): Millis | undefined =>
   facts && millis(Math.max(0, responseAt - requestAt - timeSpent(facts.timings)));
@@ -126,27 +128,27 @@ export interface UpstreamFailure {
 
 export type UpstreamResult = UpstreamAnswer | UpstreamFailure;
 
-/** How a call to one region ended. `onTheWay`: see `timeOnTheWay`. An `unsent` answer is the sender's own. */
+/** How a call to one region ended. `onTheWay`: see `timeOnTheWay`. An `unsent` response is the sender's own. */
 export type CallResult<Answer> =
   | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined; readonly unsent?: true }
-  /** It did not answer within the request's time, or the client disconnected before. */
+  /** The region did not respond within the request's time, or the client disconnected before. */
   | { readonly kind: "late" }
   /** It refused the request because it is overloaded. */
   | { readonly kind: "overloaded" }
   /**
-   * No connection, or no answer to a probe. Unless `unsent`, it may have started to process the request. `storage`: it
-   * runs, but cannot use its storage.
+   * No connection, or no response to a probe. Unless `unsent`, the region may have started to process the request.
+   * `storage`: it runs, but cannot use its storage.
    */
   | { readonly kind: "lost"; readonly unsent?: true; readonly storage?: true }
   /** It runs another release, which cannot handle the request. */
   | { readonly kind: "other-release" }
   /**
-   * It is alive, but aborted the request, or its answer is not a tier's. The request itself may be the cause. `sent`:
-   * how often it got the request, if more than once.
+   * The region is alive, but aborted the request, or its response is not a tier's. The request itself may be the cause.
+   * `sent`: how often it got the request, if more than once.
    */
   | { readonly kind: "refused"; readonly sent?: number };
 
-/** The reply of a shard that was asked from a distance. */
+/** The reply of a remote shard. */
 export type ShardReply =
   | CallResult<UpstreamAnswer>
   /** Only from a shield: it knows fewer purges than the request, and could not catch up. */

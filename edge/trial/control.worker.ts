@@ -11,7 +11,7 @@ interface ControlEnvironment {
 
 const UNFINISHED = "This trial is not complete. Repeat the command that deployed it.\n";
 
-/** A binding throws if its Worker is stopped. The commands explain only the platform's own answer for that. */
+/** A binding throws if its Worker is stopped. The commands explain only the platform's own response for that. */
 function passOnLimit(error: unknown): Response {
   if (!/exceeded (?:its )?(?:CPU|memory)/i.test(`${error}`)) throw error;
   return new Response("error code: 1102", { status: 503 });

@@ -1,6 +1,6 @@
-// Sends a tier's request to a shard and decodes the answer. Edges ask the shards of a region, shards ask their shield
-// and each other. The callers decide whom to ask, in which order and with what. A shard that has more requests than it
-// can process is not sent any (shedding.ts).
+// Sends a tier's request to a shard and decodes the response. Edges call the shards of a region, and shards call their
+// shield and each other. The callers decide which shard to call, in which order and with what. A shard that has more
+// requests than it can process is not sent any (shedding.ts).
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
@@ -28,7 +28,7 @@ export interface ShardCall extends Pick<NodeRequest, "isPatient" | "onSilent" | 
   readonly isForAll?: boolean | undefined;
 }
 
-/** The shard's answer within the request's budget, or why there is none. Never rejects. */
+/** The shard's response within the request's budget, or why there is none. Never rejects. */
 export async function askShard(
   env: Environment,
   shardId: ShardId,
@@ -52,7 +52,8 @@ export async function askShard(
     case "overloaded":
       return overloaded(request, tally);
     case "unreachable":
-      // A shard whose database cannot be opened does not start: its region is reachable, but the shard does not answer.
+      // A shard whose database cannot be opened does not start: its region is reachable, but the shard does not
+      // respond.
       return storageFault(reached.cause) === undefined ? { kind: "lost" } : { kind: "lost", storage: true };
     case "broken":
       return { kind: "refused", sent: reached.sent };

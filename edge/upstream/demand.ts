@@ -47,7 +47,7 @@ export function wantedBy({ fields, context, stored }: UpstreamRequest): OriginRe
   if (deviceOf(fields) === "bot") return context.url.endsWith("/robots.txt") ? "file" : "crawl";
   const purpose = purposeOf(context.url, fields);
   if (purpose !== "page" && purpose !== "events") return "file";
-  // A fill lacks the browser's fields.
+  // A fill lacks the browser's headers.
   const type = context.fill?.like?.type ?? stored?.get("content-type");
   return (type === undefined ? fields.get("sec-fetch-mode") === "navigate" : /html/i.test(type)) ? "page" : "data";
 }

@@ -1,6 +1,6 @@
-// What an edge takes from a replica when it asks the origin itself (replicas.ts). An edge does not know when something
-// was purged, so it takes only private responses. It requests a cacheable one again from the primary.
-// After a handover, it asks the server whose slot the shard has lent.
+// What an edge takes from a replica when it contacts the origin itself (replicas.ts). An edge does not know when
+// something was purged, so it takes only private responses. It requests a cacheable one again from the primary.
+// After a handover, the edge contacts the server whose slot the shard has lent.
 
 import { parseHttpDate } from "../http/http-date.ts";
 import { selectDirectives } from "../http/targeted.ts";
@@ -42,7 +42,7 @@ function isCacheable(
   const given = answer.fields.only((name) => name !== "set-cookie");
   const response = { ...answer, fields: given, bornAt: answer.responseAt, receivedAt: answer.responseAt };
   const own = visitorOf(fields, context, route);
-  // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may keep it.
+  // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may cache it.
   const { sMaxAge, maxAge } = selectDirectives(answer.fields, targetsOf(route)).directives;
   const expiresLater = (parseHttpDate(given.get("expires")) ?? 0) > answer.responseAt;
   const visitor = (sMaxAge ?? maxAge ?? expiresLater) ? asFill(own) : own;

@@ -9,7 +9,7 @@ import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { STORAGE_FAILED_STATUS, storageFault, storageRefusal } from "../../config/runtime/platform/storage-fault.ts";
 
 /**
- * Answers a peer, or refuses: 401 without a valid signature, 404 without such a node, 507 if the node's storage is
+ * Responds to a peer, or refuses: 401 without a valid signature, 404 without such a node, 507 if the node's storage is
  * unusable.
  */
 export async function answerPeer(request: Request, env: Environment): Promise<Response> {

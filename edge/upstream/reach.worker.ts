@@ -1,10 +1,10 @@
 // Calls a node that may be unreachable. A slow origin and a lost region look alike at first. So after a second without
-// a response, the node gets a separate probe: if it answers, the caller keeps waiting; if not, the call is abandoned. A
-// lost region thus costs one request about two seconds, and a slow origin never makes a region look lost. A node that
-// has just answered another request needs no probe, which would only add to the queue of a busy one. Invariant: only a
-// node that fails its probe is called unreachable. If a living node cannot handle a request, the request itself may be
-// the cause, and must not cost the region its other clients. A node that reports itself overloaded is neither probed
-// nor asked again.
+// a response, the node gets a separate probe: if it responds, the caller keeps waiting; if not, the call is abandoned.
+// A lost region thus costs one request about two seconds, and a slow origin never makes a region look lost. A node that
+// has just responded to another request needs no probe, which would only add to the queue of a busy one. Invariant:
+// only a node that fails its probe is called unreachable. If a living node cannot handle a request, the request itself
+// may be the cause, and must not cost the region its other clients. A node that reports itself overloaded is neither
+// probed nor called again.
 
 import { LIMITS } from "../../config/limits.ts";
 import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
@@ -21,7 +21,8 @@ import type { Patience } from "./only-once.ts";
 export type Reached =
   | { readonly kind: "response"; readonly response: Response }
   /**
-   * The node refused the request because it is overloaded. Asking it again, or asking another node instead, adds load.
+   * The node refused the request because it is overloaded. Calling the node again, or calling another node instead,
+   * adds load.
    */
   | { readonly kind: "overloaded" }
   /** No connection, or the probe failed. The node may still have started to process the request. */
@@ -34,16 +35,18 @@ export type Reached =
 export interface NodeRequest extends Patience {
   readonly path: string;
   readonly init: RequestInit;
-  /** Limits the wait for the response's header. If it is 0, nothing is sent. */
+  /** Limits the wait for the response's headers. If it is 0, nothing is sent. */
   readonly budgetMillis: number;
   /** If it fires first, the result is `late`, because that says nothing against the node. */
   readonly signal?: CancelSignal | undefined;
   readonly after: After;
-  /** Whether the node has just answered another request. */
+  /** Whether the node has just responded to another request. */
   readonly isAnswering?: () => boolean;
 }
 
-/** A node may be lost while its origin is slow, so it is probed again. It has answered before, so it gets more time. */
+/**
+ * A node may be lost while its origin is slow, so it is probed again. It has responded before, so it gets more time.
+ */
 const LATER_PROBES = { pause: millis(15_000), patience: millis(5_000) } as const;
 
 const LATE: Reached = { kind: "late" };
@@ -119,7 +122,9 @@ function watch(
   };
 }
 
-/** Whether a node answers a probe within `patience`. One that refuses the probe because it is overloaded is alive. */
+/**
+ * Whether a node responds to a probe within `patience`. One that refuses the probe because it is overloaded is alive.
+ */
 export async function isAlive(
   node: Node,
   after: After,

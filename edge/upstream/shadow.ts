@@ -1,4 +1,4 @@
-// Shadow traffic: which requests are also sent to an origin that is being tried out, and how its answer compares.
+// Shadow traffic: which requests are also sent to an origin that is being tried out, and how its response compares.
 // Nobody waits for it.
 
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -9,8 +9,8 @@ import type { UpstreamResult } from "../tier/tier.ts";
 import type { Tier } from "../tier/wire.ts";
 
 /**
- * Shadow requests under way in one shard. The platform lets an object wait for six answers at once, so more of them to
- * a slow origin would take the slots of clients' requests.
+ * Shadow requests under way in one shard. The platform lets an object wait for six responses at once, so more of them
+ * to a slow origin would take the slots of clients' requests.
  */
 const MAX_SHADOWS = 1;
 
@@ -26,7 +26,7 @@ export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "li
 const SEED = 0x73686477;
 
 /**
- * How a shadow's answer compares with the client's. Entity tags and ranges may differ between two origins of the same
+ * How a shadow's response compares with the client's. Entity tags and ranges may differ between two origins of the same
  * content. `failed`: the shadow gave none.
  */
 export function compareStatus(own: number, shadow: UpstreamResult): "same" | "different" | "failed" {

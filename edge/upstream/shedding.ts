@@ -1,9 +1,10 @@
 // Which requests are not sent to a node that has more of them than it can process. They would queue before the Durable
-// Object, and after some seconds clients have left before it answers: it works, but for nobody. So once responses are
+// Object, and after some seconds clients have left before it responds: it works, but for nobody. So once responses are
 // late, each makes room for about one further request, as acknowledgements do in TCP, and the sender refuses the rest
 // at once. Senders need not know of each other. It reads no clock and sends nothing. **Decided: only a queue that grows
-// is an overload.** Refusing does not shorten any other delay, so it would never stop. The node must be busy, and for half
-// a second all its responses must be later than the first late ones. A restart or a slow platform does not cause that.
+// is an overload.** Refusing does not shorten any other delay, so it would never stop. The node must be busy, and for
+// half a second all its responses must be later than the first late ones. A restart or a slow platform does not cause
+// that.
 
 import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, type Millis } from "../../config/runtime/units.ts";
@@ -18,7 +19,7 @@ const LATE_FOR_MILLIS = 500;
 const IN_VAIN_MILLIS = 15_000;
 /** A constant delay varies by less than this. */
 const LATER_BY_MILLIS = 50;
-/** An isolate with fewer requests a second has no queue: that is a hundredth of what a Durable Object can answer. */
+/** An isolate with fewer requests a second has no queue: that is a hundredth of what a Durable Object can serve. */
 export const IDLE_PER_SECOND = 10;
 /** The most requests that one response makes room for. */
 const ROOM_MADE = 2;
@@ -49,7 +50,7 @@ export class Shedding {
     return true;
   }
 
-  /** Whether the node has just answered another request, so that it is busy if it does not answer this one. */
+  /** Whether the node has just responded to another request, so that it is busy if it does not respond to this one. */
   isAnswering(now: EpochMillis): boolean {
     return this.#answeredAt !== undefined && between(this.#answeredAt, now) < LIMITS.aliveProbeAfterMillis;
   }

@@ -1,10 +1,10 @@
 // Which version of the configuration this edge uses: that of its nearest region. A request keeps the version with which
 // it began. Suppose that the owner applies version 8 while the edge has 7:
 //
-// 1. A request for a page reaches a shard, whose answer names 8. The edge fetches 8, and uses it from then on.
+// 1. A request for a page reaches a shard, whose response names 8. The edge fetches 8, and uses it from then on.
 // 2. A redirect or an upload reaches no shard. It may use 7 only if a shard has confirmed 7 in the last seconds.
-//    Otherwise the edge asks a shard first. So a hub knows when no edge uses 7 any more.
-// 3. If no shard answers, the edge uses the newest version that it or its data centre has seen (version-record.ts).
+//    Otherwise the edge queries a shard first. So a hub knows when no edge uses 7 any more.
+// 3. If no shard responds, the edge uses the newest version that it or its data centre has seen (version-record.ts).
 //    Without one, it uses the deployed version.
 //
 // **Decided: a version that may be outdated is no reason to refuse.** Most data centres of a small site are quiet, and
@@ -22,7 +22,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { type HostStore, RecordWriter, readRecord, type VersionRecord } from "./version-record.ts";
 
-/** The pause between two questions for a version that an answer has announced. */
+/** The pause between two queries for a version that a response has announced. */
 const VERSION_ASKED_MILLIS = 1_000;
 
 export type EdgeConfig = Config & { readonly handledUnder: HandledUnder };
@@ -34,7 +34,7 @@ export interface VersionPorts {
   readonly ownRegion: RegionId | undefined;
   /** Keeps the invocation running until this is done, even if its client disconnects. */
   readonly waitUntil: (work: Promise<unknown>) => void;
-  /** Asks a shard of the region. Undefined if it does not answer. Never rejects. */
+  /** Queries a shard of the region. Undefined if it does not respond. Never rejects. */
   askVersion(region: RegionId, asked: VersionAsked): Promise<VersionTold | undefined>;
   /** Validates a version. Undefined if this release cannot use it, which `isUnusable` says from then on. */
   readVersion(id: VersionId, content: VersionContent): Promise<Config | undefined>;
@@ -51,12 +51,12 @@ export class EdgeVersion {
   readonly #contents = new WeakMap<EdgeConfig, VersionContent>();
   /** The newest version that the edge has heard of. It may not have been able to get that version. */
   #newest: VersionRecord | undefined;
-  /** Whether no region has answered the last question. */
+  /** Whether no region has responded to the last query. */
   #areRegionsSilent = false;
-  /** When the latest request was sent to which a shard has answered without naming another version. */
+  /** When the latest request was sent to which a shard has responded without naming another version. */
   #confirmedAt = 0;
   #askedAt = 0;
-  /** How often shards were asked for the version, and which of these questions led to the present one. */
+  /** How often shards were queried for the version, and which of these queries led to the present one. */
   #questionCount = 0;
   #adoptedQuestion = 0;
 
@@ -88,30 +88,33 @@ export class EdgeVersion {
   }
 
   /**
-   * A shard has answered a request sent at `sentAt`, and has perhaps `named` the version that the edge should use.
+   * A shard has responded to a request sent at `sentAt`, and has perhaps `named` the version that the edge should use.
    * Returns whether that confirms the present one.
    */
   heard(sentAt: EpochMillis, named: VersionId | undefined, ports: VersionPorts): boolean {
     const isSame =
       named === undefined || named === this.#current?.config.handledUnder.version || ports.isUnusable(named);
-    // Until the edge has taken over another one, what no shard checks must not be answered under the present one.
+    // Until the edge has taken over another version, it must not use the present one for requests that no shard checks.
     if (isSame) this.#confirm(sentAt);
     this.#rememberNewest(isSame ? this.config(ports).handledUnder.version : named, sentAt, ports);
     return isSame;
   }
 
-  /** Whether the edge has left `config`, because a shard has `named` another version. It may have to ask for that. */
+  /**
+   * Whether the edge has left `config`, because a shard has `named` another version. The edge may have to fetch that
+   * version.
+   */
   async isSuperseded(config: Config, named: VersionId, ports: VersionPorts): Promise<boolean> {
     // Another request may have taken it over meanwhile.
     return !ports.isUnusable(named) && (this.#differsFrom(config, ports) || this.renew(ports));
   }
 
-  /** Asks for the version in the background, unless that has just been done. */
+  /** Fetches the version in the background, unless that has just been done. */
   renewSoon(ports: VersionPorts): void {
     if (Math.abs(this.#now() - this.#askedAt) >= VERSION_ASKED_MILLIS) ports.waitUntil(this.renew(ports));
   }
 
-  /** Asks shards for the version that this edge should use. Returns whether it is another one. Never rejects. */
+  /** Queries shards for the version that this edge should use. Returns whether it is another one. Never rejects. */
   async renew(ports: VersionPorts): Promise<boolean> {
     const before = this.config(ports);
     const { handledUnder } = before;
@@ -121,7 +124,7 @@ export class EdgeVersion {
       0,
       EDGE_LIMITS.regionAttempts,
     );
-    // During an outage the regions are asked together, so that a request waits for only one timeout.
+    // During an outage the regions are queried together, so that a request waits for only one timeout.
     for (const batch of this.#areRegionsSilent ? [regions] : regions.map((region) => [region])) {
       const question = ++this.#questionCount;
       const answer = await firstAnswer(batch.map((region) => ports.askVersion(region, { v: 1, handledUnder })));
@@ -133,12 +136,12 @@ export class EdgeVersion {
     }
     this.#areRegionsSilent = true;
     await this.#adoptStored(before, ports);
-    // While no region answers, only one request in a while waits for that.
+    // While no region responds, only one request in a while waits for that.
     this.#confirm(this.#now());
     return this.#differsFrom(before, ports);
   }
 
-  /** A request has reached no region, so the next question will hardly be answered either. */
+  /** A request has reached no region, so the next query is unlikely to get a response either. */
   expectSilence(): void {
     this.#areRegionsSilent = true;
   }
@@ -147,7 +150,7 @@ export class EdgeVersion {
   #rememberNewest(version: VersionId, sentAt: EpochMillis, ports: VersionPorts): void {
     this.#areRegionsSilent = false;
     const confirmedAt = epochMillis(Math.max(sentAt, this.#newest?.confirmedAt ?? 0));
-    // A slow answer that confirms the present version does not undo the news of another.
+    // A slow response that confirms the present version does not undo the announcement of another.
     if (sentAt < confirmedAt && this.#uses(version) && this.#newest?.version !== version) return;
     const { version: last = COMPILED, follows } = this.#newest ?? {};
     this.#newest = { version, follows: last === version ? follows : last, confirmedAt };
@@ -155,7 +158,7 @@ export class EdgeVersion {
       this.#storeInDataCentre({ ...this.#newest, content: this.#contents.get(this.config(ports)) }, ports);
   }
 
-  /** No region answers. The edge takes over its data centre's version if that is newer. */
+  /** No region responds. The edge takes over its data centre's version if that is newer. */
   async #adoptStored(before: EdgeConfig, ports: VersionPorts): Promise<void> {
     const store = ports.versionStore();
     // mutant: data-centres-version-ignored, with undefined
@@ -163,7 +166,7 @@ export class EdgeVersion {
     const own = this.#newest;
     if (record === undefined || (own !== undefined && !isLater(record, own))) return;
     this.#newest = { ...record, confirmedAt: epochMillis(Math.max(record.confirmedAt, own?.confirmedAt ?? 0)) };
-    // A shard's answer to any later question outranks the record.
+    // A shard's response to any later query outranks the record.
     await this.#adopt({ v: 1, ...record }, this.#adoptedQuestion, before, ports);
   }
 
@@ -177,7 +180,7 @@ export class EdgeVersion {
     return this.#current?.config.handledUnder.version === version;
   }
 
-  /** Takes over the version that a shard has named, unless a later question has been answered already. */
+  /** Takes over the version that a shard has named, unless a later query has already got its response. */
   async #adopt(
     { version, content }: VersionTold,
     question: number,
@@ -200,13 +203,13 @@ export class EdgeVersion {
     return this.config(ports).handledUnder.version !== handledUnder?.version;
   }
 
-  /** Requests overlap, so a later one may have been answered before. Nothing was sent later than now. */
+  /** Requests overlap, so a later one may have got its response first. Nothing was sent later than now. */
   #confirm(sentAt: EpochMillis): void {
     this.#confirmedAt = Math.min(this.#now(), Math.max(this.#confirmedAt, sentAt));
   }
 }
 
-/** Undefined if no shard answers. */
+/** Undefined if no shard responds. */
 function firstAnswer(answers: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
   return new Promise((resolve) => {
     const handled = answers.map((pending) => pending.then((answer) => answer && resolve(answer)));

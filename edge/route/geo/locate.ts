@@ -1,6 +1,6 @@
 // Where a client is, from the best available source: its own claim in local mode, the platform's `request.cf`, its
 // address in the MaxMind database, or else the place of the region that it reached. The result always names its source.
-// Which facts are trusted has been decided before (request/client.ts).
+// Which information is trusted has been decided before (request/client.ts).
 
 import type { AddressRecord } from "../../../config/runtime/geo/address-record.ts";
 import { isContinent } from "../../../config/runtime/geo/continents.ts";
