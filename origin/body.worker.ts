@@ -7,7 +7,7 @@ import type { After } from "../config/runtime/time/timers.ts";
 import { KiB, type Millis, millis } from "../config/runtime/units.ts";
 import { chunksOf } from "./chunks.ts";
 import type { BytesReader } from "./early-body.worker.ts";
-import { Pace } from "./pace.ts";
+import { MinimumRate } from "./minimum-rate.ts";
 import type { OriginBody } from "./ports.ts";
 
 /** Chunk size for reading an origin's body, unless its reader asks for another one. */
@@ -48,7 +48,7 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   const end = Promise.withResolvers<void>();
   const rest = Promise.withResolvers<void>();
   const drip = Promise.withResolvers<void>();
-  const pace = new Pace();
+  const minimumRate = new MinimumRate();
   const readChunk = chunksOf(reader, watch.length);
   let failure: Error | undefined;
   let isComplete = false;
@@ -84,7 +84,7 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
         end.resolve();
         return undefined;
       }
-      if (pace.add(millis(Date.now() - since), result.bytes.byteLength) === "too-slow") drip.resolve();
+      if (minimumRate.add(millis(Date.now() - since), result.bytes.byteLength) === "too-slow") drip.resolve();
       watchReader();
       return result.bytes;
     },

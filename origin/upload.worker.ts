@@ -6,7 +6,7 @@
 import { LIMITS } from "../config/limits.ts";
 import type { After } from "../config/runtime/time/timers.ts";
 import { epochMillis, millis } from "../config/runtime/units.ts";
-import { Pace } from "./pace.ts";
+import { MinimumRate } from "./minimum-rate.ts";
 import type { Gathering, UploadState } from "./ports.ts";
 import { type Patience, type ReadAhead, readAhead } from "./read-ahead.ts";
 
@@ -30,7 +30,7 @@ export function watchUpload(
 ): WatchedUpload {
   const length = contentLength !== null && /^[0-9]{1,15}$/.test(contentLength) ? Number(contentLength) : undefined;
   const reader = source.getReader();
-  const pace = new Pace();
+  const minimumRate = new MinimumRate();
   let state: UploadState = { kind: "moving", movedAt: epochMillis(Date.now()) };
   let waitingSince: number | undefined;
   let received = 0;
@@ -52,14 +52,14 @@ export function watchUpload(
       async pull(controller) {
         const since = Date.now();
         waitingSince = since;
-        const cancelTimer = after(pace.left, () => cutOff(controller));
+        const cancelTimer = after(minimumRate.left, () => cutOff(controller));
         try {
           const { done, value } = await reader.read();
           if (state.kind === "too-slow") return;
           if (!done && value !== undefined) {
             received += value.byteLength;
             state = { kind: "moving", movedAt: epochMillis(Date.now()) };
-            if (pace.add(millis(Date.now() - since), value.byteLength) === "too-slow") cutOff(controller);
+            if (minimumRate.add(millis(Date.now() - since), value.byteLength) === "too-slow") cutOff(controller);
             else controller.enqueue(value);
           } else if (length !== undefined && received !== length) {
             breakOff(controller, new Error(`the upload ended after ${received} of ${length} bytes`));

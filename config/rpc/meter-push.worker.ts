@@ -15,25 +15,25 @@ import type { Node } from "./ports.worker.ts";
 export type Pushed = "nothing" | "pushed" | "refused" | "unreachable";
 
 /** When each set of counters was last pushed, and whether the next push is scheduled. */
-const paced = new WeakMap<Tally, { pushedAt: number; isSetUp: boolean }>();
+const throttleState = new WeakMap<Tally, { pushedAt: number; isSetUp: boolean }>();
 
 /**
  * Pushes at once if there was no push within the last second; otherwise when that second is over, with all counts until
  * then. `waitUntil` keeps the isolate alive for it.
  */
-export function pushPaced(tally: Tally, meter: () => Node, waitUntil: (work: Promise<unknown>) => void): void {
-  const before = paced.get(tally);
+export function pushThrottled(tally: Tally, meter: () => Node, waitUntil: (work: Promise<unknown>) => void): void {
+  const before = throttleState.get(tally);
   const now = Date.now();
   const rest = before === undefined ? 0 : before.pushedAt + LIMITS.meterPushMillis - now;
   // A push scheduled by a request that was cancelled never runs: then the next one goes at once.
   if (rest <= 0 || rest > LIMITS.meterPushMillis) {
-    paced.set(tally, { pushedAt: now, isSetUp: false });
+    throttleState.set(tally, { pushedAt: now, isSetUp: false });
     waitUntil(pushTally(tally, meter()));
   } else if (before?.isSetUp === false) {
     before.isSetUp = true;
     waitUntil(
       sleep(rest).then(() => {
-        paced.set(tally, { pushedAt: Date.now(), isSetUp: false });
+        throttleState.set(tally, { pushedAt: Date.now(), isSetUp: false });
         return pushTally(tally, meter());
       }),
     );

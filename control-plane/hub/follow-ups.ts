@@ -22,7 +22,7 @@ const SAVES_INTERVAL_MILLIS = 30_000;
 /** The saves that purge at once. Only a whole interval without a purge allows another one. */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
 /** Hosts whose saves are counted. Those of further hosts have the rate of other changes. */
-export const PACED_HOSTS = 64;
+export const RATE_LIMITED_HOSTS = 64;
 
 /** The calls of one webhook, or the saves for one host. */
 export interface Series extends Pick<OwedChange, "by" | "scopes"> {
@@ -65,7 +65,7 @@ export function afterChange(
   const immediate: Scope[] = [];
   for (const scope of scopes) {
     const host = scope.kind === "tag" ? hostOfPagesTag(scope.tag) : undefined;
-    if (host !== undefined && (byHost.has(host) || byHost.size < PACED_HOSTS)) {
+    if (host !== undefined && (byHost.has(host) || byHost.size < RATE_LIMITED_HOSTS)) {
       const series = { by, scopes: [scope], calledAt: now, ...afterSave(byHost.get(host), host, now) };
       // mutant: last-save-lost, with byHost.set(host, { ...series, made: 1 });
       byHost.set(host, series);

@@ -164,7 +164,7 @@ export class OwedChanges {
     if (queue.bucket !== undefined && queue.bucket.at > now)
       this.#save({ ...this.#owed, [name]: { ...queue, bucket } });
     if (scopes.length === 0 || !peers.joining.isDone) return undefined;
-    // mutant: owed-without-pace
+    // mutant: owed-without-rate-limit
     if (kind === "refused") return undefined;
     const purge = { kind: "purge", severity: "hard", scopes, by: queue.by, requestDigest: "" } as const;
     const event = ledger.append<PurgeEvent>(purge);

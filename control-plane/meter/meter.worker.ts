@@ -8,11 +8,11 @@
 // **Decided: the meter is apart from the hub**, so that writing statistics never delays a lease.
 
 import { LIMITS } from "../../config/limits.ts";
-import { collectMillis } from "../../config/rpc/count-pace.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { answerFacts, isolateName } from "../../config/rpc/node-facts.worker.ts";
 import { NodeObject } from "../../config/rpc/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/rpc/nodes.worker.ts";
+import { collectMillis } from "../../config/rpc/push-rate.worker.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
 import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { TailRequest, TailWatch } from "../../config/runtime/metrics/tail.ts";

@@ -6,7 +6,7 @@ import type {
   TailAnswer,
   TailFilter,
   TailLine,
-  TailPace,
+  TailQuota,
   TailReport,
   TailRequest,
   TailWatch,
@@ -85,7 +85,7 @@ export class TailBuffer {
   }
 
   /** Takes an edge's report. */
-  add({ source, lines, omitted }: TailReport, now: EpochMillis): TailPace {
+  add({ source, lines, omitted }: TailReport, now: EpochMillis): TailQuota {
     this.#lines = [...this.#lines, ...lines].slice(-TAIL_LINES);
     this.#arrived += lines.length;
     this.#omitted += omitted;

@@ -15,7 +15,7 @@ export const SMALL_CHUNK_BYTES = 4 * KiB;
 /** The largest block for small chunks. Up to this size, each block is as large as all earlier ones together. */
 const CHUNK_BLOCK_BYTES = 64 * KiB;
 /** The most that a paced flight holds. */
-export const PACED_FLIGHT_BYTES = 512 * KiB;
+export const THROTTLED_FLIGHT_BYTES = 512 * KiB;
 /** The overhead of one reader: its messages and streams in the shard and in the edge. */
 export const BODY_READER_BYTES = 24 * KiB;
 
@@ -212,7 +212,7 @@ export class BodyBuffer {
   }
 
   #isFull(): boolean {
-    const room = Math.min(PACED_FLIGHT_BYTES, flightMemory.allowance);
+    const room = Math.min(THROTTLED_FLIGHT_BYTES, flightMemory.allowance);
     return !this.#keeps && this.#memory > room && this.#readers.size > 0;
   }
 

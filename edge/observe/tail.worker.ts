@@ -7,7 +7,7 @@ import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { isolateName } from "../../config/rpc/node-facts.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import type { TailPace, TailReport, TailWatch } from "../../config/runtime/metrics/tail.ts";
+import type { TailQuota, TailReport, TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
 import { after, sleep } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
@@ -29,7 +29,7 @@ const TAIL_REPORT_MILLIS = 2_000;
 interface Watched {
   until: number;
   filters: TailWatch["filters"];
-  pace: Pick<TailPace, "pause" | "lines">;
+  rate: Pick<TailQuota, "pause" | "lines">;
   readonly sample: LineSample;
   sentAt: number;
   /** When the next report will be sent, if there is anything to report. */
@@ -46,8 +46,8 @@ export function learnWatch(region: RegionId, watch: TailWatch | undefined): void
   const watched = regions.get(region);
   if (watched !== undefined) Object.assign(watched, { until, filters: watch.filters });
   else {
-    const pace = { pause: millis(TAIL_PAUSE_MILLIS), lines: TAIL_LINES };
-    regions.set(region, { until, filters: watch.filters, pace, sample: new LineSample(), sentAt: 0 });
+    const rate = { pause: millis(TAIL_PAUSE_MILLIS), lines: TAIL_LINES };
+    regions.set(region, { until, filters: watch.filters, rate, sample: new LineSample(), sentAt: 0 });
   }
 }
 
@@ -63,10 +63,10 @@ export function showRequest(record: RequestRecord, { region, env, waitUntil }: B
   }
   const { line } = record;
   if (!watched.filters.some((filter) => matchesFilter(filter, line))) return;
-  watched.sample.add(line, watched.pace.lines);
+  watched.sample.add(line, watched.rate.lines);
   // If the request that planned a report was cancelled, the report is never sent.
   if (watched.plannedAt !== undefined && now < watched.plannedAt + TAIL_REPORT_MILLIS) return;
-  const delay = Math.max(TAIL_GATHERED_MILLIS, watched.sentAt + watched.pace.pause - now);
+  const delay = Math.max(TAIL_GATHERED_MILLIS, watched.sentAt + watched.rate.pause - now);
   watched.plannedAt = now + delay;
   waitUntil(sleep(delay).then(() => report(region, watched, env)));
 }
@@ -78,7 +78,7 @@ async function report(region: RegionId, watched: Watched, env: Environment): Pro
   const message: TailReport = { v: 1, source: isolateName(), lines, omitted };
   try {
     const report = { path: "/lines", message, timeoutMillis: TAIL_REPORT_MILLIS, after };
-    watched.pace = await askNode<TailPace>(nodesOf(env).meter(region), report);
+    watched.rate = await askNode<TailQuota>(nodesOf(env).meter(region), report);
   } catch {
     // Expected if the meter cannot be reached. The next report says how many are missing.
     watched.sample.omit(lines.length + omitted);

@@ -7,10 +7,10 @@
 //   edge --(after 20 s without a request: push)--> meter
 
 import { LIMITS } from "../../config/limits.ts";
-import { collectMillis, quietMillis } from "../../config/rpc/count-pace.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { pushTally } from "../../config/rpc/meter-push.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
+import { collectMillis, quietMillis } from "../../config/rpc/push-rate.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";

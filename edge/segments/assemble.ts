@@ -42,7 +42,7 @@ export type Need = "now" | "ahead";
 export type OpenSegment = (index: number, need: Need) => Promise<OpenedSegment>;
 
 /** `full-window`: the segments ahead are requested together with the first, which saves two round trips. */
-export type Pace = "slow-start" | "full-window";
+export type WindowMode = "slow-start" | "full-window";
 
 /** A requested segment. */
 interface OpeningSegment {
@@ -74,13 +74,13 @@ export function assemble(
   range: ByteRange,
   open: OpenSegment,
   onClose: (sent: ServedBytes) => void,
-  pace: Pace = "slow-start",
+  windowMode: WindowMode = "slow-start",
 ): ByteSource {
   const sent = { stored: 0, fetched: 0 };
   const wanted = segmentsOf(set, range);
   /** The segments from `toRead` on that have been requested. */
   const ahead: OpeningSegment[] = [];
-  let width = pace === "full-window" ? SEGMENTS_AHEAD : 1;
+  let width = windowMode === "full-window" ? SEGMENTS_AHEAD : 1;
   let toRead = wanted.first;
   /** The next byte for the reader. */
   let toSend = range.first;
@@ -143,7 +143,7 @@ export function assemble(
     toRead += 1;
     if (index === wanted.first) {
       const opening = open(index, "now");
-      if (pace === "full-window") readAhead();
+      if (windowMode === "full-window") readAhead();
       // Nothing has been sent yet, so the reader can still get an error of its own.
       return begin(index, opening, false);
     }

@@ -19,7 +19,7 @@ import { FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
 import type { ManifestAnswer } from "../tier/reply.ts";
 import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
-import { assemble, type Need, type OpenedSegment, type Pace, SegmentError } from "./assemble.ts";
+import { assemble, type Need, type OpenedSegment, SegmentError, type WindowMode } from "./assemble.ts";
 import { segmentIn, segmentRequest, withContent } from "./manifest.ts";
 import type { NearSegments } from "./near-segments.ts";
 import { type AskForPart, resuming } from "./resume.ts";
@@ -110,7 +110,7 @@ export class LargeResponse {
   }
 
   /** If the manifest had to come from a shield, so will the segments. A player may want only the first of them. */
-  get #pace(): Pace {
+  get #windowMode(): WindowMode {
     return this.#manifest.facts.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
   }
 
@@ -159,7 +159,13 @@ export class LargeResponse {
       const served = Promise.withResolvers<ServedBytes>();
       onOpen(served.promise);
       near?.closeAfter(served.promise);
-      const joined = assemble(segments, range, open, served.resolve, from === "owner" ? "slow-start" : this.#pace);
+      const joined = assemble(
+        segments,
+        range,
+        open,
+        served.resolve,
+        from === "owner" ? "slow-start" : this.#windowMode,
+      );
       if (askOrigin === undefined) return joined;
       return resuming(joined, segments, range, async (part) => {
         const rest = await askOrigin(part);

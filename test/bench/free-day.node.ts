@@ -14,10 +14,10 @@ async function measure(config: Parameters<typeof watchedSite>[0]): Promise<Reado
   const site = await watchedSite(config);
   const heartbeat = await site.idle(HOUR);
   const figures = new Map([["an idle day", 24 * heartbeat]]);
-  for (const pace of ["live", "idle"] as const) {
+  for (const refreshMode of ["live", "idle"] as const) {
     for (const view of VIEW_NAMES) {
-      const row = `an hour of ${VIEWS[view].title}, ${pace === "live" ? "touched" : "untouched"}`;
-      figures.set(row, (await site.watch(view, pace, REFRESHES[pace])) - heartbeat);
+      const row = `an hour of ${VIEWS[view].title}, ${refreshMode === "live" ? "touched" : "untouched"}`;
+      figures.set(row, (await site.watch(view, refreshMode, REFRESHES[refreshMode])) - heartbeat);
     }
   }
   return figures;

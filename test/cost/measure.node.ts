@@ -10,7 +10,7 @@
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { EDGE_QUIET_MILLIS } from "../../config/rpc/count-pace.worker.ts";
+import { EDGE_QUIET_MILLIS } from "../../config/rpc/push-rate.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { billOf } from "../../control-plane/cost/bill.ts";
 import type { Load, Measured, Ratios } from "../../control-plane/cost/ratios.ts";

@@ -5,7 +5,7 @@
 import { hash } from "node:crypto";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
-import { type Pace, refreshPause } from "../../control-plane/dashboard/pace.ts";
+import { type RefreshMode, refreshPause } from "../../control-plane/dashboard/refresh-mode.ts";
 import { VIEWS, type ViewName } from "../../control-plane/dashboard/views.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
@@ -40,7 +40,7 @@ export interface WatchedSite {
   /** The requests to objects, with alarms, in so many milliseconds without visitors. */
   idle(duration: number): Promise<number>;
   /** The same for an hour with an open view, extrapolated from so many refreshes. It includes the heartbeat. */
-  watch(view: ViewName, pace: Pace["kind"], refreshes: number): Promise<number>;
+  watch(view: ViewName, refreshMode: RefreshMode["kind"], refreshes: number): Promise<number>;
 }
 
 /** Deploys `config`, and gives it visitors on four continents and a purge. */
@@ -85,13 +85,13 @@ export async function watchedSite(config: { readonly regions?: object | undefine
       await pass(duration);
       return requests() - before;
     },
-    async watch(view, pace, refreshes) {
+    async watch(view, refreshMode, refreshes) {
       const [before, startedAt, closing] = [requests(), time.now, new AbortController()];
-      const tail = view === "requests" && pace === "live" ? await ask("tail") : undefined;
+      const tail = view === "requests" && refreshMode === "live" ? await ask("tail") : undefined;
       const closed = Promise.allSettled([tail?.body?.pipeTo(new WritableStream(), closing)]);
       for (let count = 0; count < refreshes; count++) {
         await finish(Promise.all([...ON_EVERY_VIEW, ...VIEWS[view].asks].map(ask)));
-        await pass(refreshPause(pace, regions.length));
+        await pass(refreshPause(refreshMode, regions.length));
       }
       const hourly = ((requests() - before) * HOUR) / (time.now - startedAt);
       closing.abort();

@@ -158,12 +158,12 @@ test("an origin that only edges contact is reported as down, and no longer once 
     const { regions }: StatsAnswer = JSON.parse((await cdn.ask(`${cdn.cluster.control}/v1/stats`, { headers })).text);
     return regions.flatMap(({ origins = [] }) => origins).find(({ origin }) => origin === name)?.health;
   };
-  const paced = { interval: 300 };
-  await expect.poll(healthAfterVisit, paced).toBe("up");
+  const slowPoll = { interval: 300 };
+  await expect.poll(healthAfterVisit, slowPoll).toBe("up");
   await a.kill();
-  await expect.poll(healthAfterVisit, paced).toBe("down");
+  await expect.poll(healthAfterVisit, slowPoll).toBe("down");
   await a.start();
-  await expect.poll(healthAfterVisit, paced).toMatch(/^(?:up|errors)$/);
+  await expect.poll(healthAfterVisit, slowPoll).toMatch(/^(?:up|errors)$/);
 });
 
 test("the response names the other origin, and the cache key does not depend on it", async () => {

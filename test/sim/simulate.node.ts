@@ -61,8 +61,8 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
     if (seconds() - toldAt < 5) return;
     toldAt = seconds();
     const left = Math.round(((count - runs) * seconds()) / runs);
-    const pace = `${Math.round(runs / seconds())} a second, about ${left} s left`;
-    console.log(`  ${runs} of ${count} runs, ${pace}; ${requests} requests, ${purges} purges`);
+    const estimate = `${Math.round(runs / seconds())} a second, about ${left} s left`;
+    console.log(`  ${runs} of ${count} runs, ${estimate}; ${requests} requests, ${purges} purges`);
   };
   const { failed, runs, events, requests, purges, edge } = await search(first, count, {
     processes,

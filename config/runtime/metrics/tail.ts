@@ -91,7 +91,7 @@ export interface TailReport {
 }
 
 /** The meter's response: how often the isolate may report from now on, and how many lines at once. */
-export interface TailPace {
+export interface TailQuota {
   readonly v: 1;
   readonly pause: Millis;
   readonly lines: number;

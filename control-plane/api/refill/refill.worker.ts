@@ -4,7 +4,7 @@
 // are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { COUNTS_DEPLOYED_MILLIS } from "../../../config/rpc/count-pace.worker.ts";
+import { COUNTS_DEPLOYED_MILLIS } from "../../../config/rpc/push-rate.worker.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { gone, type PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";

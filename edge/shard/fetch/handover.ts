@@ -48,9 +48,9 @@ const STALLED_SHARE = 1 / 6;
 /** A shard with this many flights does not fetch what it has handed over. They take a far shield about a second. */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
 /** A shard fetches this many of those files in a burst, and then one in each interval. */
-const CATCH_UP_PACE: Pace = { burst: 16, intervalMillis: 30_000 };
+const CATCH_UP_RATE: Rate = { burst: 16, intervalMillis: 30_000 };
 
-interface Pace {
+interface Rate {
   readonly burst: number;
   readonly intervalMillis: number;
 }
@@ -192,16 +192,16 @@ export class RecentHandovers {
  * them all would add a fifth to the bill. Its popular files are stored anyway, through `RecentHandovers`.
  */
 export class CatchUpAllowance {
-  readonly #pace: Pace;
+  readonly #rate: Rate;
   #fullAt = 0;
 
-  constructor(pace: Pace = CATCH_UP_PACE) {
-    this.#pace = pace;
+  constructor(rate: Rate = CATCH_UP_RATE) {
+    this.#rate = rate;
   }
 
   /** Whether a fill may begin, which then counts. */
   take(now: EpochMillis): boolean {
-    const { burst, intervalMillis } = this.#pace;
+    const { burst, intervalMillis } = this.#rate;
     const fullAt = Math.max(this.#fullAt, now) + intervalMillis;
     if (fullAt - now > burst * intervalMillis) return false;
     this.#fullAt = fullAt;

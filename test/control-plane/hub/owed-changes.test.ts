@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { PACED_HOSTS, REPEATED_WEBHOOKS } from "../../../control-plane/hub/follow-ups.ts";
+import { RATE_LIMITED_HOSTS, REPEATED_WEBHOOKS } from "../../../control-plane/hub/follow-ups.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { AWAY_PROBE_MILLIS, OWED_BURST, OWED_PURGE_BYTES } from "../../../control-plane/hub/owed-changes.ts";
 import { pagesTag, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -263,10 +263,10 @@ test.each([
 
 test("the saves of more hosts than are counted all purge, and the hub forgets the hosts", async () => {
   const network = await met(THREE);
-  const hosts = many(PACED_HOSTS + 5, "host");
+  const hosts = many(RATE_LIMITED_HOSTS + 5, "host");
   const counted = () => JSON.parse(network.site("weur").log.remembered("owed")).repeats.length;
   for (const host of hosts) await save(network, host);
-  expect(counted()).toBe(PACED_HOSTS);
+  expect(counted()).toBe(RATE_LIMITED_HOSTS);
   await network.run(MINUTE);
   expect(purges(network).flatMap(({ scopes }) => scopes)).toHaveLength(hosts.length);
   await save(network);

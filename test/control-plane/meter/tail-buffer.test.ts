@@ -97,11 +97,11 @@ test("shards are told at once of a new listener, then every few seconds, and not
 test("the more isolates report, the less often and the less each may report", () => {
   const buffer = new TailBuffer("a");
   expect(buffer.add(report([]), T0)).toEqual({ v: 1, pause: 1_000, lines: TAIL_LINES_PER_SECOND });
-  let pace = buffer.add(report([]), T0);
-  for (let edge = 0; edge < 1_000; edge += 1) pace = buffer.add(report([], 0, `edge ${edge}`), T0);
-  const reports = 1_001 / (pace.pause / 1_000);
+  let rate = buffer.add(report([]), T0);
+  for (let edge = 0; edge < 1_000; edge += 1) rate = buffer.add(report([], 0, `edge ${edge}`), T0);
+  const reports = 1_001 / (rate.pause / 1_000);
   expect(reports).toBeLessThanOrEqual(TAIL_REPORTS_PER_SECOND);
-  expect(reports * pace.lines).toBeLessThanOrEqual(TAIL_LINES_PER_SECOND);
+  expect(reports * rate.lines).toBeLessThanOrEqual(TAIL_LINES_PER_SECOND);
   // Isolates that have stopped do not count any more.
   expect(buffer.add(report([]), at(60_000)).pause).toBe(1_000);
 });

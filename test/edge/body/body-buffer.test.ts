@@ -8,8 +8,8 @@ import { describe, expect, test } from "vitest";
 import {
   BODY_READER_BYTES,
   BodyBuffer,
-  PACED_FLIGHT_BYTES,
   SMALL_CHUNK_BYTES,
+  THROTTLED_FLIGHT_BYTES,
 } from "../../../edge/body/body-buffer.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
@@ -121,7 +121,7 @@ describe("a throttled buffer", () => {
   test("waits for its readers once it holds more than its limit, and continues when they have caught up", async () => {
     const buffer = new BodyBuffer("unread", hold);
     const reader = buffer.read();
-    const chunk = new Uint8Array(PACED_FLIGHT_BYTES);
+    const chunk = new Uint8Array(THROTTLED_FLIGHT_BYTES);
     buffer.write(chunk);
     expect(buffer.room()).toBeUndefined();
     buffer.write(chunk);

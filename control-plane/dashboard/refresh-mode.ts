@@ -6,13 +6,13 @@ import { type EpochMillis, type Millis, millis } from "../../config/runtime/unit
 import { DASHBOARD_LIMITS } from "./limits.ts";
 
 /** `now` is by the browser's clock. An idle page needs it to show the age of its figures. */
-export type Pace = { readonly kind: "live" } | { readonly kind: "idle"; readonly now: EpochMillis };
+export type RefreshMode = { readonly kind: "live" } | { readonly kind: "idle"; readonly now: EpochMillis };
 
 /** Assumed until the API has listed the regions: as many as `init` writes. */
 const USUAL_REGIONS = 5;
 
 /** The pause between two refreshes of a deployment with so many regions. */
-export const refreshPause = (pace: Pace["kind"], regions = USUAL_REGIONS): Millis =>
+export const refreshPause = (mode: RefreshMode["kind"], regions = USUAL_REGIONS): Millis =>
   millis(
-    pace === "live" ? DASHBOARD_LIMITS.dashboardRefreshMillis : regions * DASHBOARD_LIMITS.dashboardIdleRegionMillis,
+    mode === "live" ? DASHBOARD_LIMITS.dashboardRefreshMillis : regions * DASHBOARD_LIMITS.dashboardIdleRegionMillis,
   );

@@ -15,7 +15,7 @@ export interface MinRate {
 /** The minimum rate of uploads, and of responses that keep a slot. */
 const MIN_RATE: MinRate = { bytes: LIMITS.minRateBytes, within: millis(LIMITS.minRateMillis) };
 
-export class Pace {
+export class MinimumRate {
   readonly #rate: MinRate;
   #bytes = 0;
   #waited = 0;

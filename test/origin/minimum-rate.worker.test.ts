@@ -5,7 +5,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { after } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { watchBody } from "../../origin/body.worker.ts";
-import { Pace } from "../../origin/pace.ts";
+import { MinimumRate } from "../../origin/minimum-rate.ts";
 import { watchUpload } from "../../origin/upload.worker.ts";
 
 const rate = { bytes: 100, within: millis(1_000) };
@@ -57,9 +57,9 @@ describe("a minimum rate", () => {
     ],
     ["small pieces without a pause", Array.from({ length: 5_000 }, () => [0, 1]), "in-time"],
   ] as const)("%s", (_what, pieces, expected) => {
-    const pace = new Pace(rate);
+    const minimumRate = new MinimumRate(rate);
     let result = "in-time";
-    for (const [waited, bytes] of pieces) if (result === "in-time") result = pace.add(millis(waited), bytes);
+    for (const [waited, bytes] of pieces) if (result === "in-time") result = minimumRate.add(millis(waited), bytes);
     expect(result).toBe(expected);
   });
 });
