@@ -13,7 +13,7 @@ import type { BuiltEnvironment, OriginKind } from "./environments.ts";
 import { hostPattern, isWildcardInZoneOf, mayShareZone, type PublicRoute, siteRoutes } from "./public-routes.ts";
 
 /** Where a deployment gets its requests. */
-export interface Entrances {
+export interface Ingress {
   readonly routes: readonly PublicRoute[];
   readonly controlHost: string | undefined;
   /** Whether it responds on its workers.dev name. */
@@ -30,24 +30,24 @@ interface Obstacle {
 export type OriginFault = ConfigError & Obstacle;
 
 /** The errors of the origin with this name. */
-export function originFaults(name: string, origin: Origin, kind: OriginKind, entrances: Entrances): OriginFault[] {
-  return Object.entries(obstaclesOf(origin, kind, entrances)).flatMap(([field, obstacle]) =>
+export function originFaults(name: string, origin: Origin, kind: OriginKind, ingress: Ingress): OriginFault[] {
+  return Object.entries(obstaclesOf(origin, kind, ingress)).flatMap(([field, obstacle]) =>
     obstacle === undefined ? [] : [{ path: `origins.${name}.${field}`, ...obstacle }],
   );
 }
 
-function obstaclesOf(origin: Origin, kind: OriginKind, entrances: Entrances): Record<string, Obstacle | undefined> {
+function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record<string, Obstacle | undefined> {
   switch (kind) {
     case "server":
-      return { url: whyNoUrl(origin, entrances), host: whyNoHost(origin, entrances) };
+      return { url: whyNoUrl(origin, ingress), host: whyNoHost(origin, ingress) };
     case "certificate":
       return {
-        url: whyNoCertificate(origin, entrances.routes.map(hostPattern)) ?? whyNoUrl(origin, entrances),
-        host: whyHostMisleads(origin, "a client certificate", entrances),
+        url: whyNoCertificate(origin, ingress.routes.map(hostPattern)) ?? whyNoUrl(origin, ingress),
+        host: whyHostMisleads(origin, "a client certificate", ingress),
       };
     case "vpc-network":
       // A fixed name may lead to the same server. A client must not choose among those of a private network.
-      return origin.host === "client" ? { host: whyHostMisleads(origin, "a VPC network", entrances) } : {};
+      return origin.host === "client" ? { host: whyHostMisleads(origin, "a VPC network", ingress) } : {};
     case "vpc-service":
     case "worker":
     case "bucket":
@@ -65,21 +65,21 @@ export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): O
 }
 
 /** Whether the origin gets the name in its `url` as `Host`, on every route. */
-export function sendsOwnHost({ url, host }: Origin, { routes, controlHost }: Entrances): boolean {
+export function sendsOwnHost({ url, host }: Origin, { routes, controlHost }: Ingress): boolean {
   const own = new URL(url).host;
   const sent = host === "client" ? siteRoutes(routes, controlHost).map(hostPattern) : [host?.toLowerCase() ?? own];
   return sent.every((name) => name === own);
 }
 
 /** These bindings connect to the name in `Host`. */
-function whyHostMisleads(origin: Origin, binding: string, entrances: Entrances): Obstacle | undefined {
+function whyHostMisleads(origin: Origin, binding: string, ingress: Ingress): Obstacle | undefined {
   const isClients = origin.host === "client";
-  if (sendsOwnHost(origin, entrances) && !(isClients && entrances.workersDev)) return undefined;
+  if (sendsOwnHost(origin, ingress) && !(isClients && ingress.workersDev)) return undefined;
   const sent = isClients ? "the site's name" : origin.host;
   return { detail: `must not be set with ${binding}: requests would go to ${sent} itself; remove it` };
 }
 
-function whyNoUrl({ url }: Origin, { routes }: Entrances): Obstacle | undefined {
+function whyNoUrl({ url }: Origin, { routes }: Ingress): Obstacle | undefined {
   const { hostname } = new URL(url);
   const unreachable = whyUnreachable(hostname);
   if (unreachable !== undefined)
@@ -94,7 +94,7 @@ function whyNoUrl({ url }: Origin, { routes }: Entrances): Obstacle | undefined 
     : undefined;
 }
 
-function whyNoHost({ url, host }: Origin, { routes, controlHost, workersDev }: Entrances): Obstacle | undefined {
+function whyNoHost({ url, host }: Origin, { routes, controlHost, workersDev }: Ingress): Obstacle | undefined {
   if (host === undefined) return undefined;
   const { hostname: server } = new URL(url);
   const sites = siteRoutes(routes, controlHost);
@@ -140,14 +140,14 @@ function whyUnreachable(hostname: string): string | undefined {
 /** The errors of a version of the configuration in a running deployment. A binding of unknown kind has none. */
 export function deployedFaults(
   config: Config,
-  entrances: Entrances,
+  ingress: Ingress,
   bindings: BuiltEnvironment["bindings"],
   isBound: (name: string) => boolean,
 ): ConfigError[] {
   const ofOrigins = Object.entries(config.origins).flatMap(([name, origin]) => {
     const binding = originBinding(name);
     const kind = isBound(binding) ? bindings[binding] : "server";
-    const faults = kind === undefined ? [] : originFaults(name, origin, kind, entrances);
+    const faults = kind === undefined ? [] : originFaults(name, origin, kind, ingress);
     return faults.map(({ path, detail }) => ({ path, detail }));
   });
   const ofRoutes = writtenActions(config).flatMap(([actions, ...place]) => {

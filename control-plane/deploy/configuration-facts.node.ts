@@ -1,7 +1,7 @@
 // Reads a configuration and the settings of wrangler.toml.
 
 import { existsSync } from "node:fs";
-import { entrancesOf, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
+import { ingressOf, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import type { ConfigurationFacts } from "../doctor/configuration-facts.ts";
 import { ownWorkerOf } from "../local/bundle/bundle.node.ts";
 import { loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";
@@ -13,7 +13,7 @@ import { processMachine } from "./deploy.node.ts";
 function settingsFor(controlHost: string | undefined): PlatformSettings {
   const selected = processMachine.settings(undefined);
   if (controlHost === undefined) return selected;
-  const owner = [selected, ...(selected.others ?? [])].find((one) => entrancesOf(one, {}).controlHost === controlHost);
+  const owner = [selected, ...(selected.others ?? [])].find((one) => ingressOf(one, {}).controlHost === controlHost);
   return owner === undefined || owner === selected ? selected : processMachine.settings(owner.environment ?? "");
 }
 

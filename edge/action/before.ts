@@ -211,12 +211,12 @@ async function enter(
     const { kind } = ports.rates.take(`turns of ${route.name}`, turnRate(rule), client.address, now);
     return kind === "taken" ? room.turn() : undefined;
   };
-  const entrance = await enterRoom(rule, visitor, { ...room, turn });
-  if (entrance.kind === "open")
-    return { kind: "on", admitted, fields: entrance.fields, said: [...said, ...entrance.said] };
-  const { wait } = entrance;
+  const decision = await enterRoom(rule, visitor, { ...room, turn });
+  if (decision.kind === "open")
+    return { kind: "on", admitted, fields: decision.fields, said: [...said, ...decision.said] };
+  const { wait } = decision;
   const detail = `Many visitors are here. You can enter in about ${wait} s. Keep the cookie, which has your place.`;
-  const refused = refuse(503, "waiting-room", detail, [...said, ...entrance.said, ...askAgain(wait)], {
+  const refused = refuse(503, "waiting-room", detail, [...said, ...decision.said, ...askAgain(wait)], {
     title: "Please wait",
   });
   return {

@@ -60,7 +60,7 @@ export interface Visitor {
 }
 
 /** `said` holds headers for the response. */
-export type Entrance =
+export type RoomDecision =
   /** `fields`: the request's, without the cookie. */
   | { readonly kind: "open"; readonly fields: Fields; readonly said: readonly FieldLine[] }
   | { readonly kind: "wait"; readonly wait: Seconds; readonly said: readonly FieldLine[] };
@@ -76,14 +76,14 @@ const textOf = (route: string, { kind, at }: Ticket): string => `meridian-waitin
 /** A host may have several waiting rooms. */
 const cookieName = (route: string): string => `meridian-visitor-${shortHash(route)}`;
 
-export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPorts): Promise<Entrance> {
+export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPorts): Promise<RoomDecision> {
   const { route, now } = visitor;
   const stay = millis(60_000 * rule.minutes);
   const { value, fields } = takeCookie(visitor.fields, cookieName(route));
   const shown = await ticketOf(route, value, ports);
   // A pass must outlast each request by `stay`. The extra tenth spares most responses a new cookie and its `no-store`.
   const passFor = millis(stay + stay / 10);
-  const open = async (): Promise<Entrance> => {
+  const open = async (): Promise<RoomDecision> => {
     const pass = { kind: "pass", at: addMillis(now, passFor) } as const;
     return { kind: "open", fields, said: await saidOf(pass, passFor, visitor, ports) };
   };

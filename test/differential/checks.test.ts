@@ -161,9 +161,7 @@ describe("a proxy that gives everybody the anonymous response", () => {
 
   test("is never excused for a member who has logged in through it, except at scripts, styles and images", async () => {
     const limits = (await runsWith(stripping, 1000)).flatMap((run) =>
-      run.exchanges
-        .filter(({ visitor }) => visitor.trait.entrance)
-        .flatMap((one) => differenceIn(run, one)?.limit ?? []),
+      run.exchanges.filter(({ visitor }) => visitor.trait.login).flatMap((one) => differenceIn(run, one)?.limit ?? []),
     );
     expect(new Set(limits)).toEqual(new Set(["asset"]));
   });

@@ -2,11 +2,11 @@
 // An environment inherits the main one's routes, and wrangler takes over a custom domain without asking, so a shared
 // host is an error. An environment without a site is never refused here: that is how Meridian is taken off a host.
 
-import type { Entrances } from "../../../config/deployment/origin-reach.ts";
+import type { Ingress } from "../../../config/deployment/origin-reach.ts";
 import {
   allRoutes,
-  entrancesOf,
   fileOf,
+  ingressOf,
   namedHosts,
   originKind,
   type PlatformSettings,
@@ -36,11 +36,11 @@ export function checkHosts(settings: PlatformSettings, config: Config): Finding[
   const shared = checkSeparation(settings, config);
   // Inherited hosts would cause findings that only distract.
   if (shared.length > 0) return shared;
-  const entrances = entrancesOf(settings, config);
+  const ingress = ingressOf(settings, config);
   return [
-    ...checkControlHost(settings, entrances),
-    ...checkSites(settings, config, entrances),
-    ...checkOriginsElsewhere(settings, config, entrances),
+    ...checkControlHost(settings, ingress),
+    ...checkSites(settings, config, ingress),
+    ...checkOriginsElsewhere(settings, config, ingress),
     ...checkWorkersDev(settings),
   ];
 }
@@ -81,7 +81,7 @@ function checkSeparation(settings: PlatformSettings, config: Config): Finding[] 
   for (const other of others) {
     if (other.name === settings.name)
       return [error(placeOf(settings, "name"), `is that of ${nameOf(other)}, which it would replace: change it`)];
-    const { routes, controlHost } = entrancesOf(other, config);
+    const { routes, controlHost } = ingressOf(other, config);
     const named = [...(other.environment === undefined ? namedHosts(config) : []), controlHost ?? ""];
     const theirs = [...routes.map(hostPattern), ...named.filter((host) => routes.some((one) => coversHost(one, host)))];
     const taken = [...new Set(theirs)].filter((host) => own.some((route) => coversHost(route, host)));
@@ -94,7 +94,7 @@ function checkSeparation(settings: PlatformSettings, config: Config): Finding[] 
   return [];
 }
 
-function checkControlHost(settings: PlatformSettings, { routes, controlHost, workersDev }: Entrances): Finding[] {
+function checkControlHost(settings: PlatformSettings, { routes, controlHost, workersDev }: Ingress): Finding[] {
   if (controlHost === undefined) return [];
   const isOwn = settings.vars?.[CONTROL_HOST_VARIABLE] !== undefined;
   const variable = placeOf(settings, `vars.${CONTROL_HOST_VARIABLE}`);
@@ -114,7 +114,7 @@ function checkControlHost(settings: PlatformSettings, { routes, controlHost, wor
 }
 
 /** A host without a route in the configuration would respond to every request with 404. */
-function checkSites(settings: PlatformSettings, config: Config, { routes, controlHost }: Entrances): Finding[] {
+function checkSites(settings: PlatformSettings, config: Config, { routes, controlHost }: Ingress): Finding[] {
   const sites = siteRoutes(routes, controlHost);
   const isServed = (site: PublicRoute): boolean => {
     const host = config.aliases[hostPattern(site)] ?? hostPattern(site);
@@ -164,7 +164,7 @@ export function describeFurtherHosts(
   settings: PlatformSettings,
   config: Config,
 ): string[] {
-  const { routes, controlHost } = entrancesOf(settings, config);
+  const { routes, controlHost } = ingressOf(settings, config);
   const hosts = [...new Set(siteRoutes(routes, controlHost).map(hostPattern))];
   const replaced = hosts.flatMap((host) => {
     const isFurther = (hosts.length > 1 || host.startsWith("*")) && taken.some((route) => hostPattern(route) === host);
@@ -179,9 +179,9 @@ export function describeFurtherHosts(
 }
 
 /** Only a request from the same zone passes a route. One from workers.dev reaches the route's Worker. */
-function checkOriginsElsewhere(settings: PlatformSettings, config: Config, entrances: Entrances): Finding[] {
-  const sites = siteRoutes(entrances.routes, entrances.controlHost);
-  if (settings.environment === undefined || (sites.length === 0 && !entrances.workersDev)) return [];
+function checkOriginsElsewhere(settings: PlatformSettings, config: Config, ingress: Ingress): Finding[] {
+  const sites = siteRoutes(ingress.routes, ingress.controlHost);
+  if (settings.environment === undefined || (sites.length === 0 && !ingress.workersDev)) return [];
   return Object.entries(config.origins).flatMap(([name, { url, host }]) => {
     const server = new URL(url).hostname;
     const sent = host === undefined || host === "client" ? server : host.toLowerCase();

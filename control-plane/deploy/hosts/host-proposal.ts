@@ -3,7 +3,7 @@
 // custom domain or a route that it knows of. What it could not check is part of the proposal.
 
 import {
-  entrancesOf,
+  ingressOf,
   namedHosts,
   openOrigins,
   type PlatformSettings,
@@ -90,7 +90,7 @@ export const zoneOf = (
 /** The control host that is configured, or names for it. They lie directly under the zone, where Universal SSL covers them. */
 export function controlNames(config: Config, settings: PlatformSettings, zone: string): string[] {
   const { environment } = settings;
-  const { controlHost } = entrancesOf(settings, environment === undefined ? config : {});
+  const { controlHost } = ingressOf(settings, environment === undefined ? config : {});
   if (controlHost !== undefined) return [controlHost];
   const label = ["cdn-control", ...(environment?.toLowerCase().match(/[a-z0-9]+/g) ?? [])].join("-");
   return Array.from({ length: CONTROL_NAMES }, (_, index) => `${label}${index === 0 ? "" : `-${index + 1}`}.${zone}`);

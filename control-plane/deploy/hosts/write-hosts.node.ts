@@ -7,7 +7,7 @@ import { accessSync, constants, rmSync, writeFileSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import {
-  entrancesOf,
+  ingressOf,
   type PlatformSettings,
   publicRoutes,
   sectionOf,
@@ -65,7 +65,7 @@ export async function writeHosts(
   },
 ): Promise<WrittenHosts> {
   const { environment } = settings;
-  const isNamed = entrancesOf(settings, config).controlHost === controlHost;
+  const isNamed = ingressOf(settings, config).controlHost === controlHost;
   const withHost = { ...config, controlHost };
   const configuration =
     isNamed || environment !== undefined
@@ -89,7 +89,7 @@ export async function writeHosts(
         publicRoutes(read).map(writtenRoute),
         read.workers_dev,
         read.account_id,
-        entrancesOf(read, after).controlHost,
+        ingressOf(read, after).controlHost,
       ];
       return isDeepStrictEqual(found, [routes.map(writtenRoute), false, accountId ?? settings.account_id, controlHost]);
     },

@@ -4,7 +4,7 @@
 
 import * as z from "zod";
 import { HOOK_VARIABLE } from "../../../config/deployment/deployment-check.ts";
-import { entrancesOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { ingressOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { Account } from "../account/account.node.ts";
 import type { LiveWorker } from "../account/what-is-live.ts";
@@ -24,7 +24,7 @@ export interface Hooked {
 
 /** The command that removes what the earlier code has cached. */
 export function purgeCommand({ config, settings }: Hooked): string {
-  const { controlHost } = entrancesOf(settings, config);
+  const { controlHost } = ingressOf(settings, config);
   return `npx meridian purge --everything --wait complete${controlHost ? ` --api https://${controlHost}` : ""}`;
 }
 

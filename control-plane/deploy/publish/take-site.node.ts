@@ -4,8 +4,8 @@
 // An unexpected status in the rehearsal is only a warning, because the rehearsal skips the zone's rules.
 
 import {
-  entrancesOf,
   environmentOption,
+  ingressOf,
   type PlatformSettings,
   type WrittenRoute,
 } from "../../../config/deployment/platform-settings.ts";
@@ -124,7 +124,7 @@ async function patiently<Result>(
 }
 
 const whyNoApi = (settings: PlatformSettings, config: Config): string =>
-  entrancesOf(settings, config).controlHost ? "no control API was reached" : "there is no controlHost";
+  ingressOf(settings, config).controlHost ? "no control API was reached" : "there is no controlHost";
 
 /** Why the routes must not be added, as far as the account and the purge show that. */
 async function obstaclesTo(

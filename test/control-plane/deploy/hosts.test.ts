@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { ownEnvironment } from "../../../config/deployment/environments.ts";
 import { deployedFaults } from "../../../config/deployment/origin-reach.ts";
-import { entrancesOf, environmentsOf, openOrigins } from "../../../config/deployment/platform-settings.ts";
+import { environmentsOf, ingressOf, openOrigins } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { type AccountHosts, conflictsIn, leftOver } from "../../../control-plane/deploy/account/attachments.ts";
@@ -245,7 +245,7 @@ test.each(["", VPC_SERVICE, VPC_NETWORK, CERTIFICATE])(
       { host: "client" },
     ]) {
       const config = configOf({ origin });
-      const faults = deployedFaults(config, entrancesOf(settings, config), bindings, (name) => name in bindings);
+      const faults = deployedFaults(config, ingressOf(settings, config), bindings, (name) => name in bindings);
       expect(faults).toEqual(errorsIn(MAIN + binding, { origin }).map(({ path, detail }) => ({ path, detail })));
     }
   },

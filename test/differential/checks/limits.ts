@@ -39,7 +39,7 @@ const dependsOnVisitor = ({ declaration, input }: Site): boolean =>
 
 /** Whether a visitor's cookie has a login's name, or came from a login. No other value can clear it. */
 const isKnownLogin = ({ visitor: { trait } }: Exchange): boolean =>
-  trait.entrance !== undefined || COMMON_NAMES.some((name) => trait.fields.cookie?.startsWith(`${name}=`));
+  trait.login !== undefined || COMMON_NAMES.some((name) => trait.fields.cookie?.startsWith(`${name}=`));
 
 /** Whether such a response is a script, a style sheet or an image. */
 export const isAssetByVisitor = (site: Site): boolean => dependsOnVisitor(site) && site.resource.isEmbedded;

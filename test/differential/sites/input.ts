@@ -23,7 +23,7 @@ export interface Reading {
 export interface Trait {
   readonly fields: Fields;
   /** The request by which the visitor got its cookie, before its first visit. */
-  readonly entrance?: Pick<Request, "method" | "target">;
+  readonly login?: Pick<Request, "method" | "target">;
 }
 
 export interface Input {

@@ -13,19 +13,19 @@ export const COMMON_NAMES = ["PHPSESSID", "connect.sid", "sessionid", "wordpress
 const MISLEADING_NAMES = ["mp_session", "ph_session", "_guesthouse_session", "__hsmem", "id", "h3", "_shop_key"];
 
 /** The path at which every site logs visitors in. Its query is the cookie to set. */
-export const ENTRANCE = "/enter?";
+export const LOGIN_PREFIX = "/enter?";
 
 /** The response at the login URL. A form gets an ordinary cookie, and a link gets one with `HttpOnly`. */
 export function admit({ method, target }: Request): Response {
-  const cookie = `${target.slice(ENTRANCE.length)}; Path=/${method === "POST" ? "" : "; HttpOnly"}`;
+  const cookie = `${target.slice(LOGIN_PREFIX.length)}; Path=/${method === "POST" ? "" : "; HttpOnly"}`;
   return { status: 303, fields: { location: "/", "cache-control": "no-store", "set-cookie": cookie }, body: "" };
 }
 
 /** All secrets have the same length. */
-const traitsOf = (carrying: (secret: string) => Fields, entering?: (secret: string) => Trait["entrance"]) => {
+const traitsOf = (carrying: (secret: string) => Fields, entering?: (secret: string) => Trait["login"]) => {
   const member = (visitor: number): Trait => {
-    const entrance = entering?.(`valid-${visitor}`);
-    return { fields: carrying(`valid-${visitor}`), ...(entrance && { entrance }) };
+    const login = entering?.(`valid-${visitor}`);
+    return { fields: carrying(`valid-${visitor}`), ...(login && { login }) };
   };
   const wrong = (visitor: number): Trait => ({ fields: carrying(`wrong-${visitor}`) });
   const expired = (visitor: number): Trait => ({ fields: carrying(`ended-${visitor}`) });
@@ -71,7 +71,7 @@ function loginCookie(chance: Chance): Input {
     declarations: [...declarations, "silent"],
     traits: traitsOf(
       (secret) => ({ cookie: `${name}=${secret}` }),
-      (secret) => (method === undefined ? undefined : { method, target: `${ENTRANCE}${name}=${secret}` }),
+      (secret) => (method === undefined ? undefined : { method, target: `${LOGIN_PREFIX}${name}=${secret}` }),
     ),
     read: (request) => readingOf(cookieOf(request, name)),
   };

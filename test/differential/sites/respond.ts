@@ -5,7 +5,7 @@ import { MiB } from "../../../config/runtime/units.ts";
 import { cookieOf, digest, type Fields, type Request, type Response } from "../messages.ts";
 import { type App, endpointOf } from "./endpoints.ts";
 import type { Reading } from "./input.ts";
-import { admit, ENTRANCE } from "./logins.ts";
+import { admit, LOGIN_PREFIX } from "./logins.ts";
 import { withoutCampaign } from "./routes.ts";
 import { hasGuestCookie, SHORT_LIFETIME, type Site } from "./site.ts";
 
@@ -43,7 +43,7 @@ export const withoutNonce = (body: string): string => body.replace(/^nonce \d{6}
 /** The response before conditions, ranges and HEAD are applied. */
 export function respond(site: Site, request: Request, memory: Memory): Response {
   if (site.app !== undefined) return respondAsApp(site.app, request, memory);
-  if (request.target.startsWith(ENTRANCE)) return admit(request);
+  if (request.target.startsWith(LOGIN_PREFIX)) return admit(request);
   if (site.story === "published" && memory.edition === 0) return notice(404, "no-cache");
   if (site.story === "one-time" && memory.isRepeated) return notice(410, "no-store");
   if (site.story === "failing") return notice(site.status, site.sharedControl);

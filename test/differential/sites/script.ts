@@ -34,9 +34,9 @@ export function scriptOf(site: Site): Step[] {
   const steps: Step[] = [];
   const entered = new Set<Visitor>();
   const add = (group: readonly Visitor[]): void => {
-    const entrances = group.filter((visitor) => !entered.has(visitor)).flatMap(entranceOf);
+    const logins = group.filter((visitor) => !entered.has(visitor)).flatMap(loginOf);
     for (const visitor of group) entered.add(visitor);
-    if (entrances.length > 0) steps.push({ kind: "visits", visits: entrances });
+    if (logins.length > 0) steps.push({ kind: "visits", visits: logins });
     steps.push({ kind: "visits", visits: group.map((visitor) => visitOf(site, visitor, steps.length, chance)) });
   };
   if (site.story === "published") {
@@ -62,11 +62,11 @@ export const shuffled = <T>(list: readonly T[], chance: Chance): T[] =>
     .map(({ item }) => item);
 
 /** The request that logs a visitor in, if it has one. It has no cookies yet. */
-function entranceOf(visitor: Visitor): Visit[] {
+function loginOf(visitor: Visitor): Visit[] {
   const { trait, address, country } = visitor;
-  if (trait.entrance === undefined) return [];
+  if (trait.login === undefined) return [];
   const { cookie: _, ...fields } = visitor.fields;
-  return [{ visitor, request: { ...trait.entrance, fields, address, country } }];
+  return [{ visitor, request: { ...trait.login, fields, address, country } }];
 }
 
 function visitOf(site: Site, visitor: Visitor, step: number, chance: Chance): Visit {

@@ -4,7 +4,7 @@ import { createHmac } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { type EpochMillis, epochMillis, seconds } from "../../../config/runtime/units.ts";
 import { giveTurn } from "../../../edge/action/turns.ts";
-import { type Entrance, enterRoom, waitingPage } from "../../../edge/action/waiting-room.ts";
+import { enterRoom, type RoomDecision, waitingPage } from "../../../edge/action/waiting-room.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 
 const MINUTE = 60_000;
@@ -20,9 +20,9 @@ class Room {
 
   visitor(route = "shop") {
     let cookie = "other=1";
-    return async (): Promise<Entrance> => {
+    return async (): Promise<RoomDecision> => {
       const fields = Fields.from([["cookie", cookie]]);
-      const entrance = await enterRoom(
+      const decision = await enterRoom(
         RULE,
         { route, fields, isSecure: true, now: this.now },
         {
@@ -37,9 +37,9 @@ class Room {
           },
         },
       );
-      const set = entrance.said.find(([name]) => name === "set-cookie")?.[1];
+      const set = decision.said.find(([name]) => name === "set-cookie")?.[1];
       if (set !== undefined) cookie = `other=1; ${set.slice(0, set.indexOf(";"))}`;
-      return entrance;
+      return decision;
     };
   }
 
@@ -49,7 +49,7 @@ class Room {
 }
 
 const sign = (text: string): string => createHmac("sha256", "secret").update(text).digest("base64url");
-const waitOf = (entrance: Entrance): number => (entrance.kind === "open" ? 0 : entrance.wait);
+const waitOf = (decision: RoomDecision): number => (decision.kind === "open" ? 0 : decision.wait);
 
 describe("a waiting room", () => {
   test("lets visitors in at its rate, in the order of their arrival", async () => {
@@ -141,8 +141,8 @@ describe("a waiting room", () => {
     const room = new Room();
     const visit = room.visitor();
     await visit();
-    const entrance = await visit();
-    expect(entrance.kind === "open" && entrance.fields.get("cookie")).toBe("other=1");
+    const decision = await visit();
+    expect(decision.kind === "open" && decision.fields.get("cookie")).toBe("other=1");
   });
 
   test.each([

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { entrancesOf } from "../../../../config/deployment/platform-settings.ts";
+import { ingressOf } from "../../../../config/deployment/platform-settings.ts";
 import { configurationWithControlHost } from "../../../../control-plane/deploy/hosts/host-edits.ts";
 import { writeHosts } from "../../../../control-plane/deploy/hosts/write-hosts.node.ts";
 import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
@@ -53,7 +53,7 @@ async function write({
     result,
     wrangler: readFileSync(files.wrangler, "utf8"),
     configuration: readFileSync(files.configuration),
-    entrances: entrancesOf(readSettings(environment, files.wrangler), result.kind === "written" ? result.config : {}),
+    ingress: ingressOf(readSettings(environment, files.wrangler), result.kind === "written" ? result.config : {}),
   };
 }
 
@@ -100,7 +100,7 @@ test.each<[string, Given]>([
   ["an environment with no variables", staging("vars = {}\n")],
   ["an environment with a table of variables", staging('routes = [] # none\n[env.staging.vars]\nA = "1"\n')],
 ])("%s can be given the hosts", async (_, given) => {
-  expect((await write(given)).entrances).toMatchObject({ routes, controlHost, workersDev: false });
+  expect((await write(given)).ingress).toMatchObject({ routes, controlHost, workersDev: false });
 });
 
 test("an environment's hosts change neither the main environment nor the configuration", async () => {
