@@ -1,7 +1,7 @@
 // Checks several hosts at once, and reports each result. arrival.ts evaluates a host. The first host that is wrong ends
 // the check, because its visitors must not wait for the others' two minutes.
 
-import { type ArrivalPorts, type HostTarget, type SoughtDeployment, verdictOn } from "./arrival.ts";
+import { type ArrivalPorts, type ExpectedDeployment, type HostTarget, verdictOn } from "./arrival.ts";
 
 /** A command's two streams. */
 export type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
@@ -20,7 +20,7 @@ export const INTERRUPTED = "The command was interrupted.";
 /** Checks these targets until `interrupt`. `portsFor` gives ports that end with a signal. */
 export async function checkHosts(
   targets: readonly HostTarget[],
-  sought: SoughtDeployment,
+  expected: ExpectedDeployment,
   {
     portsFor,
     interrupt,
@@ -35,7 +35,7 @@ export async function checkHosts(
   const doubts: string[] = [];
   await Promise.all(
     targets.map(async (target) => {
-      const verdict = await verdictOn(target, sought, ports);
+      const verdict = await verdictOn(target, expected, ports);
       if (interrupt.aborted || failure.signal.aborted) return;
       if (verdict.kind === "reached") {
         reached.add(target);

@@ -20,10 +20,10 @@ import { ROUTES_NEED } from "../account/permissions.ts";
 import { type LiveWorker, undeployCommand } from "../account/what-is-live.ts";
 import {
   type ArrivalPorts,
+  type ExpectedDeployment,
   type HostTarget,
   PROPAGATION_PAUSE_MILLIS,
   pagesBefore,
-  type SoughtDeployment,
 } from "../arrival/arrival.ts";
 import { type Arrivals, checkHosts, INTERRUPTED, type Output } from "../arrival/check-hosts.node.ts";
 import { statusOf } from "../arrival/first-page.ts";
@@ -43,7 +43,7 @@ export interface Taking {
   readonly plan: RoutePlan;
   /** Those of the held routes. */
   readonly targets: readonly HostTarget[];
-  readonly sought: SoughtDeployment;
+  readonly expected: ExpectedDeployment;
   /** Absent if there is no control API that this machine may call. */
   readonly rehearsal: Rehearsal | undefined;
   readonly interrupt: AbortSignal;
@@ -84,9 +84,9 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
   if (interrupt.aborted) return failed([INTERRUPTED], asBefore(plan));
   if (obstacles.length > 0) return failed(obstacles, asBefore(plan));
   // The way back needs the login at once, and the control host's certificate may have taken minutes.
-  const [before] = await Promise.all([pagesBefore(targets, taking.sought, arrival), account.renew?.()]);
-  const sought = { ...taking.sought, before };
-  const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...taking, sought }, arrival)));
+  const [before] = await Promise.all([pagesBefore(targets, taking.expected, arrival), account.renew?.()]);
+  const expected = { ...taking.expected, before };
+  const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...taking, expected }, arrival)));
   const faults = interrupt.aborted ? [INTERRUPTED] : rehearsed.flatMap(({ fault }) => fault ?? []);
   if (faults.length > 0) return failed(faults, asBefore(plan));
   const causes = new Set(rehearsed.flatMap(({ skipped }) => skipped ?? []));
@@ -101,7 +101,7 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
         [interrupt.aborted ? INTERRUPTED : `wrangler did not set the routes: see above. ${ROUTES_NEED}`],
         await undo(),
       );
-    const checked = await checkHosts(targets, sought, { ...ports, interrupt }, output);
+    const checked = await checkHosts(targets, expected, { ...ports, interrupt }, output);
     const state = checked.faults.length === 0 ? [] : await undo();
     return { ...checked, doubts: [...unrehearsed, ...checked.doubts], state };
   } catch (error) {
@@ -128,12 +128,12 @@ const whyNoApi = (settings: PlatformSettings, config: Config): string =>
 
 /** Why the routes must not be added, as far as the account and the purge show that. */
 async function obstaclesTo(
-  { config, settings, before, plan, targets, sought, rehearsal, interrupt }: Taking,
+  { config, settings, before, plan, targets, expected, rehearsal, interrupt }: Taking,
   ports: ArrivalPorts,
   output: Output,
 ): Promise<string[]> {
   const certain = targets.flatMap(({ name, url }) => {
-    const cause = url && whyNoRequests(sought.hosts, new URL(url).hostname);
+    const cause = url && whyNoRequests(expected.hosts, new URL(url).hostname);
     return cause ? [`${name}: ${cause}.`] : [];
   });
   if (certain.length > 0) return certain;
@@ -163,14 +163,14 @@ async function obstaclesTo(
 /** Has Meridian fetch a host's first page. That does not pass the zone's rules, so a worse status is only a warning. */
 async function rehearse(
   { name, url }: HostTarget,
-  { config, settings, sought, rehearsal }: Taking,
+  { config, settings, expected, rehearsal }: Taking,
   ports: ArrivalPorts,
 ): Promise<{ readonly fault?: string; readonly warning?: string; readonly skipped?: string }> {
   const [region] = regionsOf(config);
   if (url === undefined || region === undefined) return {};
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
   if (settings.hasOwnWorker) return { skipped: "your own code may answer without the origin" };
-  const before = statusOf(sought.before?.get(url));
+  const before = statusOf(expected.before?.get(url));
   // A redirect of the zone or of the configuration may keep visitors from the origin's page. Then only the check compares.
   const mayRedirect = config.routes.some(({ actions }) => actions?.redirect?.hosts || actions?.redirect?.paths);
   const isComparable = before !== undefined && before < 300 && !mayRedirect;
@@ -189,7 +189,10 @@ async function rehearse(
 }
 
 /** Removes the held routes, and says who serves their hosts now. */
-async function giveBack({ account, settings, plan, sought }: Taking, pause: ArrivalPorts["pause"]): Promise<string[]> {
+async function giveBack(
+  { account, settings, plan, expected }: Taking,
+  pause: ArrivalPorts["pause"],
+): Promise<string[]> {
   const added = (hosts: AccountHosts) =>
     attachedTo(hosts, settings).filter((one) => plan.held.some((route) => isSame(route, one)));
   const remove = async () => {
@@ -214,7 +217,9 @@ async function giveBack({ account, settings, plan, sought }: Taking, pause: Arri
       `Remove it in Cloudflare's dashboard, or with:  ${undeployCommand(settings, left)}`,
     ];
   }
-  const unread = plan.held.filter(({ kind, pattern }) => kind === "domain" && !sought.hosts.lookedUp.includes(pattern));
+  const unread = plan.held.filter(
+    ({ kind, pattern }) => kind === "domain" && !expected.hosts.lookedUp.includes(pattern),
+  );
   const record = `If you let wrangler replace a DNS record of ${patternsOf(unread)}, create that record again.`;
   return [...asBefore(plan), ...(unread.length === 0 ? [] : [record])];
 }

@@ -5,7 +5,7 @@ import { between, millis, seconds, toMillis } from "../../../config/runtime/unit
 import { policyOf } from "../../http/terms.ts";
 import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../../store/entry.ts";
-import { rowKeyOfSegment, type SoughtSegment } from "../store/shard-store.ts";
+import { rowKeyOfSegment, type SegmentLookup } from "../store/shard-store.ts";
 import { type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";
 
@@ -18,14 +18,14 @@ export class SegmentStore {
 
   /** The answer from the stored segment; undefined if there is none. */
   hit(wanted: WantedSegment): SegmentAnswer | undefined {
-    const entry = this.#ports.store.lookUpSegment(this.#soughtOf(wanted));
+    const entry = this.#ports.store.lookUpSegment(this.#lookupOf(wanted));
     const outcome = { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY) } as const;
     return entry && { kind: "segment", entry, body: bodyOf(entry), outcome };
   }
 
   /** Whether the segment is stored. It is not read from the disk. */
   has(wanted: WantedSegment): boolean {
-    return this.#ports.store.hasSegment(this.#soughtOf(wanted));
+    return this.#ports.store.hasSegment(this.#lookupOf(wanted));
   }
 
   /** Stores a segment, unless a purge has invalidated it since its fetch began. */
@@ -33,15 +33,15 @@ export class SegmentStore {
     const { store, knowledge, mayStore, now } = this.#ports;
     const { url, tier } = wanted.request.context;
     if (mayStore?.(url) === false || knowledge.purges.verdict(wanted.target, stamp.seen) === "hard") return;
-    const sought = this.#soughtOf(wanted);
+    const lookup = this.#lookupOf(wanted);
     store.put(
-      rowKeyOfSegment(sought),
+      rowKeyOfSegment(lookup),
       { ...segmentEntry(wanted, stamp, now()), body },
-      { policy: sought.policy, tier },
+      { policy: lookup.policy, tier },
     );
   }
 
-  #soughtOf({ id: key, url, target, request, route }: WantedSegment): SoughtSegment {
+  #lookupOf({ id: key, url, target, request, route }: WantedSegment): SegmentLookup {
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
     return { key, url, target, fields: request.fields, policy, isTooOld: (entry) => this.#isTooOld(entry) };
   }

@@ -80,8 +80,8 @@ class World {
 
   /** The index of the response that a request gets. */
   find(key: string, language: string): number | undefined {
-    const sought = { key, url: URL, fields: fieldsOf(language), policy: POLICY };
-    return this.#diskCache.find(sought, KNOWLEDGE)?.entry.body?.[0];
+    const lookup = { key, url: URL, fields: fieldsOf(language), policy: POLICY };
+    return this.#diskCache.find(lookup, KNOWLEDGE)?.entry.body?.[0];
   }
 }
 
