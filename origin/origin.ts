@@ -23,12 +23,12 @@ import {
   type Readiness,
 } from "./breaker.ts";
 import { errorOfReply, FAILURES, type OriginError, originFailure } from "./failure.ts";
+import { OriginHealth } from "./health.ts";
 import { HostBreakers } from "./host-breakers.ts";
 import type { Host } from "./host-table.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { LentSlot, OriginCheck, OriginOutcome, OriginPorts, OriginRequest, OriginResponse } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
-import { Standing } from "./standing.ts";
 
 /**
  * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
@@ -75,7 +75,7 @@ export class OriginClient<Body, Socket = never> {
   readonly #connections: Connections | undefined;
   /** Counts requests without an answer, and refuses further ones. */
   readonly #breakers: HostBreakers;
-  readonly #standing: Standing;
+  readonly #health: OriginHealth;
   readonly #budget: RetryBudget;
   readonly #beginnings: Beginnings<Body>;
   /** When it last answered a client's request, whatever happened afterwards. */
@@ -93,7 +93,7 @@ export class OriginClient<Body, Socket = never> {
     this.#beginnings = new Beginnings(ports);
     const breakerLimits = { failures: origin.breakerFailures, openFor: toMillis(seconds(origin.breakerOpenSeconds)) };
     this.#breakers = new HostBreakers(breakerLimits);
-    this.#standing = new Standing(breakerLimits, () => ports.now());
+    this.#health = new OriginHealth(breakerLimits, () => ports.now());
     this.#budget = new RetryBudget(origin.retryBudget);
   }
 
@@ -104,14 +104,14 @@ export class OriginClient<Body, Socket = never> {
 
   /** Whether it should get a request for this host now, if the site has other origins. */
   readiness(clientHost?: Host): Readiness {
-    const both = [this.#breakers.readiness({ clientHost }, this.#ports.now()), this.#standing.readiness(clientHost)];
+    const both = [this.#breakers.readiness({ clientHost }, this.#ports.now()), this.#health.readiness(clientHost)];
     if (both.includes("resting")) return "resting";
-    return both.includes("due") ? "due" : this.#standing.readinessByChecks(clientHost);
+    return both.includes("due") ? "due" : this.#health.readinessByChecks(clientHost);
   }
 
   /** Whether a request for this host would probably get a response now, be it an error page. */
   isResponding(host?: Host): boolean {
-    return this.#standing.isResponding(host);
+    return this.#health.isResponding(host);
   }
 
   /**
@@ -121,11 +121,11 @@ export class OriginClient<Body, Socket = never> {
   async isAlive(check: OriginCheck = { fields: [] }): Promise<boolean> {
     const now = this.#ports.now();
     const host = check.clientHost;
-    if (this.readiness(host) === "ready" && now - this.#standing.answeredAt(host) < ALIVE_MILLIS) return true;
+    if (this.readiness(host) === "ready" && now - this.#health.answeredAt(host) < ALIVE_MILLIS) return true;
     // Requests that can wait for each other in a queue can also share a check. Those of a stateless Worker cannot.
-    const running = this.#standing.runningCheck(host);
+    const running = this.#health.runningCheck(host);
     if (running !== undefined && this.#origin.maxQueued > 0) return running;
-    return this.#standing.readiness(host) !== "resting" && this.#standing.check(host, () => this.#check(check));
+    return this.#health.readiness(host) !== "resting" && this.#health.check(host, () => this.#check(check));
   }
 
   async #check(check: OriginCheck): Promise<void> {
@@ -224,7 +224,7 @@ export class OriginClient<Body, Socket = never> {
   async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Socket>> {
     const permit = this.#breakers.ask(request, this.#ports.now());
     if (permit.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: permit.retryIn };
-    const noteStanding = this.#standing.begin(request.clientHost);
+    const noteHealth = this.#health.begin(request.clientHost);
     if (permit.isProbe) this.#ports.count("breaker-half-open");
     if (attempt === 2) this.#ports.count("retry");
     let result: BreakerResult = "abandoned";
@@ -261,7 +261,7 @@ export class OriginClient<Body, Socket = never> {
       const transition = permit.settle(result, this.#ports.now(), part);
       if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
       if (result === "success") this.#servedAt = this.#ports.now();
-      noteStanding({ result, isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
+      noteHealth({ result, isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
     }
   }
 

@@ -7,7 +7,7 @@ import type { MembershipEvent, RevokeEvent, TokenEvent, TokenGrant } from "../pu
 import { covers, formatDot, type Vector } from "../purge/vector.ts";
 
 /** A token that is not over: it may not be valid yet. */
-export interface StandingToken extends TokenGrant, Pick<TokenEvent, "creators"> {
+export interface ActiveToken extends TokenGrant, Pick<TokenEvent, "creators"> {
   /** Its event's dot, as `formatDot` writes it. */
   readonly id: string;
   readonly createdAt: EpochMillis;
@@ -17,7 +17,7 @@ export interface StandingToken extends TokenGrant, Pick<TokenEvent, "creators"> 
 }
 
 /** The tokens that are not over at `now`, in alphabetical order of their names. */
-export function standingTokens(events: readonly MembershipEvent[], now: EpochMillis): readonly StandingToken[] {
+export function activeTokens(events: readonly MembershipEvent[], now: EpochMillis): readonly ActiveToken[] {
   const revoked = revocations(events);
   return tokensWhere(events, (event) => !isOver(event, revoked, now));
 }
@@ -27,7 +27,7 @@ export function revokedTokens(
   events: readonly MembershipEvent[],
   name: string,
   now: EpochMillis,
-): readonly StandingToken[] {
+): readonly ActiveToken[] {
   const revoked = revocations(events);
   return tokensWhere(events, (event) => event.name === name && event.expiresAt > now && isOver(event, revoked, now));
 }
@@ -35,7 +35,7 @@ export function revokedTokens(
 function tokensWhere(
   events: readonly MembershipEvent[],
   isMeant: (event: TokenEvent) => boolean,
-): readonly StandingToken[] {
+): readonly ActiveToken[] {
   const revoked = revocations(events);
   return events
     .filter((event) => event.kind === "token")

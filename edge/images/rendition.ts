@@ -1,5 +1,5 @@
 // Responds to the fill of a rendition, in the shard that would contact the origin. The original comes from that shard's
-// own cache, if the rules of sharing allow that (standing.ts).
+// own cache, if the rules of sharing allow that (original-status.ts).
 // Invariant: a rendition has its original's stamp, age, lifetime and tags, so receipts of purges stay true.
 // If there can be none, a *note* is stored in its place, so that a private or broken image is not tried for each visitor.
 
@@ -24,8 +24,8 @@ import { rankOf } from "../upstream/demand.ts";
 import { IMAGE_FILL } from "./image-request.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 import { imageTypeOf, type Objection, objectionTo, termsOf } from "./original.ts";
+import { approachTo, NEEDS_SCOUT, type OriginalStatus } from "./original-status.ts";
 import { varyByAccept } from "./stand-in.ts";
-import { approachTo, NEEDS_SCOUT, type Standing } from "./standing.ts";
 import type { Transform, Transformer, Untransformed } from "./transformer.ts";
 
 /** What a shard provides. */
@@ -35,7 +35,7 @@ export interface RenditionPorts {
   readonly now: () => EpochMillis;
   readonly transformer: Transformer;
   /** What this shard knows of an original. */
-  readonly standingOf: (original: TierRequest, route: Route) => Standing;
+  readonly statusOf: (original: TierRequest, route: Route) => OriginalStatus;
   /** Sends a request to this shard's own cache. */
   readonly askOwnCache: (request: TierRequest) => Promise<TierResponse | BehindResponse>;
 }
@@ -50,7 +50,7 @@ export async function renditionFor(
   route: Route,
 ): Promise<UpstreamResult> {
   const fill = fillOfOriginal(request, { cookies: [] });
-  const approach = approachTo(ports.standingOf(fill, route), request.context, route);
+  const approach = approachTo(ports.statusOf(fill, route), request.context, route);
   if (approach === "private" || approach === NEEDS_SCOUT) return withoutOriginal(ports, approach);
   const sent = approach === "blind-fill" ? fillOfOriginal(request, IMAGE_FILL) : fill;
   return ports.transformer.run(async (transform) => {

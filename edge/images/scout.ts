@@ -1,7 +1,7 @@
 // The first request for a picture. Its original is fetched anonymously only where the ordinary rules would do that
 // (sharing/decide.ts), so the first visitor gets a size of what a reload would have brought:
 //
-// 1. A shield that does not know the original responds that it needs a scout (standing.ts).
+// 1. A shield that does not know the original responds that it needs a scout (original-status.ts).
 // 2. The edge sends the visitor's whole request. The visitor keeps a private, unsuitable or possibly one-off response.
 // 3. Otherwise the edge drops the body, and requests the rendition once more.
 //
@@ -16,7 +16,7 @@ import { IMAGE_FIELD, renditionIn } from "../request/image-url.ts";
 import { mayBeOneOff } from "../sharing/one-off.ts";
 import { findingOf } from "../sharing/referral.ts";
 import { type Original, objectionTo } from "./original.ts";
-import { NEEDS_SCOUT } from "./standing.ts";
+import { NEEDS_SCOUT } from "./original-status.ts";
 
 type Scout = ImageChoice & { readonly kind: "scout" };
 

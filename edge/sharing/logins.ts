@@ -6,7 +6,7 @@
 //   many clients send, such as `consent=yes`, is exempt.
 // - If the response to a POST sets `cart=3`, that value must be compared, even if the name `cart` is cleared.
 // - Scripts cannot read an `HttpOnly` cookie, so the origin does. How it was set shows whether it is a login
-//   (`Standing`).
+//   (`CookieStatus`).
 
 import { hash32, shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -33,8 +33,8 @@ export const COMMON_VALUE_CLIENTS = 8;
  * How an `HttpOnly` cookie was set; each overrides those before it. `hidden`: in no telling way. `issued`: by a form or
  * a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a form changed its value.
  */
-const STANDINGS = ["hidden", "issued", "guest", "replaced"] as const;
-type Standing = (typeof STANDINGS)[number];
+const COOKIE_STATUSES = ["hidden", "issued", "guest", "replaced"] as const;
+type CookieStatus = (typeof COOKIE_STATUSES)[number];
 
 interface Remembered {
   readonly at: EpochMillis;
@@ -49,7 +49,7 @@ interface Answered {
 }
 
 export class KnownLogins {
-  readonly #names = new Map<string, Remembered & { readonly standing: Standing }>();
+  readonly #names = new Map<string, Remembered & { readonly status: CookieStatus }>();
   readonly #values = new Map<string, Remembered & { readonly clients: readonly number[] }>();
 
   /** Learns from a request. `response` is absent if it has failed: the origin may still have carried it out. */
@@ -74,7 +74,7 @@ export class KnownLogins {
       const earlier = sent.find(({ name }) => name === cookie.name);
       const isReplaced = earlier !== undefined && earlier.value !== cookie.value;
       const byForm = isReplaced ? "replaced" : earlier === undefined ? "issued" : "hidden";
-      this.#raise(site, cookie, isForm ? byForm : standingBy(site, response, earlier, now), now);
+      this.#raise(site, cookie, isForm ? byForm : cookieStatusBy(site, response, earlier, now), now);
     }
   }
 
@@ -86,24 +86,24 @@ export class KnownLogins {
       const value = recent(this.#values.get(valueId(site, cookie)), now);
       if (value !== undefined && value.clients.length < COMMON_VALUE_CLIENTS) return [{ name, since: value.at }];
       if (this.#isLogin(site, cookie, now)) return [{ name }];
-      return this.#standingOf(site, cookie, now) === "hidden" ? [{ name, isGuess: true }] : [];
+      return this.#statusOf(site, cookie, now) === "hidden" ? [{ name, isGuess: true }] : [];
     });
     return logins.length === 0 ? undefined : logins;
   }
 
   #isLogin(site: Site, cookie: Cookie, now: EpochMillis): boolean {
-    const standing = this.#standingOf(site, cookie, now);
-    return standing === "issued" || standing === "replaced";
+    const status = this.#statusOf(site, cookie, now);
+    return status === "issued" || status === "replaced";
   }
 
-  #standingOf(site: Site, cookie: Cookie, now: EpochMillis): Standing | undefined {
-    return recent(this.#names.get(nameId(site, cookie)), now)?.standing;
+  #statusOf(site: Site, cookie: Cookie, now: EpochMillis): CookieStatus | undefined {
+    return recent(this.#names.get(nameId(site, cookie)), now)?.status;
   }
 
-  #raise(site: Site, cookie: Cookie, standing: Standing, now: EpochMillis): void {
-    const earlier = this.#standingOf(site, cookie, now);
-    if (earlier !== undefined && STANDINGS.indexOf(earlier) > STANDINGS.indexOf(standing)) return;
-    setLatest(this.#names, nameId(site, cookie), { standing, at: now }, MAX_NAMES);
+  #raise(site: Site, cookie: Cookie, status: CookieStatus, now: EpochMillis): void {
+    const earlier = this.#statusOf(site, cookie, now);
+    if (earlier !== undefined && COOKIE_STATUSES.indexOf(earlier) > COOKIE_STATUSES.indexOf(status)) return;
+    setLatest(this.#names, nameId(site, cookie), { status, at: now }, MAX_NAMES);
   }
 
   #void(site: Site, cookie: Cookie, now: EpochMillis): void {
@@ -115,7 +115,12 @@ export class KnownLogins {
 }
 
 /** Classifies an `HttpOnly` cookie that is set in response to a GET. `sent`: the request's cookie of that name. */
-function standingBy(site: Site, { status, fields }: Answered, sent: Cookie | undefined, now: EpochMillis): Standing {
+function cookieStatusBy(
+  site: Site,
+  { status, fields }: Answered,
+  sent: Cookie | undefined,
+  now: EpochMillis,
+): CookieStatus {
   if (sent !== undefined) return "hidden";
   if (status >= 300 && status < 400 && status !== 304) return "issued";
   const policy = policyOf(site.route, site.config.maxRetentionSeconds);

@@ -6,13 +6,13 @@
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import type { TokenList } from "../../hub/commands.ts";
-import type { StandingToken } from "../../membership/tokens.ts";
+import type { ActiveToken } from "../../membership/tokens.ts";
 import { API_LIMITS } from "../limits.ts";
 import { askHubs, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 
 export type CreatedTokensAnswer =
-  | { readonly kind: "tokens"; readonly tokens: readonly StandingToken[] }
+  | { readonly kind: "tokens"; readonly tokens: readonly ActiveToken[] }
   | { readonly kind: "unknown"; readonly failure: NodeFailure };
 
 export class CreatedTokens {

@@ -7,7 +7,7 @@ import { authorize, recordOf, type TokenRecord } from "../../access/access.ts";
 import { coversLimits } from "../../access/token-limits.ts";
 import { isWebhook } from "../../access/webhook.ts";
 import type { TokenList } from "../../hub/commands.ts";
-import type { StandingToken } from "../../membership/tokens.ts";
+import type { ActiveToken } from "../../membership/tokens.ts";
 import { askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 
@@ -32,10 +32,10 @@ export async function expiringFor(ports: ControlPorts, reader: TokenRecord) {
   };
 }
 
-const purges = (token: StandingToken): boolean => authorize(recordOf(token), ["purge", "webhook"]).kind === "allowed";
+const purges = (token: ActiveToken): boolean => authorize(recordOf(token), ["purge", "webhook"]).kind === "allowed";
 
-const isTemporary = ({ createdAt, validFrom = createdAt, expiresAt }: StandingToken): boolean =>
+const isTemporary = ({ createdAt, validFrom = createdAt, expiresAt }: ActiveToken): boolean =>
   expiresAt - Math.max(createdAt, validFrom) <= MAX_TEMPORARY_MILLIS;
 
-const expiriesOf = (tokens: readonly StandingToken[]): { name: string; expiresAt: string }[] | undefined =>
+const expiriesOf = (tokens: readonly ActiveToken[]): { name: string; expiresAt: string }[] | undefined =>
   tokens.length === 0 ? undefined : tokens.map(({ name, expiresAt }) => ({ name, expiresAt: instant(expiresAt) }));

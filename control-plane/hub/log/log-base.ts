@@ -35,31 +35,31 @@ export class BaseCache {
     if (checkpoint !== undefined) return checkpoint;
     const base = this.#log.base();
     if (base === undefined) return { vector: EMPTY_VECTOR, standing: NO_MEMBERSHIP_STATE, records: [] };
-    const { v: _version, standing, records, ...head } = base;
+    const { v: _version, standing: membership, records, ...head } = base;
     this.#cache(head, records);
     // Earlier releases wrote records without dates. Their purges were accepted before the base was written.
     const dated = records.map((record) => ({ ...record, at: record.at ?? head.at }));
-    return { vector: head.vector, standing, records: dated };
+    return { vector: head.vector, standing: membership, records: dated };
   }
 
   /**
    * Drops the events that `vector` covers. `standing` and `records` are the hub's whole state. `by` is given if this
    * hub missed events that are lost: the region whose hub reported that.
    */
-  replace(vector: Vector, standing: MembershipState, records: readonly PurgeRecord[], by?: RegionId): void {
+  replace(vector: Vector, membership: MembershipState, records: readonly PurgeRecord[], by?: RegionId): void {
     const at = this.#now();
     const emptied = by === undefined ? this.#known?.emptied : { at, by };
     const head = { vector, at, emptied };
-    // mutant: compaction-forgets, with this.#log.compact({ v: 1, ...head, standing: within(standing, vector), records: [] });
-    this.#log.compact({ v: 1, ...head, standing: within(standing, vector), records });
+    // mutant: compaction-forgets, with this.#log.compact({ v: 1, ...head, standing: within(membership, vector), records: [] });
+    this.#log.compact({ v: 1, ...head, standing: within(membership, vector), records });
     this.#cache(head, records);
   }
 
   /** The base to send to a hub that lacks dropped events. */
-  toSend(standing: MembershipState): Base | undefined {
+  toSend(membership: MembershipState): Base | undefined {
     if (this.#known === undefined) return undefined;
     const { vector, settles } = this.#known;
-    return { vector, ...within(standing, vector), settles };
+    return { vector, ...within(membership, vector), settles };
   }
 
   /** The log was abandoned. */

@@ -33,7 +33,7 @@ export function endReplacedVersions(
   const isDeployment = last?.compiled !== compiled;
   const replaced: VersionId[] = [];
   const ends: ActivationEvent[] = [];
-  for (const decision of standingDecisions(ledger.membership)) {
+  for (const decision of activeDecisions(ledger.membership)) {
     const { version, compiled: appliedUnder } = decision;
     // mutant: replaced-versions-return
     const isNoted = last?.replaced.includes(version) === true;
@@ -52,7 +52,7 @@ export function endReplacedVersions(
 }
 
 /** The decisions for an applied version that no later one overrides: one for all regions, and a canary in each. */
-function standingDecisions(membership: MembershipState): readonly ActivationEvent[] {
+function activeDecisions(membership: MembershipState): readonly ActivationEvent[] {
   const trials = [...activationsOf(membership).values()].filter(({ trialSeconds }) => trialSeconds !== undefined);
   const forAll = activationForAll(membership);
   return forAll === undefined || forAll.version === COMPILED ? trials : [forAll, ...trials];

@@ -328,9 +328,9 @@ export const LOG_SUITE: readonly LogCase[] = [
   {
     name: "a checkpoint changes nothing else, and lasts until events are dropped or a new log begins",
     run(log, reopen) {
-      const { standing, records } = baseOf({}, 5_000);
+      const { standing: membership, records } = baseOf({}, 5_000);
       const save = () => {
-        const checkpoint = { vector: log.vector(), standing, records };
+        const checkpoint = { vector: log.vector(), standing: membership, records };
         log.saveCheckpoint(checkpoint);
         return checkpoint;
       };

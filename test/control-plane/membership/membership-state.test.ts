@@ -24,7 +24,7 @@ import {
   withDecision,
   withEvent,
 } from "../../../control-plane/membership/membership-state.ts";
-import { standingTokens } from "../../../control-plane/membership/tokens.ts";
+import { activeTokens } from "../../../control-plane/membership/tokens.ts";
 import type { DrainEvent, MembershipEvent } from "../../../control-plane/purge/event.ts";
 import { covers, join, type Vector } from "../../../control-plane/purge/vector.ts";
 
@@ -88,14 +88,14 @@ const knowing = (events: readonly MembershipEvent[], vector: Vector): Membership
   events.filter(({ dot }) => covers(vector, dot)).reduce(withEvent, NO_MEMBERSHIP_STATE);
 
 /** All results that callers can get from the state. */
-function said(standing: MembershipState) {
-  const joins = joinsOf(standing);
+function said(membership: MembershipState) {
+  const joins = joinsOf(membership);
   return {
-    members: [...members(joins, standing.replaced)].sort(),
-    replaced: [...replacedHubs(joins, standing.replaced)].sort(),
-    drained: drainedRegions(drainsOf(standing)),
-    versions: decidedVersions(standing, ["weur", "enam", "apac"], ""),
-    tokens: standingTokens(standing.events, NOW)
+    members: [...members(joins, membership.replaced)].sort(),
+    replaced: [...replacedHubs(joins, membership.replaced)].sort(),
+    drained: drainedRegions(drainsOf(membership)),
+    versions: decidedVersions(membership, ["weur", "enam", "apac"], ""),
+    tokens: activeTokens(membership.events, NOW)
       .map(({ id, expiresAt }) => `${id} ${expiresAt}`)
       .sort(),
   };
@@ -111,7 +111,7 @@ describe("the membership state", () => {
         const later = join(cut, meet(vectorOf(second), vector));
         const once = stateAfterDropping(knowing(events, vector), cut, OWN, NOW);
         const twice = stateAfterDropping(once, later, OWN, NOW);
-        for (const standing of [once, twice]) expect(said(standing)).toEqual(said(knowing(events, vector)));
+        for (const membership of [once, twice]) expect(said(membership)).toEqual(said(knowing(events, vector)));
         const whole = events.filter(({ dot }) => !covers(vector, dot)).reduce(withEvent, twice);
         expect(said(whole)).toEqual(said(events.reduce(withEvent, NO_MEMBERSHIP_STATE)));
       }),

@@ -9,10 +9,10 @@ import type { RequestContext } from "../tier/wire.ts";
 export const NEEDS_SCOUT = "needs-scout";
 
 /** What the ordinary rules know of an original. `shared`: it is stored, or was before. */
-export type Standing = "shared" | "scouted" | "private" | "doubted" | "unknown";
+export type OriginalStatus = "shared" | "scouted" | "private" | "doubted" | "unknown";
 
 /** The status of an original, from its shard's entry and hints. */
-export function standingOf(entry: "fresh" | "stale" | "none", { fills, markers }: Known): Standing {
+export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers }: Known): OriginalStatus {
   if (entry === "fresh") return "shared";
   if (fills.kind === "refused" || (entry === "none" && markers.length > 0)) return "private";
   if (fills.kind === "doubted") return "doubted";
@@ -27,14 +27,18 @@ export function standingOf(entry: "fresh" | "stale" | "none", { fills, markers }
 export type Approach = "compared-fill" | "blind-fill" | "private" | typeof NEEDS_SCOUT;
 
 /** How the request for a rendition gets its original. */
-export function approachTo(standing: Standing, { isPrefetch, fill, original }: RequestContext, route: Route): Approach {
+export function approachTo(
+  status: OriginalStatus,
+  { isPrefetch, fill, original }: RequestContext,
+  route: Route,
+): Approach {
   // The edge expects nothing of a fill that the owner's word covers (image-request.ts).
   const isVouchedFor = route.sameForAll === true && fill?.like === undefined;
-  if (isVouchedFor || standing === "shared") return "compared-fill";
+  if (isVouchedFor || status === "shared") return "compared-fill";
   // Another visitor's scout is not enough: it may have been a captcha, whose fill the region must see too.
-  if (standing === "scouted" && original !== undefined) return "compared-fill";
+  if (status === "scouted" && original !== undefined) return "compared-fill";
   // This shard may have forgotten what a region still shares. Only the outline of a real rendition has a type.
   const isSharedBelow = original === "shared" || (fill?.like?.status === 200 && fill.like.type !== undefined);
-  if (isPrefetch || (standing === "unknown" && isSharedBelow)) return "blind-fill";
-  return standing === "private" ? standing : NEEDS_SCOUT;
+  if (isPrefetch || (status === "unknown" && isSharedBelow)) return "blind-fill";
+  return status === "private" ? status : NEEDS_SCOUT;
 }

@@ -32,7 +32,7 @@ interface Attempted {
   readonly part: string | undefined;
 }
 
-export class Standing {
+export class OriginHealth {
   readonly #now: () => EpochMillis;
   readonly #breakers: HostBreakers;
   readonly #all: Signs = { checks: 0 };
