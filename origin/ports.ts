@@ -23,7 +23,7 @@ export interface OriginCheck {
 export interface Urgency {
   readonly priority: "low" | "normal" | "high";
   /** How long it waits for a connection. Absent: for as long as a request may take. */
-  readonly patience?: Millis;
+  readonly queueTimeout?: Millis;
   /** How many visitors want its response. */
   readonly visitors?: number;
   /** If it gets no connection, an edge sends it, and needs its slot for that (admission/lent-slots.ts). */

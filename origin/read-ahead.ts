@@ -9,7 +9,7 @@ import type { Millis } from "../config/runtime/units.ts";
 type Read = Promise<Uint8Array | undefined>;
 
 /** How long to wait for all reads together. */
-export interface Patience {
+export interface ReadTimeout {
   readonly waitFor: Millis;
   readonly after: After;
 }
@@ -23,10 +23,10 @@ export interface ReadAhead {
 }
 
 /**
- * Reads until the body ends, fails, exceeds `max` bytes or outlasts `patience`. It holds at most `max` bytes and one
+ * Reads until the body ends, fails, exceeds `max` bytes or outlasts `timeout`. It holds at most `max` bytes and one
  * chunk. `read` is told how many bytes have arrived. Never rejects.
  */
-export async function readAhead(read: (size: number) => Read, max: number, patience?: Patience): Promise<ReadAhead> {
+export async function readAhead(read: (size: number) => Read, max: number, timeout?: ReadTimeout): Promise<ReadAhead> {
   let buffer: Uint8Array = new Uint8Array();
   let size = 0;
   let last: Read | undefined;
@@ -44,7 +44,7 @@ export async function readAhead(read: (size: number) => Read, max: number, patie
     return "size";
   };
   const stopped = Promise.withResolvers<ReadAhead["stoppedBy"]>();
-  const stopTimer = patience?.after(patience.waitFor, () => {
+  const stopTimer = timeout?.after(timeout.waitFor, () => {
     isLate = true;
     stopped.resolve("time");
   });

@@ -19,7 +19,7 @@ interface Sent<Socket> {
   readonly cancel: () => void;
 }
 
-interface Patience<Body, Socket> {
+interface SendOptions<Body, Socket> {
   readonly ports: Pick<OriginPorts<Body, Socket>, "now" | "after" | "send">;
   /** The longest time until the header. */
   readonly allowed: Millis;
@@ -33,7 +33,7 @@ interface Patience<Body, Socket> {
 /** The origin's reply, or the reason for giving up. Never rejects. */
 export function sendInTime<Body, Socket>(
   request: OriginRequest<Body>,
-  { ports, allowed, isAlive }: Patience<Body, Socket>,
+  { ports, allowed, isAlive }: SendOptions<Body, Socket>,
 ): Promise<Sent<Socket>> {
   const { signal } = request;
   if (signal?.aborted)

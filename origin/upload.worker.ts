@@ -8,7 +8,7 @@ import type { After } from "../config/runtime/time/timers.ts";
 import { epochMillis, millis } from "../config/runtime/units.ts";
 import { MinimumRate } from "./minimum-rate.ts";
 import type { Gathering, UploadState } from "./ports.ts";
-import { type Patience, type ReadAhead, readAhead } from "./read-ahead.ts";
+import { type ReadAhead, type ReadTimeout, readAhead } from "./read-ahead.ts";
 
 export interface WatchedUpload {
   readonly body: ReadableStream<Uint8Array>;
@@ -105,10 +105,10 @@ export function gatherUpload(source: ReadableStream<Uint8Array>): Gathering<Read
 export async function readUploadAhead(
   reader: ReadableStreamDefaultReader<Uint8Array>,
   max: number,
-  patience?: Patience,
+  timeout?: ReadTimeout,
 ): Promise<Omit<ReadAhead, "taken"> & { rejoined(): ReadableStream<Uint8Array> }> {
   const read = async (): Promise<Uint8Array | undefined> => (await reader.read()).value;
-  const { taken, ...ahead } = await readAhead(read, max, patience);
+  const { taken, ...ahead } = await readAhead(read, max, timeout);
   const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
     let chunk: Uint8Array | undefined;
     do chunk = await (taken.shift() ?? read());

@@ -11,7 +11,7 @@ import { LONG_HEADERS } from "../site/long-headers.ts";
 import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
 
 /** How long a client waits for a response before it gives up. */
-const PATIENCE_MILLIS = 15_000;
+const TIMEOUT_MILLIS = 15_000;
 /** Connections of all clients together: enough for a rate of 50 a second while no response arrives. */
 const MAX_CONNECTIONS = 1_000;
 /** What a client reads of a response at most. */
@@ -41,7 +41,7 @@ export class SteadyClients {
 
   constructor(options: ClientOptions) {
     this.#options = options;
-    const timeout = PATIENCE_MILLIS;
+    const timeout = TIMEOUT_MILLIS;
     this.#pool = new Pool(options.origin, {
       ...LONG_HEADERS,
       connections: MAX_CONNECTIONS,

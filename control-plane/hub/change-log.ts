@@ -41,13 +41,13 @@ export class ChangeLog {
     // mutant: changes-in-memory
     this.#ports.log.remember("changes", JSON.stringify(changes));
     this.#changes = changes;
-    const patience = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
+    const timeout = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
     const ends = await Promise.all(
       this.#holders.leases.map((lease) =>
-        Promise.race([this.#tell(lease, changes), patience.done.then(() => lease.until)]),
+        Promise.race([this.#tell(lease, changes), timeout.done.then(() => lease.until)]),
       ),
     );
-    patience.cancel();
+    timeout.cancel();
     // mutant: changes-after-a-restart
     const earlierEnd = this.#holders.earlierLeasesUntil;
     return { v: 1, appliesIn: this.#timeUntil(Math.max(earlierEnd, ...ends)) };

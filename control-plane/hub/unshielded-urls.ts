@@ -99,10 +99,10 @@ export class UnshieldedUrls {
 
   /** Whether all lease holders have the list within a short time. */
   async #tellHolders(): Promise<boolean> {
-    const patience = this.#ports.timer(millis(HUB_LIMITS.unshieldTimeoutMillis));
+    const timeout = this.#ports.timer(millis(HUB_LIMITS.unshieldTimeoutMillis));
     const told = Promise.all(this.#holders.leases.map((lease) => this.#tell(lease)));
-    const answers = await Promise.race([told, patience.done.then(() => [false])]);
-    patience.cancel();
+    const answers = await Promise.race([told, timeout.done.then(() => [false])]);
+    timeout.cancel();
     return !answers.includes(false);
   }
 

@@ -21,7 +21,7 @@ const RETRY_MILLIS = 10;
 const MAX_SECONDS = 100 * 365 * 86_400;
 
 /**
- * Resolves once `seconds` have passed in every region, which must run edge/local/patient.worker.ts. Rejects, and changes
+ * Resolves once `seconds` have passed in every region, which must run edge/local/no-timeouts.worker.ts. Rejects, and changes
  * nothing, if `seconds` is not a number from 0 to a hundred years.
  */
 export async function advance(cluster: Cluster, seconds: number): Promise<void> {

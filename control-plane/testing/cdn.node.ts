@@ -375,11 +375,11 @@ class RunningCdn<Env> implements Cdn<Env> {
 
   /** Lets a request find what the one before has caused to be cached. Requests that a test sends together do not wait. */
   async #awaitEarlier(): Promise<void> {
-    await this.#launcher.ask({ kind: "settle", patienceMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
+    await this.#launcher.ask({ kind: "settle", timeoutMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
   }
 
   async #settle(): Promise<void> {
-    if ((await this.#launcher.ask({ kind: "settle", patienceMillis: SETTLED_MILLIS })) === "settled") return;
+    if ((await this.#launcher.ask({ kind: "settle", timeoutMillis: SETTLED_MILLIS })) === "settled") return;
     const advice = "Let the origin end its responses, and read or cancel the bodies of large ones.";
     throw new Error(`After ${SETTLED_MILLIS / 1_000} s, Meridian still waits for a response. ${advice}`);
   }

@@ -8,9 +8,9 @@ import type { Results } from "./messages.ts";
 
 const POLL_MILLIS = 10;
 
-/** The regions must run edge/local/patient.worker.ts. One that is down has no fills. */
-export async function settle(cluster: Cluster, patienceMillis = Number.POSITIVE_INFINITY): Promise<Results["settle"]> {
-  const deadline = performance.now() + patienceMillis;
+/** The regions must run edge/local/no-timeouts.worker.ts. One that is down has no fills. */
+export async function settle(cluster: Cluster, timeoutMillis = Number.POSITIVE_INFINITY): Promise<Results["settle"]> {
+  const deadline = performance.now() + timeoutMillis;
   const isFilling = async ({ region }: { readonly region: RegionId }): Promise<boolean> => {
     const { pid, options } = cluster.region(region);
     if (pid === undefined) return false;

@@ -60,7 +60,7 @@ async function answer(question: Question): Promise<Results[Question["kind"]]> {
     case "scheduled":
       return runScheduled(cluster, question.cron, question.time);
     case "settle":
-      return settle(cluster, question.patienceMillis);
+      return settle(cluster, question.timeoutMillis);
     case "origin-requests":
       return run.originRequests();
     case "advice": {

@@ -65,8 +65,8 @@ export type Question =
   | { readonly kind: "start"; readonly options: RunOptions; readonly stubs: StubMethods }
   | { readonly kind: "binding"; readonly chain: Chain }
   | { readonly kind: "scheduled"; readonly cron: string; readonly time: number }
-  /** Waits for the fills under way, for at most `patienceMillis`. */
-  | { readonly kind: "settle"; readonly patienceMillis: number }
+  /** Waits for the fills under way, for at most `timeoutMillis`. */
+  | { readonly kind: "settle"; readonly timeoutMillis: number }
   | { readonly kind: "origin-requests" }
   | { readonly kind: "advice"; readonly probe: Probe }
   | { readonly kind: "advance"; readonly seconds: number }

@@ -55,7 +55,7 @@ export async function startForTests(options: RunOptions, stateFolder: string, st
     stateFolder,
     distances: "none",
     schemes: "claimed",
-    workerEntry: moduleFile("edge/local/patient.worker.ts"),
+    workerEntry: moduleFile("edge/local/no-timeouts.worker.ts"),
     waits: "endless",
     bundle: bundleAndStop,
     onEvent: report,

@@ -64,10 +64,10 @@ export class InFlight<Key, Work extends object> {
   }
 }
 
-/** Waits for `head`. Resolves to undefined after `patience`, or when `signal` fires because the client has left. */
+/** Waits for `head`. Resolves to undefined after `timeout`, or when `signal` fires because the client has left. */
 export function waitFor<Result>(
   head: Promise<Result>,
-  patience: Millis,
+  timeout: Millis,
   after: After,
   signal?: CancelSignal,
 ): Promise<Result | undefined> {
@@ -76,7 +76,7 @@ export function waitFor<Result>(
       cancel();
       resolve(undefined);
     };
-    const stopTimer = after(patience, leave);
+    const stopTimer = after(timeout, leave);
     const cancel = () => {
       stopTimer();
       signal?.removeEventListener("abort", leave);

@@ -12,13 +12,13 @@ type Stream = Body & { readonly kind: "stream" };
 export type Gathered = Body & { readonly stoppedBy?: "size" | "time" | "failure" };
 
 /**
- * The body as bytes, if it ends within `patience` and has at most `max` bytes. Otherwise a stream of the same bytes,
+ * The body as bytes, if it ends within `timeout` and has at most `max` bytes. Otherwise a stream of the same bytes,
  * which fails where the body failed. Never rejects.
  */
-export async function gathered(body: Stream, max: number, patience: Millis, after: After): Promise<Gathered> {
+export async function gathered(body: Stream, max: number, timeout: Millis, after: After): Promise<Gathered> {
   const source = body.open();
   const { length } = body;
-  const { stoppedBy, bytes, taken } = await readAhead(() => source.read(), max, { waitFor: patience, after });
+  const { stoppedBy, bytes, taken } = await readAhead(() => source.read(), max, { waitFor: timeout, after });
   if (stoppedBy === "end" && bytes.byteLength === (length ?? bytes.byteLength)) return { kind: "bytes", bytes };
   const read = () => taken.shift() ?? source.read();
   const open: Stream["open"] = () => ({ read, cancel: () => source.cancel() });

@@ -10,7 +10,7 @@ export const IMAGE_LIMITS = {
    * Visitors then get the original. It outlasts the wait after which a stale rendition is served because the origin is
    * slow.
    */
-  patienceMillis: 15_000,
+  renditionTimeoutMillis: 15_000,
   /** A transformation is then given up, including the wait for its turn. It ends before its request's budget. */
   transformMillis: 90_000,
   /** For how long caches note that there is no rendition, and browsers cache the original in its place. */

@@ -72,7 +72,7 @@ interface Claim {
 }
 
 /** A call with so little time would probably be paid for in vain. */
-const isLate = ({ left }: Claim): boolean => left() < IMAGE_LIMITS.patienceMillis;
+const isLate = ({ left }: Claim): boolean => left() < IMAGE_LIMITS.renditionTimeoutMillis;
 
 /** Whether a file begins like a PNG, a WebP or a GIF. Servers take the type from the name, which may be wrong. */
 const mayBeLossless = (bytes: Uint8Array): boolean =>

@@ -17,9 +17,9 @@ import { allowance } from "../shard/isolate.worker.ts";
 import { MAX_EARLY_FILLS } from "../sharing/fill-allowance.ts";
 import { addressReader, databaseFor } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
+import { setWaits } from "./lift-timeouts.ts";
 import { setClock } from "./local-clock.worker.ts";
 import { fromOwnObject, throughDoor } from "./own-objects.worker.ts";
-import { setWaits } from "./patience.ts";
 import { asOnPlatform } from "./platform-request.worker.ts";
 import { takeReload } from "./reload.worker.ts";
 

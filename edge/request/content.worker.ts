@@ -15,15 +15,15 @@ import { readUploadAhead } from "../../origin/upload.worker.ts";
  */
 const FIRST_BYTE_OF_UPLOAD_MILLIS = 100;
 
-/** The request's content. `unknown`: neither its first byte nor its end arrived within `patience`. */
+/** The request's content. `unknown`: neither its first byte nor its end arrived within `timeout`. */
 export async function contentOf(
   { body, headers }: Request,
-  patience: Millis,
+  timeout: Millis,
 ): Promise<{ readonly kind: "none" } | { readonly kind: "some" | "unknown"; readonly body: ReadableStream }> {
   const length = headers.get("content-length");
   if (body === null || length === "0") return { kind: "none" };
   if (length !== null) return { kind: "some", body };
-  const { stoppedBy, rejoined } = await readUploadAhead(body.getReader(), 0, { waitFor: patience, after });
+  const { stoppedBy, rejoined } = await readUploadAhead(body.getReader(), 0, { waitFor: timeout, after });
   return stoppedBy === "end" ? { kind: "none" } : { kind: stoppedBy === "time" ? "unknown" : "some", body: rejoined() };
 }
 
@@ -33,19 +33,19 @@ export type ReadContent =
   | { readonly kind: "content-too-large" | "content-too-slow" | "contents-full"; readonly body: ReadableStream };
 
 /**
- * Reads the request's content if it has at most `max` bytes and arrives within `patience`. It holds no more than that
+ * Reads the request's content if it has at most `max` bytes and arrives within `timeout`. It holds no more than that
  * and one chunk.
  */
-export async function wholeContentOf({ body, headers }: Request, max: number, patience: Millis): Promise<ReadContent> {
+export async function wholeContentOf({ body, headers }: Request, max: number, timeout: Millis): Promise<ReadContent> {
   const length = headers.get("content-length");
   if (body === null || length === "0") return { kind: "whole", bytes: new Uint8Array() };
   if (Number(length) > max) return { kind: "content-too-large", body };
-  const ahead = await readUploadAhead(body.getReader(), Number(length ?? max), { waitFor: patience, after });
+  const ahead = await readUploadAhead(body.getReader(), Number(length ?? max), { waitFor: timeout, after });
   if (ahead.stoppedBy === "end") return { kind: "whole", bytes: ahead.bytes };
   return { kind: ahead.stoppedBy === "size" ? "content-too-large" : "content-too-slow", body: ahead.rejoined() };
 }
 
 /** How long a GET may leave open whether it has content, which cannot be forwarded: as long as a response may take. */
-export const GET_PATIENCE: Millis = millis(LIMITS.requestBudgetMillis);
+export const GET_TIMEOUT: Millis = millis(LIMITS.requestBudgetMillis);
 /** How long an upload may take to its first byte before it is forwarded anyway. */
-export const UPLOAD_PATIENCE: Millis = millis(FIRST_BYTE_OF_UPLOAD_MILLIS);
+export const UPLOAD_TIMEOUT: Millis = millis(FIRST_BYTE_OF_UPLOAD_MILLIS);

@@ -18,7 +18,7 @@ import {
   type SettledRequest,
 } from "./admit.ts";
 import { fieldsWithContent, keyedBytes, onlyReads } from "./content.ts";
-import { contentOf, GET_PATIENCE, type ReadContent, UPLOAD_PATIENCE, wholeContentOf } from "./content.worker.ts";
+import { contentOf, GET_TIMEOUT, type ReadContent, UPLOAD_TIMEOUT, wholeContentOf } from "./content.worker.ts";
 
 /**
  * The content of a request that is cached by it: larger than GraphQL queries and searches are. It travels to the
@@ -59,15 +59,15 @@ export class RequestContent {
     // Content of a GET has no meaning (RFC 9110 section 9.3.1), and `fetch` cannot forward it.
     const isBodiless = method === "GET" || method === "HEAD";
     if (isBodiless && admitted.handling === "pipe") return asked;
-    const upload = await this.#upload(isBodiless ? GET_PATIENCE : UPLOAD_PATIENCE);
+    const upload = await this.#upload(isBodiless ? GET_TIMEOUT : UPLOAD_TIMEOUT);
     if (upload === null) return asked;
     return isBodiless ? CONTENT_OF_GET : { ...asked, upload };
   }
 
   /** The content as it is forwarded; null if there is none. */
-  async #upload(patience: Millis): Promise<ReadableStream | null> {
+  async #upload(timeout: Millis): Promise<ReadableStream | null> {
     if (this.#read?.kind === "whole") return streamed(this.#read.bytes);
-    const content = await contentOf(this.#request, patience);
+    const content = await contentOf(this.#request, timeout);
     if (content.kind !== "none") return content.body;
     this.#read = { kind: "whole", bytes: new Uint8Array() };
     return null;

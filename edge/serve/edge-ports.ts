@@ -23,7 +23,7 @@ import type {
   UpstreamResult,
 } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
-import type { Patience } from "../upstream/only-once.ts";
+import type { ProbeOptions } from "../upstream/only-once.ts";
 import type { VersionPorts } from "../version/edge-version.ts";
 
 /** A client's request, and the trusted facts about that client. */
@@ -36,7 +36,7 @@ export interface ArrivedRequest
 }
 
 /** How a request is sent to a shard. */
-export interface ShardCall extends Patience {
+export interface ShardCall extends ProbeOptions {
   readonly signal: CancelSignal | undefined;
   /** Several clients wait for this one request, so a sender must not refuse it as excess load. */
   readonly isForAll: boolean | undefined;

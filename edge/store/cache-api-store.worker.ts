@@ -81,7 +81,7 @@ class Lane {
   #isStuck = false;
 
   /** Calls that are still waiting behind a late one are skipped. */
-  run<Result>(call: () => Promise<Result>, patience: number, after: After): Promise<Result | "late" | "skipped"> {
+  run<Result>(call: () => Promise<Result>, timeout: number, after: After): Promise<Result | "late" | "skipped"> {
     const result = this.#last.then(async () => {
       if (this.#isStuck) return "skipped";
       this.#isStuck = true;
@@ -89,7 +89,7 @@ class Lane {
         this.#isStuck = false;
       });
       const boxed = ended.then((value) => ({ value }));
-      const inTime = await waitFor(boxed, millis(patience), after);
+      const inTime = await waitFor(boxed, millis(timeout), after);
       return inTime === undefined ? "late" : inTime.value;
     });
     this.#last = Promise.allSettled([result]);

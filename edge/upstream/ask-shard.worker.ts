@@ -21,7 +21,7 @@ import { knownNodes } from "./known-nodes.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 
 /** How a request is sent. */
-export interface ShardCall extends Pick<NodeRequest, "isPatient" | "onSilent" | "signal" | "after"> {
+export interface ShardCall extends Pick<NodeRequest, "usesSlowProbe" | "onSilent" | "signal" | "after"> {
   /** Counts refusals because of overload. */
   readonly tally: Tally;
   /** Many clients wait for this one request, so refusing it would spare the shard next to nothing. */

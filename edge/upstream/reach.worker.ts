@@ -16,7 +16,7 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { mustArriveOnce } from "../route/ask-in-order.ts";
-import type { Patience } from "./only-once.ts";
+import type { ProbeOptions } from "./only-once.ts";
 
 export type Reached =
   | { readonly kind: "response"; readonly response: Response }
@@ -32,7 +32,7 @@ export type Reached =
   /** The node is alive, but did not respond within the request's time. */
   | { readonly kind: "late" };
 
-export interface NodeRequest extends Patience {
+export interface NodeRequest extends ProbeOptions {
   readonly path: string;
   readonly init: RequestInit;
   /** Limits the wait for the response's headers. If it is 0, nothing is sent. */
@@ -47,7 +47,7 @@ export interface NodeRequest extends Patience {
 /**
  * A node may be lost while its origin is slow, so it is probed again. It has responded before, so it gets more time.
  */
-const LATER_PROBES = { pause: millis(15_000), patience: millis(5_000) } as const;
+const LATER_PROBES = { pause: millis(15_000), timeout: millis(5_000) } as const;
 
 const LATE: Reached = { kind: "late" };
 
@@ -91,8 +91,8 @@ const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
 
 /** Calls `giveUp` when a silent node has failed its probe, or the budget is used up. Returns the function that stops it. */
 function watch(
-  { budgetMillis, after, isAnswering, isPatient, onSilent }: NodeRequest,
-  probe: (patience: Millis) => Promise<boolean>,
+  { budgetMillis, after, isAnswering, usesSlowProbe, onSilent }: NodeRequest,
+  probe: (timeout: Millis) => Promise<boolean>,
   giveUp: (reached: Reached) => void,
 ): () => void {
   let left = budgetMillis;
@@ -113,8 +113,8 @@ function watch(
     if (!isAnswered) giveUp({ kind: "unreachable", cause: "no sign of life" });
     else if (!isStopped) stopTimer = wait(LATER_PROBES.pause, checkAgain);
   };
-  const checkAgain = (): unknown => (left > 0 ? check(LATER_PROBES.patience) : giveUp(LATE));
-  const first = isPatient ? EDGE_LIMITS.slowProbeMillis : LIMITS.aliveProbeTimeoutMillis;
+  const checkAgain = (): unknown => (left > 0 ? check(LATER_PROBES.timeout) : giveUp(LATE));
+  const first = usesSlowProbe ? EDGE_LIMITS.slowProbeMillis : LIMITS.aliveProbeTimeoutMillis;
   let stopTimer = wait(LIMITS.aliveProbeAfterMillis, () => check(first));
   return () => {
     isStopped = true;
@@ -123,15 +123,15 @@ function watch(
 }
 
 /**
- * Whether a node responds to a probe within `patience`. One that refuses the probe because it is overloaded is alive.
+ * Whether a node responds to a probe within `timeout`. One that refuses the probe because it is overloaded is alive.
  */
 export async function isAlive(
   node: Node,
   after: After,
-  patience = millis(LIMITS.aliveProbeTimeoutMillis),
+  timeout = millis(LIMITS.aliveProbeTimeoutMillis),
 ): Promise<boolean> {
   try {
-    return await within(after, patience, async (signal) => {
+    return await within(after, timeout, async (signal) => {
       const response = await node.fetch(`${NODE_URL}/alive`, { signal });
       await response.body?.cancel();
       return response.ok;

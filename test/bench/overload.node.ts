@@ -26,7 +26,7 @@ const { values } = parseArgs({
 });
 const seconds = Number(values.seconds);
 const CAPACITY = 20;
-const PATIENCE_MILLIS = 2_000;
+const TIMEOUT_MILLIS = 2_000;
 const PAGES = 20;
 
 const origin = await startPlainOrigin();
@@ -71,7 +71,7 @@ async function ask(page: number, at: number, results: Results): Promise<void> {
       path: `/page-${page}`,
       method: "GET",
       headers: navigationFields(page),
-      signal: AbortSignal.timeout(PATIENCE_MILLIS),
+      signal: AbortSignal.timeout(TIMEOUT_MILLIS),
     });
     await body.dump();
     const took = performance.now() - askedAt;

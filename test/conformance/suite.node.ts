@@ -18,7 +18,7 @@ import { validate } from "../../config/schema/validate.ts";
 import type { Cluster } from "../../control-plane/local/cluster.node.ts";
 import { launch } from "../../control-plane/local/launcher.node.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
-import { PATIENT } from "../fixtures/cluster.node.ts";
+import { NO_TIMEOUTS_SCRIPT } from "../fixtures/cluster.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { CLIENT_REGION, conformanceConfig } from "./configuration.ts";
 import { CORRECTED, CORRECTIONS } from "./corrections.ts";
@@ -61,8 +61,14 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteOutcomes> {
     const port = await new Promise<number>((resolve, reject) => origin.on("message", resolve).on("error", reject));
     const checked = validate(conformanceConfig(`http://127.0.0.1:${port}`));
     if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
-    const patient = { frontDoor, stateFolder, distances: "none", workerEntry: PATIENT, waits: "endless" } as const;
-    const cluster = await launch({ config: checked.config, ...patient });
+    const launchOptions = {
+      frontDoor,
+      stateFolder,
+      distances: "none",
+      workerEntry: NO_TIMEOUTS_SCRIPT,
+      waits: "endless",
+    } as const;
+    const cluster = await launch({ config: checked.config, ...launchOptions });
     try {
       const edge = cluster.edges[CLIENT_REGION];
       if (edge === undefined) throw new Error(`${CLIENT_REGION} has no edge`);

@@ -207,14 +207,14 @@ export class Run {
   }
 
   /**
-   * A client of the first isolate requests something that is stored nowhere, and disconnects after `patience`
+   * A client of the first isolate requests something that is stored nowhere, and disconnects after `timeout`
    * milliseconds.
    */
-  async leavingClient(patience: number): Promise<void> {
+  async leavingClient(timeout: number): Promise<void> {
     const controller = new AbortController();
     const [edge] = this.#edges;
     if (edge !== undefined) void this.platform.serve(edge, `unique/${this.#unique++}`, { signal: controller.signal });
-    await this.pass(patience);
+    await this.pass(timeout);
     controller.abort();
   }
 

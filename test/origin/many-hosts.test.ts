@@ -193,7 +193,12 @@ describe("a slow host", () => {
     const site = platform(() => undefined);
     await ask(site, times(100, "slow"), { path: "/", urgency: () => ({ priority: "high" }) });
     expect(site.client.state.waiting).toBeGreaterThan(0);
-    const fill = { ...get(), wants: "page", clientHost: "a", urgency: () => ({ priority: "normal", patience: 200 }) };
+    const fill = {
+      ...get(),
+      wants: "page",
+      clientHost: "a",
+      urgency: () => ({ priority: "normal", queueTimeout: 200 }),
+    };
     const started = await start(site.world, site.client, fill);
     await site.world.advance(200);
     expect(started.outcome).toMatchObject({ error: "no-free-connection" });
@@ -202,7 +207,7 @@ describe("a slow host", () => {
   test("makes no other host's fill wait longer for a connection", async () => {
     const site = platform((host) => (host === "a" ? 200 : undefined));
     const { world, client } = site;
-    const fill = { wants: "page", urgency: () => ({ priority: "normal", patience: 200 }) };
+    const fill = { wants: "page", urgency: () => ({ priority: "normal", queueTimeout: 200 }) };
     for (const [count, took] of [
       [1, 50],
       [3, 1_900],

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { millis } from "../../config/runtime/units.ts";
-import { type Patience, readAhead } from "../../origin/read-ahead.ts";
+import { type ReadTimeout, readAhead } from "../../origin/read-ahead.ts";
 
 type Step = number[] | Error | (() => Promise<number[]>);
 
@@ -16,13 +16,13 @@ const readerOf =
 
 function timer() {
   const state = { isSet: false, fire: (): void => undefined };
-  const after: Patience["after"] = (_delay, act) => {
+  const after: ReadTimeout["after"] = (_delay, act) => {
     [state.isSet, state.fire] = [true, act];
     return () => {
       state.isSet = false;
     };
   };
-  return { state, patience: { waitFor: millis(10), after } };
+  return { state, timeout: { waitFor: millis(10), after } };
 }
 
 test.each([
@@ -31,8 +31,8 @@ test.each([
   [2, "size", [1, 2, 3]],
   [0, "size", [1]],
 ])("four bytes with a limit of %i stop by their %s, and leave no timer", async (max, stoppedBy, bytes) => {
-  const { state, patience } = timer();
-  const ahead = await readAhead(readerOf([], [1], [], [2, 3], [4]), max, patience);
+  const { state, timeout } = timer();
+  const ahead = await readAhead(readerOf([], [1], [], [2, 3], [4]), max, timeout);
   expect([ahead.stoppedBy, [...ahead.bytes], state.isSet]).toEqual([stoppedBy, bytes, false]);
 });
 
@@ -44,13 +44,13 @@ test("tiny chunks become one, which takes no more memory than its bytes", async 
 });
 
 test("a chunk that arrives as the time ends reaches the reader once, and nothing more is read", async () => {
-  const { state, patience } = timer();
+  const { state, timeout } = timer();
   const late = async () => {
     state.fire();
     return [2];
   };
   const read = readerOf([1], late, [3]);
-  const { stoppedBy, taken } = await readAhead(read, 10, patience);
+  const { stoppedBy, taken } = await readAhead(read, 10, timeout);
   expect(stoppedBy).toBe("time");
   expect([...(await Promise.all(taken)), await read()]).toEqual([1, 2, 3].map((byte) => Uint8Array.of(byte)));
 });

@@ -8,9 +8,9 @@ import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { serve } from "../../edge/serve/serve.worker.ts";
-import script from "./fixture/patient.worker.ts";
+import script from "./fixture/no-timeouts.worker.ts";
 
-export { Hub, Shard } from "./fixture/patient.worker.ts";
+export { Hub, Shard } from "./fixture/no-timeouts.worker.ts";
 
 /** The test decides when this request gets its response. */
 const barrier = async (): Promise<string> => (await fetch("https://origin.example.com/barrier")).text();

@@ -10,7 +10,7 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { register } from "../../control-plane/cli/commands/doctor.node.ts";
 import type { CheckResult } from "../../control-plane/doctor/check-result.ts";
 import { runCommand } from "../control-plane/cli/run-command.ts";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 import { type Listener, listen } from "./fixture/relay.node.ts";
 
 // Plain words, because the comparison masks what looks like a nonce.
@@ -57,7 +57,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "meridian-doctor-"));
   await writeFile(join(folder, "meridian.config.ts"), `export default ${JSON.stringify(config)};`);
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     config,
     rules: { connections: false },
     bindings: {
@@ -132,7 +132,7 @@ test("a shop that fails is a problem", async () => {
 
 test("nodes know their data centre if only the environment has a control host, as in staging", async () => {
   const staging = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     isNew: true,
     config: {
       controlHost: undefined,

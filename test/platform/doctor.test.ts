@@ -10,7 +10,7 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { register } from "../../control-plane/cli/commands/doctor.node.ts";
 import type { CheckResult } from "../../control-plane/doctor/check-result.ts";
 import { runCommand } from "../control-plane/cli/run-command.ts";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 import { type Listener, listen } from "./fixture/relay.node.ts";
 import { RULES, type Rules } from "./fixture/rules.ts";
 
@@ -49,7 +49,7 @@ beforeAll(async () => {
   file = join(folder, "meridian.config.ts");
   await writeFile(file, `export default ${JSON.stringify(config)};`);
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     config,
     names: { "127.0.0.1": url, "www.example.com": `http://127.0.0.1:${other.port}` },
     bindings: { VERSION: { id: "one" }, ORIGIN_KEY: SECRET },

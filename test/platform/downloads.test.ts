@@ -4,14 +4,14 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { filmAt, startFilmOrigin } from "../fixtures/film-origin.node.ts";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
 let origin: Awaited<ReturnType<typeof startFilmOrigin>>;
 let platform: Platform;
 beforeAll(async () => {
   origin = await startFilmOrigin();
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     names: { "origin.example.com": origin.url },
     config: {
       origins: { site: { url: "https://origin.example.com", place: "weur" } },

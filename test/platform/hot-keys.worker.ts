@@ -2,7 +2,7 @@
 
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 
-export * from "./fixture/patient.worker.ts";
-export { default } from "./fixture/patient.worker.ts";
+export * from "./fixture/no-timeouts.worker.ts";
+export { default } from "./fixture/no-timeouts.worker.ts";
 
 Object.assign(SHARD_LIMITS, { busyPerSecond: 0, hotKeyWindowMillis: 200, hotKeySampling: 1 });

@@ -1,13 +1,13 @@
 // An origin whose name leads back to Meridian, as a custom domain of the Worker or another proxy in front of it does.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
 let platform: Platform;
 beforeAll(async () => {
   const names: Record<string, string> = {};
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     names,
     config: {
       origins: { site: { url: "http://origin.example.com" } },

@@ -9,7 +9,7 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { register } from "../../control-plane/cli/commands/doctor.node.ts";
 import type { CheckResult } from "../../control-plane/doctor/check-result.ts";
 import { runCommand } from "../control-plane/cli/run-command.ts";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 import { type Listener, listen } from "./fixture/relay.node.ts";
 import { regionOf } from "./fixture/wire.ts";
 
@@ -37,7 +37,7 @@ beforeAll(async () => {
     ],
   };
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     config,
     rules: { connections: false },
     bindings: { VERSION: { id: "one" }, ORIGIN_KEY: "the-key", MERIDIAN_ROUTES: JSON.stringify(ROUTES) },

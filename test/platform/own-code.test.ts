@@ -7,7 +7,7 @@ import { pages, server } from "../../config/examples/shop/stand-in.mjs";
 import { loadSourceAgain } from "../../control-plane/local/sources/config-source.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { addressOf } from "./fixture/places.ts";
-import { PATIENT, type Platform, SITE, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, SITE, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
 const received = [];
 server.on("request", ({ url, headers }, { statusCode }) => received.push({ url, headers, status: statusCode }));
@@ -22,7 +22,7 @@ beforeAll(async () => {
   const loaded = await loadSourceAgain(configFile, new Map());
   if (loaded.kind === "unusable") throw new Error(loaded.lines.join("\n"));
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     configFile,
     kv: ["SETTINGS"],
     config: { ...loaded.input, regions: { weur: {} } },

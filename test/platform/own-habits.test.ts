@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ROOT } from "../tidy/source-tree.ts";
-import { PATIENT, type Platform, SITE, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, SITE, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
 const site = createServer(({ url }, response) => response.writeHead(200, { "cache-control": "max-age=600" }).end(url));
 
@@ -16,7 +16,7 @@ beforeAll(async () => {
   const url = `http://127.0.0.1:${site.address().port}`;
   const names = { "origin.example.com": url, [new URL(SITE).host]: url };
   platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     configFile,
     config: JSON.parse(readFileSync(configFile, "utf8")),
     names,

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { type Grant, signatureParameters, signedUrlText } from "../../config/runtime/url/signed-url.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 import { type Listener, listen } from "./fixture/relay.node.ts";
 
 const KEY = "key-of-the-origin";
@@ -105,7 +105,7 @@ function usePlatform(
     }
     const configFile = folder && join(folder, "meridian.config.ts");
     const bindings = { ORIGIN_KEY: KEY, S3_ID: "id", S3_KEY: KEY, URL_KEY: KEY };
-    platform = await startPlatform({ entry: PATIENT, config, names, bindings, configFile });
+    platform = await startPlatform({ entry: WITHOUT_TIMEOUTS, config, names, bindings, configFile });
   });
   afterAll(async () => {
     await platform?.stop();

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { register } from "../../control-plane/cli/commands/purge.node.ts";
 import { runCommand } from "../control-plane/cli/run-command.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
-import { PATIENT, SITE, startPlatform } from "./fixture/platform.node.ts";
+import { SITE, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
 const VISITS = [
   ["/page", { headers: { "x-app": "1" } }],
@@ -16,7 +16,7 @@ test("a refill warms what visitors used, skips a deleted page once, and says wha
   const origin = await startPlainOrigin();
   onTestFinished(() => origin.stop());
   const platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     names: { "origin.example.com": origin.url },
     config: {
       origins: { site: { url: "https://origin.example.com" } },

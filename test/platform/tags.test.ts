@@ -6,12 +6,12 @@ import { register } from "../../control-plane/cli/commands/purge.node.ts";
 import { createExampleOrigin } from "../../origin/example/server.node.ts";
 import { runCommand } from "../control-plane/cli/run-command.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
-import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
 /** A deployment whose origin is at `url`. Only weur has the control API's requests, and the origin's shield is enam. */
 async function deployedBefore(url: string): Promise<Platform> {
   const platform = await startPlatform({
-    entry: PATIENT,
+    entry: WITHOUT_TIMEOUTS,
     names: { "origin.example.com": url },
     config: {
       origins: { site: { url: "https://origin.example.com", shield: "enam" } },

@@ -39,14 +39,18 @@ async function platform(request: Request): Promise<Response> {
   return new Response(`${method} ${url} ${body ?? ""}`.trim(), { headers: fields });
 }
 
-const cdn: Miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), config, {
-  tokens: [{ name: "admin", sha256: createHash("sha256").update(TOKEN).digest("hex"), scopes: ["admin"] }],
-  bindings: {
-    VERSION: { id: "version-1" },
-    MERIDIAN_ROUTES: JSON.stringify([{ pattern: "shop.example.com/*", kind: "route" }]),
+const cdn: Miniflare = await launchScript(
+  new URL("../platform/fixture/no-timeouts.worker.ts", import.meta.url),
+  config,
+  {
+    tokens: [{ name: "admin", sha256: createHash("sha256").update(TOKEN).digest("hex"), scopes: ["admin"] }],
+    bindings: {
+      VERSION: { id: "version-1" },
+      MERIDIAN_ROUTES: JSON.stringify([{ pattern: "shop.example.com/*", kind: "route" }]),
+    },
+    outboundService: platform,
   },
-  outboundService: platform,
-});
+);
 afterAll(() => cdn.dispose());
 
 async function visit(url: string, init?: Parameters<Miniflare["dispatchFetch"]>[1]) {

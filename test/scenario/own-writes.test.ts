@@ -47,7 +47,7 @@ afterAll(async () => {
   origin.close();
 });
 
-const PATIENTLY = { timeout: 90_000, interval: 200 };
+const LONG_WAIT = { timeout: 90_000, interval: 200 };
 const read = (page: string): Promise<Answer> =>
   cdn.ask(cdn.cluster.frontDoor + page, { headers: { "meridian-from": "JP" } });
 
@@ -63,7 +63,7 @@ async function write(page: string, target = page, method = "POST"): Promise<stri
  */
 async function writeUntilDetail(page: string): Promise<string> {
   let status = "";
-  await expect.poll(async () => (status = await write(page)), PATIENTLY).toContain("detail");
+  await expect.poll(async () => (status = await write(page)), LONG_WAIT).toContain("detail");
   return status;
 }
 
@@ -78,11 +78,11 @@ async function store(...pages: string[]): Promise<void> {
   }
 }
 
-const servedBy = (region: RegionId) => expect.poll(async () => regionOf(await read("/any")), PATIENTLY).toBe(region);
+const servedBy = (region: RegionId) => expect.poll(async () => regionOf(await read("/any")), LONG_WAIT).toBe(region);
 const purges = async (): Promise<unknown[]> => ((await cdn.api("/v1/purges?limit=100")).json as { purges: [] }).purges;
 
 /** Waits until the client's edge avoids no region any longer. */
-const recovered = () => expect.poll(() => write("/any"), PATIENTLY).not.toContain("detail");
+const recovered = () => expect.poll(() => write("/any"), LONG_WAIT).not.toContain("detail");
 
 test.each([
   ["a PUT", "/put", "/put", "PUT"],
@@ -107,7 +107,7 @@ test("the stored response to a POST stays in the client's region and at the shie
 test("a write during a drain is read during it and afterwards, and needs no purge", async () => {
   await store("/drained");
   await cdn.api("/v1/regions/apac/drain", {});
-  await expect.poll(async () => regionOf(await read("/any")), PATIENTLY).not.toBe("apac");
+  await expect.poll(async () => regionOf(await read("/any")), LONG_WAIT).not.toBe("apac");
   expect(await write("/drained")).not.toContain("detail");
   expect((await read("/drained")).text).toBe("new");
   await cdn.api("/v1/regions/apac/undrain", {});
@@ -133,7 +133,7 @@ test("many writes while the shield is stopped take few purges, and none is undon
   await cdn.cluster.startRegion("apac");
   await cdn.cluster.startRegion("weur");
   const atShield = (page: string) => cdn.ask(cdn.cluster.edges.weur + page);
-  await expect.poll(async () => (await atShield("/many/29")).text, PATIENTLY).toBe("new");
+  await expect.poll(async () => (await atShield("/many/29")).text, LONG_WAIT).toBe("new");
   await recovered();
   for (const page of pages) expect([(await atShield(page)).text, (await read(page)).text]).toEqual(["new", "new"]);
   expect(cacheStatusOf(await cdn.ask(`${cdn.cluster.edges.enam}/untouched`))).toContain(";hit");
@@ -147,7 +147,7 @@ test("a write while the client's region and the shield are both stopped is not u
   expect((await read("/both")).text).toBe("new");
   for (const region of ["apac", "weur"] as const) await cdn.cluster.startRegion(region);
   await servedBy("apac");
-  await expect.poll(async () => (await read("/both")).text, PATIENTLY).toBe("new");
+  await expect.poll(async () => (await read("/both")).text, LONG_WAIT).toBe("new");
 }, 240_000);
 
 test("each purge that a response announces reaches all regions at once, and leaves other pages", async () => {

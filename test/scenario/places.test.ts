@@ -24,7 +24,7 @@ beforeAll(async () => {
     routes: [{ name: "all", origin: "site", edgeCache: "never" }],
     controlHost: "control.test",
   };
-  miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), config, {
+  miniflare = await launchScript(new URL("../platform/fixture/no-timeouts.worker.ts", import.meta.url), config, {
     tokens: [record],
   });
   await miniflare.ready;

@@ -30,7 +30,7 @@ beforeAll(async () => {
   const binding = { name: "shop", entrypoint: "ExampleShop" };
   const object = (className: string) => ({ className, useSQLite: true });
   const cdn = {
-    ...(await workerOf("cdn", new URL("../platform/fixture/patient.worker.ts", import.meta.url))),
+    ...(await workerOf("cdn", new URL("../platform/fixture/no-timeouts.worker.ts", import.meta.url))),
     bindings: {
       MERIDIAN_CONFIG: compiledText({ ...example, controlHost: "control.test" }),
       CLUSTER_KEY: "x".repeat(43),

@@ -55,17 +55,17 @@ const visit = (path: string, cookie: string) => cdn.visit(path, undefined, { hea
 const tops = async (): Promise<TopsAnswer> => (await cdn.api("/v1/top")).json as TopsAnswer;
 const verdicts = async () => (await tops()).cookies?.map(({ name, verdict }) => [verdict, name]);
 const advice = async () => adviceLines((await tops()).advice ?? []).join("\n");
-const PATIENTLY = { timeout: 20_000 };
+const LONG_WAIT = { timeout: 20_000 };
 
 test("cookies that miss without a comparison are named, and left for the owner to confirm", async () => {
   await cdn.prime("/varying");
   for (let count = 0; count < 8; count++) await visit("/varying", "basket=secret");
   await visit("/varying", "permutive-session=secret");
-  await expect.poll(verdicts, PATIENTLY).toEqual([
+  await expect.poll(verdicts, LONG_WAIT).toEqual([
     ["not-compared", "basket"],
     ["login", "permutive-session"],
   ]);
-  await expect.poll(advice, PATIENTLY).toContain("the origin sends Vary: Cookie");
+  await expect.poll(advice, LONG_WAIT).toContain("the origin sends Vary: Cookie");
   expect(await advice()).toContain('ignoreCookies: ["old", /* "basket", */],');
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 60_000);
@@ -77,9 +77,9 @@ test("a harmless cookie gets its line and a login does not, and no value is show
     await visit(`/${page}`, `banner=secret${page}`);
     await visit(`/${page}`, `who=secret${page}`);
   }
-  await expect.poll(verdicts, PATIENTLY).toContainEqual(["differs", "who"]);
+  await expect.poll(verdicts, LONG_WAIT).toContainEqual(["differs", "who"]);
   await expect
-    .poll(advice, PATIENTLY)
+    .poll(advice, LONG_WAIT)
     .toMatch(/ignoreCookies: \["old", "banner", \/\* "basket", \*\/\],\n.*\n.*The origin sets banner/);
   expect((await tops()).advice?.[0]?.steps[0]?.lines).toEqual(['bypassCookies: ["who"],']);
   expect(JSON.stringify(await tops())).not.toContain("secret");
@@ -89,17 +89,17 @@ test("a comparison counts although it ends after the last request was counted", 
   await cdn.prime("/slow");
   const answer = visit("/slow", "late=secret");
   const requests = async () => (await tops()).urls.find(({ name }) => name.endsWith("/slow"))?.requests;
-  await expect.poll(requests, PATIENTLY).toBe(2);
+  await expect.poll(requests, LONG_WAIT).toBe(2);
   slowBody.resolve();
   await answer;
-  await expect.poll(async () => (await tops()).cookies?.map(({ name }) => name), PATIENTLY).toContain("late");
+  await expect.poll(async () => (await tops()).cookies?.map(({ name }) => name), LONG_WAIT).toContain("late");
 }, 60_000);
 
 test("of two compressed pages that start a session, only the one without a token gets advice", async () => {
   for (const path of ["/private/form", "/private/text"])
     for (let count = 0; count < 6; count++)
       await cdn.visit(path, undefined, { headers: { "accept-encoding": "gzip" } });
-  await expect.poll(advice, PATIENTLY).toContain("/private/text");
+  await expect.poll(advice, LONG_WAIT).toContain("/private/text");
   expect(await advice()).not.toContain("/private/form");
 }, 60_000);
 

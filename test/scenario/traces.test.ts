@@ -48,7 +48,7 @@ async function open(server: Server): Promise<string> {
 let miniflare: Miniflare;
 beforeAll(async () => {
   const to = await open(collector);
-  miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), {
+  miniflare = await launchScript(new URL("../platform/fixture/no-timeouts.worker.ts", import.meta.url), {
     origins: { shop: { url: await open(origin), shield: "enam" } },
     regions: { weur: {}, enam: {} },
     telemetry: {

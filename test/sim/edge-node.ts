@@ -23,7 +23,7 @@ import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
 import type { CallResult, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../edge/tier/wire.ts";
 import { edgeReader } from "../../edge/upstream/edge-reader.ts";
-import type { Patience } from "../../edge/upstream/only-once.ts";
+import type { ProbeOptions } from "../../edge/upstream/only-once.ts";
 import { askNearest } from "../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
@@ -238,14 +238,14 @@ export class EdgeNode {
         this.#call("slot", shard(to.region, to.shard).reportSlot(report), SHARD_LIMITS.syncTimeoutMillis),
       reportSharing: (to, report) =>
         this.#call("learn", shard(to.region, to.shard).learn(report), SHARD_LIMITS.syncTimeoutMillis),
-      askShard: async (to, request, { isPatient, onSilent }) => {
+      askShard: async (to, request, { usesSlowProbe, onSilent }) => {
         let wasSilent = false;
         const silent = (): void => {
           wasSilent = true;
           if (journey !== undefined) journey.lastReply = "lost";
           onSilent?.();
         };
-        const reply = await this.#askShard(isolate.edge, to, request, { isPatient, onSilent: onSilent && silent });
+        const reply = await this.#askShard(isolate.edge, to, request, { usesSlowProbe, onSilent: onSilent && silent });
         const facts = reply.kind === "answer" ? reply.answer.facts : undefined;
         if (reply.kind !== "answer")
           this.site.around.findings.trace(() => `${request.context.requestId} at ${to.region}: ${reply.kind}`);
@@ -541,7 +541,7 @@ export class EdgeNode {
     { now }: EdgeIsolate,
     to: ShardId,
     asked: TierRequest,
-    patience: Patience,
+    timeout: ProbeOptions,
   ): Promise<CallResult<UpstreamAnswer>> {
     const { region, shard } = to;
     const isSpread = this.#chance.is(this.#around.spread ?? 0);
@@ -551,7 +551,7 @@ export class EdgeNode {
     const target = this.#around.shard(region, other).request(request);
     const requestAt = now();
     const { budgetMillis } = request.context;
-    const reached = await this.site.reach(this.#life, "request", target, budgetMillis, letGo, patience);
+    const reached = await this.site.reach(this.#life, "request", target, budgetMillis, letGo, timeout);
     if (reached.kind === "late") return reached;
     if (reached.kind === "unreachable") return { kind: "lost" };
     if (reached.kind === "broken") return { kind: "refused" };

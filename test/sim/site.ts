@@ -8,7 +8,7 @@ import { RequestClock } from "../../config/runtime/time/request-clock.ts";
 import { type After, Timers } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../edge/limits.ts";
-import type { Patience } from "../../edge/upstream/only-once.ts";
+import type { ProbeOptions } from "../../edge/upstream/only-once.ts";
 import type { Chances } from "./chance.ts";
 import type { Findings } from "./findings.ts";
 import { HeldClock, type Machine } from "./held-clock.ts";
@@ -124,10 +124,10 @@ export class Site implements Machine {
   isAlive(
     life: Life,
     target: Pick<Target<unknown>, "region" | "life">,
-    patience: number = LIMITS.aliveProbeTimeoutMillis,
+    timeout: number = LIMITS.aliveProbeTimeoutMillis,
   ): Promise<boolean> {
     const alive = { ...target, act: async () => true };
-    return this.within(life, "alive", alive, patience).catch(() => false);
+    return this.within(life, "alive", alive, timeout).catch(() => false);
   }
 
   /** A call to a node that may be down. If it has not responded for a while, a probe checks whether it runs. */
@@ -137,7 +137,7 @@ export class Site implements Machine {
     target: Target<T>,
     budget: number,
     dropped: (value: T) => void,
-    { isPatient, onSilent }: Patience = {},
+    { usesSlowProbe, onSilent }: ProbeOptions = {},
   ): Promise<{ kind: "response"; value: T } | { kind: "unreachable" } | { kind: "broken" } | { kind: "late" }> {
     const call = this.around.links.call(life, path, target, dropped);
     const offs: (() => void)[] = [];
@@ -165,7 +165,7 @@ export class Site implements Machine {
     const first = await Promise.race([answer, later(probeAfter)]);
     if (first !== "time") return over(first);
     const notSilent = onSilent && this.clockOf(life).after(millis(LIMITS.aliveProbeTimeoutMillis), onSilent);
-    const probe = this.isAlive(life, target, isPatient ? EDGE_LIMITS.slowProbeMillis : undefined);
+    const probe = this.isAlive(life, target, usesSlowProbe ? EDGE_LIMITS.slowProbeMillis : undefined);
     const isAlive = await Promise.race([probe, answer.then(() => true)]);
     notSilent?.();
     if (!isAlive) {

@@ -13,7 +13,7 @@ import { type Program, run, start } from "./program.node.ts";
 await requirePackages([...NGINX_PACKAGES, "ffmpeg"]);
 
 const PLAYLIST = "/live/index.m3u8";
-const PATIENTLY = { timeout: 60_000, interval: 100 };
+const LONG_WAIT = { timeout: 60_000, interval: 100 };
 
 let nginx: Nginx;
 let cdn: Meridian;
@@ -53,8 +53,8 @@ async function playedColour(): Promise<string | undefined> {
 
 test("viewers share a live stream's playlist and its newest segment", async () => {
   encoder = broadcast("black");
-  await expect.poll(async () => segmentsOf(await playlistAt(cdn.url)), PATIENTLY).not.toEqual([]);
-  await expect.poll(async () => (await download(cdn.url, PLAYLIST)).isHit, PATIENTLY).toBe(true);
+  await expect.poll(async () => segmentsOf(await playlistAt(cdn.url)), LONG_WAIT).not.toEqual([]);
+  await expect.poll(async () => (await download(cdn.url, PLAYLIST)).isHit, LONG_WAIT).toBe(true);
   // An older segment would get a second from its age, too.
   const isNewestShared = async (): Promise<boolean> => {
     const newest = segmentsOf(await playlistAt(nginx.url)).at(-1) ?? "";
@@ -62,7 +62,7 @@ test("viewers share a live stream's playlist and its newest segment", async () =
     for (let count = 0; count < 4; count += 1) viewers.push(await download(cdn.url, newest));
     return viewers.slice(-2).every(({ isHit }) => isHit);
   };
-  await expect.poll(isNewestShared, PATIENTLY).toBe(true);
+  await expect.poll(isNewestShared, LONG_WAIT).toBe(true);
   expect(await playedColour()).toBe("black");
 });
 
@@ -75,11 +75,11 @@ test("the next day's broadcast plays at once, without any part of the earlier on
   const ended = await playlistAt(nginx.url);
   expect(ended).toContain("#EXT-X-ENDLIST");
   for (const path of [PLAYLIST, ...segmentsOf(ended)]) {
-    await expect.poll(async () => (await download(cdn.url, path)).isHit, PATIENTLY).toBe(true);
+    await expect.poll(async () => (await download(cdn.url, path)).isHit, LONG_WAIT).toBe(true);
   }
 
   encoder = broadcast("white");
-  await expect.poll(() => playlistAt(nginx.url), PATIENTLY).toMatch(/\.ts\n$/);
+  await expect.poll(() => playlistAt(nginx.url), LONG_WAIT).toMatch(/\.ts\n$/);
   expect(await playlistAt(cdn.url)).not.toContain("#EXT-X-ENDLIST");
   for (const path of segmentsOf(await playlistAt(cdn.url))) {
     expect((await download(cdn.url, path)).text).toBe((await download(nginx.url, path)).text);

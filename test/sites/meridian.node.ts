@@ -8,7 +8,7 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { loadConfiguration } from "../../control-plane/local/prepare/configuration.node.ts";
 import { portPlan } from "../../control-plane/local/prepare/ports.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
-import { PATIENT, startPlatform } from "../platform/fixture/platform.node.ts";
+import { startPlatform, WITHOUT_TIMEOUTS } from "../platform/fixture/platform.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { type Program, run, start } from "./program.node.ts";
 
@@ -46,7 +46,7 @@ export async function meridianBefore(
 export async function meridianOnPlatform(site: string): Promise<Meridian> {
   const configuration = await run(process.execPath, [COMMAND, "init", site, "--print"]);
   const config = { ...(await settingsOf(configuration)), regions: { weur: {}, enam: {}, apac: {} } };
-  const platform = await startPlatform({ config, entry: PATIENT });
+  const platform = await startPlatform({ config, entry: WITHOUT_TIMEOUTS });
   const { url, env } = platform;
   return { url, env, configuration, command: commandWith(env), stop: () => platform.stop() };
 }

@@ -14,7 +14,7 @@ const readIn = (code: string): string[] => [
   ),
 ];
 
-/** The limits that this code replaces at run time, with `Object.assign` or the `lifted` of edge/local/patience.ts. */
+/** The limits that this code replaces at run time, with `Object.assign` or the `lifted` of edge/local/lift-timeouts.ts. */
 const replacedIn = (code: string): string[] =>
   [...code.matchAll(/(?:Object\.assign|lifted)\((\w*LIMITS), [{[]([^}\]]*)/g)].flatMap(([, object, members = ""]) =>
     [...members.matchAll(/(?:^|,)\s*"?(\w+)/g)].map(([, name]) => `${object}.${name}`),

@@ -19,8 +19,8 @@ const MAX_TEMPORARY_MILLIS = DAY_MILLIS + 60_000;
 
 /** The members of `GET /v1/regions` about expiry. Each is undefined if it is empty, or if no hub responds in time. */
 export async function expiringFor(ports: ControlPorts, reader: TokenRecord) {
-  const patience = ports.deadline(millis(LIMITS.gatherTimeoutMillis));
-  const late = new Promise<undefined>((resolve) => patience.addEventListener("abort", () => resolve(undefined)));
+  const timeout = ports.deadline(millis(LIMITS.gatherTimeoutMillis));
+  const late = new Promise<undefined>((resolve) => timeout.addEventListener("abort", () => resolve(undefined)));
   // Not through `CreatedTokens`: it would keep this list, and refuse a token that is created in the next second.
   const listed = await Promise.race([askHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" }), late]);
   const expiring = (listed?.kind === "answer" ? listed.body.tokens : [])

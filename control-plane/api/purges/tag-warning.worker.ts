@@ -39,8 +39,8 @@ export class TagWarning {
   async during(work: Promise<unknown>, scopes: readonly Scope[]): Promise<PurgeWarnings> {
     const isOfOrigin = (scope: Scope): boolean => scope.kind === "tag" && hostOfPagesTag(scope.tag) === undefined;
     if (this.#mayHaveTags || !scopes.some(isOfOrigin)) return undefined;
-    const patience = this.#ports.deadline(millis(API_LIMITS.tagWarningMillis));
-    const late = new Promise((resolve) => patience.addEventListener("abort", resolve));
+    const timeout = this.#ports.deadline(millis(API_LIMITS.tagWarningMillis));
+    const late = new Promise((resolve) => timeout.addEventListener("abort", resolve));
     const givenUp = Promise.allSettled([work, late]).then(() => false);
     return (await Promise.race([this.#hasSeenNone(), givenUp])) ? [NO_TAGS] : undefined;
   }

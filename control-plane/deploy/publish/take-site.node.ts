@@ -110,7 +110,7 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
 }
 
 /** The first result that is good, or the last one. Undefined after an interruption. */
-async function patiently<Result>(
+async function withRetries<Result>(
   call: () => Promise<Result>,
   isGood: (result: Result) => boolean,
   { pause, signal }: ArrivalPorts,
@@ -141,7 +141,7 @@ async function obstaclesTo(
   if (before.code === "meridian") {
     const isPurged = (cause: string | undefined): boolean => cause === undefined;
     const fault = rehearsal
-      ? await patiently(() => rehearsal.purge(plan.held), isPurged, ports)
+      ? await withRetries(() => rehearsal.purge(plan.held), isPurged, ports)
       : whyNoApi(settings, config);
     if (interrupt.aborted) return [];
     const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${fault}.`;
@@ -174,7 +174,7 @@ async function rehearse(
   // A redirect of the zone or of the configuration may keep visitors from the origin's page. Then only the check compares.
   const mayRedirect = config.routes.some(({ actions }) => actions?.redirect?.hosts || actions?.redirect?.paths);
   const isComparable = before !== undefined && before < 300 && !mayRedirect;
-  const result = await patiently(
+  const result = await withRetries(
     () => rehearsal.request(url, region),
     (one) => one.kind === "answered",
     ports,

@@ -29,13 +29,13 @@ export class Barrier {
     });
   }
 
-  /** Holds new requests. Resolves when those in progress have ended, or after `patienceMillis`. */
-  async close(patienceMillis: number): Promise<void> {
+  /** Holds new requests. Resolves when those in progress have ended, or after `timeoutMillis`. */
+  async close(timeoutMillis: number): Promise<void> {
     this.closings++;
     this.#closed ??= Promise.withResolvers();
     if (this.#inProgress.size === 0) return;
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, patienceMillis);
+    const timer = setTimeout(resolve, timeoutMillis);
     this.#onIdle = resolve;
     await promise;
     clearTimeout(timer);

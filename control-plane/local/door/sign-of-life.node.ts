@@ -56,11 +56,11 @@ function sharedProbe(target: Endpoint): Promise<boolean> {
   return shared;
 }
 
-/** False if a target responds neither to a probe nor to any request for `patienceMillis`. */
-export async function answersProbe(target: Endpoint, patienceMillis: number): Promise<boolean> {
+/** False if a target responds neither to a probe nor to any request for `timeoutMillis`. */
+export async function answersProbe(target: Endpoint, timeoutMillis: number): Promise<boolean> {
   for (;;) {
     const before = answers.get(nameOf(target));
-    if (await probe(target, AbortSignal.timeout(patienceMillis))) return true;
+    if (await probe(target, AbortSignal.timeout(timeoutMillis))) return true;
     // If this process was busy itself, its timers have come before the responses that it has not read yet.
     await setImmediate();
     if (answers.get(nameOf(target)) === before) return false;

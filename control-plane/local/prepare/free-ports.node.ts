@@ -22,9 +22,9 @@ export class PortInUse extends Error {
 export class HeldPorts {
   readonly #held = new Map<number, Server>();
 
-  /** Reserves a port. Throws `PortInUse` if it is unavailable; `patience` waits for a program that was just stopped. */
-  async hold(port: number, purpose: string, patience: "none" | "short" = "none"): Promise<void> {
-    if (patience === "short") await becomesFree(port);
+  /** Reserves a port. Throws `PortInUse` if it is unavailable; `wait` waits for a program that was just stopped. */
+  async hold(port: number, purpose: string, wait: "none" | "short" = "none"): Promise<void> {
+    if (wait === "short") await becomesFree(port);
     const server = await listenOn(port);
     if (server === undefined) throw new PortInUse(port, purpose);
     // An early client is refused, as if nothing listened.

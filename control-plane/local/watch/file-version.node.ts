@@ -18,7 +18,7 @@ import { type AppliedVersion, appliedAfter, holdingAtStart } from "./newer-word.
 /** How often a saved file is sent if `config apply` gets in between. */
 const ATTEMPTS = 3;
 /** On a busy machine, a timeout would report a save as refused that then takes effect. */
-const PATIENTLY = { timeoutMillis: ENDLESS_MILLIS };
+const NO_TIMEOUT = { timeoutMillis: ENDLESS_MILLIS };
 /** Settings that a line names. */
 const NAMED_CHANGES = 4;
 
@@ -56,24 +56,24 @@ async function withClient<Value>(cluster: Cluster, use: (client: ApiClient) => P
 }
 
 async function differing(client: ApiClient, id: string, settings: WrittenSettings): Promise<string[]> {
-  return differences(answered(await client.ask(ROUTES.version, { parameters: { id } }, PATIENTLY)), settings).map(
+  return differences(answered(await client.ask(ROUTES.version, { parameters: { id } }, NO_TIMEOUT)), settings).map(
     ({ path }) => path,
   );
 }
 
 /** Ends a canary that began before the file was saved. */
 async function withoutOlderTrial(client: ApiClient, savedAt: number): Promise<ConfigState> {
-  const state = answered(await client.ask(ROUTES.config, {}, PATIENTLY));
+  const state = answered(await client.ask(ROUTES.config, {}, NO_TIMEOUT));
   if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;
   const body = { to: state.version, comment: "the file was saved" };
-  return { ...answered(await client.ask(ROUTES.rollback, { body }, PATIENTLY)), trial: undefined };
+  return { ...answered(await client.ask(ROUTES.rollback, { body }, NO_TIMEOUT)), trial: undefined };
 }
 
 const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnswer<ConfigState>> =>
   client.ask(
     ROUTES.applyVersion,
     { body: { ...settings, actions: settings.actions ?? {}, canary: "none", comment: SAVED_COMMENT } },
-    PATIENTLY,
+    NO_TIMEOUT,
   );
 
 /** Applies a file that was saved during the run, and waits until the edges use it. Rejects if the API refuses it. */
@@ -108,7 +108,7 @@ export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: Last
     } else if (paths.length > 0 && holding !== undefined) {
       const body = { to: holding.id, comment: `${holding.id}, which is newer than the file` };
       if (holding.id !== state.version)
-        await takeOver(cluster, answered(await client.ask(ROUTES.rollback, { body }, PATIENTLY)).version);
+        await takeOver(cluster, answered(await client.ask(ROUTES.rollback, { body }, NO_TIMEOUT)).version);
       notices.push(staysText(holding, paths));
     }
     await writeLastStart(cluster.stateFolder, start);

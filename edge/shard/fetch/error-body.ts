@@ -31,8 +31,8 @@ export async function readErrorBody(
     count(size);
     return source.read();
   };
-  const patience = { waitFor: millis(SHARED_ERROR_MILLIS), after };
-  const { stoppedBy, bytes, taken } = await readAhead(readCounted, max(), patience);
+  const timeout = { waitFor: millis(SHARED_ERROR_MILLIS), after };
+  const { stoppedBy, bytes, taken } = await readAhead(readCounted, max(), timeout);
   count(0);
   if (stoppedBy === "failure") return "broken";
   if (stoppedBy === "end")

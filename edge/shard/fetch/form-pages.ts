@@ -41,24 +41,22 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
   if (!lacksReading({ status: wholeStatus(status), fields: typed, bornAt }, policy, url)) return undefined;
   // Only the long timeout shows a stall. Another fetch may store the page while the short one runs.
   const hasLongTimeout = isRefresh();
-  const patience = millis(hasLongTimeout ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
+  const timeout = millis(hasLongTimeout ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
-  return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, patience, ports.after) : body).then(
-    (body) => {
-      const text = textOf(ports, body, fields);
-      const isPage = text !== undefined && TAG.test(text);
-      const isMeant = (): boolean =>
-        text !== undefined && !hasUsablePage(ports, fetch, toMillis(policy.staleIfErrorSeconds));
-      const isTroubled = body.kind === "stream" ? hasLongTimeout && body.stoppedBy === "time" : !isPage && !isMeant();
-      if (body.stoppedBy === "failure" || (isTroubled && isRefresh())) {
-        discard(body);
-        return ORIGIN_FAILURES.pageBroken;
-      }
-      if (!isShareable(text, fetch)) return { ...answer, body, fields: marked(fields, FORM_TOKEN_MARK) };
-      // A range without a token says nothing about the rest of its page.
-      return { ...answer, body, fields: isWhole ? marked(fields, READ_MARK) : fields };
-    },
-  );
+  return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, timeout, ports.after) : body).then((body) => {
+    const text = textOf(ports, body, fields);
+    const isPage = text !== undefined && TAG.test(text);
+    const isMeant = (): boolean =>
+      text !== undefined && !hasUsablePage(ports, fetch, toMillis(policy.staleIfErrorSeconds));
+    const isTroubled = body.kind === "stream" ? hasLongTimeout && body.stoppedBy === "time" : !isPage && !isMeant();
+    if (body.stoppedBy === "failure" || (isTroubled && isRefresh())) {
+      discard(body);
+      return ORIGIN_FAILURES.pageBroken;
+    }
+    if (!isShareable(text, fetch)) return { ...answer, body, fields: marked(fields, FORM_TOKEN_MARK) };
+    // A range without a token says nothing about the rest of its page.
+    return { ...answer, body, fields: isWhole ? marked(fields, READ_MARK) : fields };
+  });
 }
 
 /**

@@ -33,10 +33,10 @@ import type { HandoverOffer, RequestContext, ResponseOutline } from "../../tier/
 import { wantedBy } from "../../upstream/demand.ts";
 
 /** How long a fetch for one visitor waits: enough for a fast origin to free a connection, and little for a slow one. */
-const LONE_PATIENCE_MILLIS = 200;
+const LONE_QUEUE_TIMEOUT_MILLIS = 200;
 /** How long a crowd's fill waits for each of its visitors, and at most. */
-const VISITOR_PATIENCE_MILLIS = 400;
-const CROWD_PATIENCE_MILLIS = 8_000;
+const VISITOR_QUEUE_TIMEOUT_MILLIS = 400;
+const CROWD_QUEUE_TIMEOUT_MILLIS = 8_000;
 /** For this long after a handover, the next fill of its URL counts one more visitor. */
 const RECENT_MILLIS = 10_000;
 /** Enough keys for that time at 200 handovers a second. */
@@ -69,7 +69,7 @@ const LARGE_TYPES = /^(?:video\/|audio\/|application\/(?:octet-stream|zip)$)/;
 export function weightOf(expected: readonly ResponseOutline[]): number {
   const isLarge = ({ length, type = "" }: ResponseOutline): boolean =>
     length === undefined ? LARGE_TYPES.test(type) : Number(length) > EDGE_LIMITS.entryBytes;
-  return expected.some(isLarge) ? CROWD_PATIENCE_MILLIS / VISITOR_PATIENCE_MILLIS : 0;
+  return expected.some(isLarge) ? CROWD_QUEUE_TIMEOUT_MILLIS / VISITOR_QUEUE_TIMEOUT_MILLIS : 0;
 }
 
 /** The urgency of a fetch that `visitors` want. `offer`: that of its first request. */
@@ -84,12 +84,12 @@ export function urgencyOf(
   // mutant: crowds-handed-over
   const isForCrowd = isFill && visitors > 1;
   if (isForCrowd) {
-    const patience = millis(Math.min(visitors * VISITOR_PATIENCE_MILLIS, CROWD_PATIENCE_MILLIS));
-    return { ...common, priority: "high", patience };
+    const queueTimeout = millis(Math.min(visitors * VISITOR_QUEUE_TIMEOUT_MILLIS, CROWD_QUEUE_TIMEOUT_MILLIS));
+    return { ...common, priority: "high", queueTimeout };
   }
   return purpose === "own" || (purpose === "spare" && visitors === 0)
-    ? { ...common, priority: "low", patience: millis(0) }
-    : { ...common, priority: "normal", patience: millis(LONE_PATIENCE_MILLIS) };
+    ? { ...common, priority: "low", queueTimeout: millis(0) }
+    : { ...common, priority: "normal", queueTimeout: millis(LONE_QUEUE_TIMEOUT_MILLIS) };
 }
 
 /** The urgency of a fill for which `followers` in other encodings wait. Their visitors count as its own. */
@@ -101,7 +101,7 @@ export function urgencyWith(
   return () => {
     const own = urgency();
     const more = followers.reduce((sum, follower) => sum + (follower.urgency?.().visitors ?? 0), 0);
-    if (more === 0 || own.patience === undefined) return own;
+    if (more === 0 || own.queueTimeout === undefined) return own;
     return urgencyOf("fill", (own.visitors ?? 0) + more, { takesSlot: own.lendsSlot === true });
   };
 }
@@ -117,7 +117,7 @@ export function urgencyToShield(request: UpstreamRequest): UpstreamRequest["urge
   if (urgency === undefined || !isWholeSharedFill || !isVisitorsFile(request)) return urgency;
   return () => {
     const own = urgency();
-    return own.visitors === 1 ? { ...own, patience: millis(0) } : own;
+    return own.visitors === 1 ? { ...own, queueTimeout: millis(0) } : own;
   };
 }
 
@@ -148,7 +148,7 @@ export class OriginQueue {
       const own = urgency();
       const movingFor = Math.max(0, this.#movedAt - joinedAt);
       const worthwhile = Math.ceil(Math.min(cost, movingFor + STALLED_SHARE * cost));
-      return { ...own, patience: millis(Math.max(own.patience ?? 0, worthwhile)) };
+      return { ...own, queueTimeout: millis(Math.max(own.queueTimeout ?? 0, worthwhile)) };
     };
   }
 }

@@ -306,8 +306,8 @@ export class Negotiation {
     if (body.kind === "bytes" || !encodable || encoding === undefined || length !== undefined)
       return { ...plain, body, encodable };
     // A body of unknown length is worth encoding unless it soon ends below the least length.
-    const patience = millis(COMPRESS_PEEK_MILLIS);
-    const peeked = await gathered(body, EDGE_LIMITS.compressFromBytes - 1, patience, this.#ports.after);
+    const timeout = millis(COMPRESS_PEEK_MILLIS);
+    const peeked = await gathered(body, EDGE_LIMITS.compressFromBytes - 1, timeout, this.#ports.after);
     return { ...plain, body: peeked, encodable: peeked.kind === "stream" };
   }
 

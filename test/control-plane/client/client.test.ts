@@ -63,8 +63,8 @@ describe("a purge", () => {
     const waiting = () => Response.json({ ...value, edgeLeasesUntil: "2026-11-20T10:16:12.000Z" }, { status: 202 });
     for (const hub of world.hubs.values()) hub.state = "complete";
     [faults, bodies] = [[waiting], []];
-    const patient = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete" }));
-    expect(patient.value?.state).toBe("complete");
+    const completed = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete" }));
+    expect(completed.value?.state).toBe("complete");
     expect(bodies).toMatchObject([{ timeoutSeconds: 30 }, { ...bodies[0], timeoutSeconds: 60 }]);
     faults = [waiting];
     const { error } = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete", timeoutSeconds: 5 }));

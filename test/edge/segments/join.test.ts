@@ -8,7 +8,7 @@ import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { BODY_MEMORY_BYTES, RESERVATION_MILLIS } from "../../../edge/body/memory-pool.ts";
 import { discard } from "../../../edge/body/source.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { setWaits } from "../../../edge/local/patience.ts";
+import { setWaits } from "../../../edge/local/lift-timeouts.ts";
 import { SEGMENT_FAILURES } from "../../../edge/tier/failures.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";

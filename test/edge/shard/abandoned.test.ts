@@ -49,9 +49,9 @@ describe("a fill without a response header yet", () => {
 
   test("is joined by a client that tries again in that moment", async () => {
     const world = new ShardWorld();
-    const impatient = send(world, "/slow");
+    const leaving = send(world, "/slow");
     const asked = await world.only();
-    impatient.gone.abort();
+    leaving.gone.abort();
     await world.pass(ABANDONED_AFTER_MILLIS / 2);
     const again = send(world, "/slow");
     await world.pass(ABANDONED_AFTER_MILLIS);

@@ -25,16 +25,16 @@ describe("the next tier", () => {
 
   test("gets the full time for a shared fill, because clients that have more may join", async () => {
     const world = new ShardWorld();
-    const impatient = world.send("/slow", {}, waiting(1_000));
+    const shortWait = world.send("/slow", {}, waiting(1_000));
     const asked = await world.only();
     expect(asked.request.context.budgetMillis).toBe(LIMITS.requestBudgetMillis);
-    const patient = world.send("/slow", {}, waiting(10_000));
+    const longWait = world.send("/slow", {}, waiting(10_000));
     await world.pass(1_000);
-    expect((await impatient).status).toBe(504);
+    expect((await shortWait).status).toBe(504);
     await world.pass(5_000);
     expect(asked.request.signal?.aborted).toBe(false);
     asked.answer(200, FRESH, "late");
-    expect(await textOf(await patient)).toBe("late");
+    expect(await textOf(await longWait)).toBe("late");
   });
 
   test("is not contacted again for a client whose time is up", async () => {

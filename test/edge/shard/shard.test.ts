@@ -138,12 +138,12 @@ describe("storing and coalescing", () => {
   test("a request gives up at its own deadline, and the flight continues", async () => {
     const world = new ShardWorld();
     const hasty = world.send("/a", {}, { budgetMillis: 100 as never });
-    const patient = world.send("/a");
+    const longWait = world.send("/a");
     const asked = await world.only();
     await world.pass(101);
     expect((await hasty).status).toBe(504);
     asked.answer(200, FRESH, "late");
-    expect(await textOf(await patient)).toBe("late");
+    expect(await textOf(await longWait)).toBe("late");
   });
 
   test("a large body passes in little memory, at the rate of its reader", async () => {

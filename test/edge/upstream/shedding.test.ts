@@ -9,7 +9,7 @@ import { Chance } from "../../sim/chance.ts";
 
 const COST_MILLIS = 10;
 const WAY_MILLIS = 20;
-const PATIENCE_MILLIS = 2_000;
+const TIMEOUT_MILLIS = 2_000;
 
 /** A response on its way. */
 interface Response {
@@ -51,7 +51,7 @@ class Node {
       this.#freeAt = Math.max(this.now, this.#freeAt) + COST_MILLIS;
       const took = this.#freeAt - this.now + WAY_MILLIS;
       // The platform ends a request whose client has left, and its response is never seen.
-      if (took > PATIENCE_MILLIS) continue;
+      if (took > TIMEOUT_MILLIS) continue;
       count.answered += 1;
       this.#under.push({ at: this.now + took, took, by });
     }

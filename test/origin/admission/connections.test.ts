@@ -59,10 +59,10 @@ test("a host's quick origin does not open the reserve to its hanging one", async
 test("a request gives up when its timeout expires, unless it has become more urgent", async () => {
   const { world, connections, want } = setUp();
   await want(3, "shop", "normal");
-  const lone = { priority: "normal", patience: 200 };
+  const lone = { priority: "normal", queueTimeout: 200 };
   let growing = lone;
   const outcomes = [() => lone, () => growing].map((urgency) => connections.take({ to: "shop", urgency }));
-  growing = { priority: "high", patience: 800 };
+  growing = { priority: "high", queueTimeout: 800 };
   await world.advance(200);
   expect(await Promise.all(outcomes)).toMatchObject([{ kind: "none-free" }, { kind: "admitted" }]);
   expect(world.timers).toBe(0);

@@ -13,7 +13,7 @@ import { promisify } from "node:util";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 import { ADMIN_TOKEN, CONFIG, PURGE, type Receipt, type Recorded, Site, startOrigin } from "./site.node.ts";
 
-const PATIENCE_SECONDS = 300;
+const TIMEOUT_SECONDS = 300;
 const run = promisify(execFile);
 
 const [checkout, name] = process.argv.slice(2);
@@ -33,7 +33,7 @@ const meridian = async (line: string): Promise<string> =>
 
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   for (let second = 0; !(await holds()); second++) {
-    if (second === PATIENCE_SECONDS) throw new Error(`waited in vain for ${what}`);
+    if (second === TIMEOUT_SECONDS) throw new Error(`waited in vain for ${what}`);
     await sleep(1_000);
   }
 }

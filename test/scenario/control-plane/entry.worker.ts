@@ -6,12 +6,12 @@ import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../../../control-plane/worker.ts";
-import { bePatient } from "../../../edge/local/patience.ts";
+import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";
 
 export { Hub } from "../../../control-plane/worker.ts";
 export const Meter = loadedWhenCreated(loadMeter);
 
-bePatient();
+liftTimeouts();
 // A token regains no request during a test, however slow the machine is.
 Object.assign(API_LIMITS, { apiRequestsPerSecond: 1 / 3_600 });
 

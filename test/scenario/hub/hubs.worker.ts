@@ -8,7 +8,7 @@ import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { SqlLog } from "../../../control-plane/hub/log/log.worker.ts";
 import type { PurgeEvent } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { bePatient } from "../../../edge/local/patience.ts";
+import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";
 import { LOG_SUITE } from "../../control-plane/hub/log-suite.ts";
 
 interface DoorEnvironment {
@@ -17,7 +17,7 @@ interface DoorEnvironment {
   readonly LEDGER_CASE: DurableObjectNamespace;
 }
 
-bePatient();
+liftTimeouts();
 
 const deaf = new Set<string>();
 

@@ -18,7 +18,7 @@ import { cacheStatusOf, type Running, startCdn } from "../../fixtures/cluster.no
 import { type PlainOrigin, startPlainOrigin } from "../../fixtures/plain-origin.node.ts";
 
 const ORIGIN_PLACE = REGIONS.oc.place;
-const PATIENTLY = { timeout: 30_000, interval: 10 };
+const LONG_WAIT = { timeout: 30_000, interval: 10 };
 
 let origin: PlainOrigin;
 let cdn: Running;
@@ -72,14 +72,14 @@ async function get(path: string, from: string): Promise<Got> {
 }
 
 /** Repeats a request until it has this `Cache-Status`, and returns that response. */
-const until = (path: string, from: string, cache: RegExp, interval = PATIENTLY.interval): Promise<Got> =>
+const until = (path: string, from: string, cache: RegExp, interval = LONG_WAIT.interval): Promise<Got> =>
   vi.waitFor(
     async () => {
       const got = await get(path, from);
       expect(got.cache).toMatch(cache);
       return got;
     },
-    { ...PATIENTLY, interval },
+    { ...LONG_WAIT, interval },
   );
 const centreOf = (country: string) => nearestDataCentre(countryPlace(country)?.coordinates ?? ORIGIN_PLACE);
 /** Less the timers' rounding. */
@@ -153,7 +153,7 @@ test("the statistics tell hits at the edge, confirmed copies and hits in the reg
   await vi.waitFor(async () => {
     const { total } = (await cdn.api("/v1/stats")).json as { total: { hitsFrom: Record<string, number> } };
     expect(Object.entries(total.hitsFrom).flatMap(([source, hits]) => (hits > 0 ? [source] : []))).toHaveLength(3);
-  }, PATIENTLY);
+  }, LONG_WAIT);
 });
 
 test("an explanation names the data centre, and knows that a changed URL is not copied", async () => {

@@ -3,9 +3,9 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
-import edge from "../../../edge/local/patient.worker.ts";
+import edge from "../../../edge/local/no-timeouts.worker.ts";
 
-export * from "../../../edge/local/patient.worker.ts";
+export * from "../../../edge/local/no-timeouts.worker.ts";
 
 const waitsOfRequest = new AsyncLocalStorage<number[]>();
 const wait = scheduler.wait.bind(scheduler);

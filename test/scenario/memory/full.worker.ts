@@ -8,7 +8,7 @@ import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CopyList } from "../../../edge/changes/copy-list.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
-import { setWaits } from "../../../edge/local/patience.ts";
+import { setWaits } from "../../../edge/local/lift-timeouts.ts";
 import { edgeOf } from "../../../edge/serve/isolate.worker.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";

@@ -31,7 +31,7 @@ export interface Isolate {
 }
 
 /** However slow the machine is, requests that hang do not open the breaker. */
-const PATIENT = { maxConcurrent: 256, maxQueued: 10_000, queueTimeoutSeconds: 600, headerTimeoutSeconds: 600 };
+const GENEROUS_LIMITS = { maxConcurrent: 256, maxQueued: 10_000, queueTimeoutSeconds: 600, headerTimeoutSeconds: 600 };
 
 /** More than the system buffers for a client that reads nothing. */
 const UNFINISHED = Buffer.alloc(8 * MiB);
@@ -67,9 +67,9 @@ export async function startIsolate(shards: number): Promise<Isolate> {
   const script = fileURLToPath(new URL("./full.worker.ts", import.meta.url));
   const config = {
     origins: {
-      site: { url: origin.url, shield: "weur", ...PATIENT },
+      site: { url: origin.url, shield: "weur", ...GENEROUS_LIMITS },
       // Requests that get no response must not take the places of these.
-      bodies: { url: origin.url, shield: "weur", ...PATIENT },
+      bodies: { url: origin.url, shield: "weur", ...GENEROUS_LIMITS },
     },
     regions: { weur: { shards } },
     // Copies would depend on how fast the requests are; `/fill` makes them.

@@ -3,12 +3,12 @@
 // and clears the record; `/overload/NAME`, `/hold/NAME` and `/relieve/NAME`.
 
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
-import { bePatient } from "../../../edge/local/patience.ts";
+import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";
 import edge, { Hub as RealHub, Shard as RealShard } from "../../../edge/worker.ts";
 
 export { Meter } from "../../../edge/worker.ts";
 
-bePatient();
+liftTimeouts();
 
 let requests: string[] = [];
 const overloaded = new Set<string>();

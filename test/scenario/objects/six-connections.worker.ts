@@ -3,12 +3,12 @@
 // how many responses each shard has got from its hub.
 
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
-import { bePatient } from "../../../edge/local/patience.ts";
+import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";
 import edge, { Shard as RealShard } from "../../../edge/worker.ts";
 
 export { Hub, Meter } from "../../../edge/worker.ts";
 
-bePatient();
+liftTimeouts();
 
 const leases: Record<string, number> = {};
 

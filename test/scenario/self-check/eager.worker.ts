@@ -2,7 +2,7 @@
 
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
-export * from "../../../edge/local/patient.worker.ts";
-export { default } from "../../../edge/local/patient.worker.ts";
+export * from "../../../edge/local/no-timeouts.worker.ts";
+export { default } from "../../../edge/local/no-timeouts.worker.ts";
 
 Object.assign(EDGE_LIMITS, { originCheckMillis: 0, originCheckHits: 0 });

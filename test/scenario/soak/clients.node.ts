@@ -10,7 +10,7 @@ import type { Book, Purge } from "./book.ts";
 import { HOT, PAGES, type Page, versionIn } from "./pages.ts";
 
 /** A client's timeout: long, but finite, because a lost request must not end the client's load. */
-const PATIENCE_MILLIS = 15_000;
+const TIMEOUT_MILLIS = 15_000;
 
 export interface Load {
   /** The number of requests; and of those without a page, by what the client got instead. */
@@ -87,7 +87,7 @@ export class Clients implements Load {
       ...(range === undefined ? {} : { range }),
     };
     try {
-      const answer = await this.#cdn.visit(page.path, place, { headers, timeoutMillis: PATIENCE_MILLIS });
+      const answer = await this.#cdn.visit(page.path, place, { headers, timeoutMillis: TIMEOUT_MILLIS });
       const { status } = answer;
       const isPage = status === 200 || status === 206;
       if (!isPage) this.#count(`status ${status} ${/(?:"code":"|<code>)([\w-]+)/.exec(answer.text)?.[1] ?? ""}`.trim());

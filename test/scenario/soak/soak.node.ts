@@ -49,7 +49,7 @@ const REST_MILLIS = 150_000;
  * How long a purger waits for a purge before it continues with the next. The purge is still observed until it is
  * complete.
  */
-const PATIENCE_SECONDS = 6;
+const WAIT_SECONDS = 6;
 
 /** Runs a soak. Throws if there is no such mutant, or if the CDN does not start. */
 export async function soak(options: SoakOptions): Promise<SoakOutcome> {
@@ -101,7 +101,7 @@ async function run(options: SoakOptions, { cdn, site, book, chances }: World): P
   const chanceOf = (name: string): Chance => chances.of(name);
 
   clients.start(regions, options.clientsEach, chanceOf);
-  purger.start(regions, options.purgers, PATIENCE_SECONDS, chanceOf);
+  purger.start(regions, options.purgers, WAIT_SECONDS, chanceOf);
   const chance = chances.of("faults");
   while (!isOver()) {
     await pause(chance.between(2_000, 7_000), isOver);

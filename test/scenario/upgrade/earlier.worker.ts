@@ -3,7 +3,7 @@
 
 import { setAhead } from "../../../edge/local/local-clock.worker.ts";
 
-export * from "../../../edge/local/patient.worker.ts";
-export { default } from "../../../edge/local/patient.worker.ts";
+export * from "../../../edge/local/no-timeouts.worker.ts";
+export { default } from "../../../edge/local/no-timeouts.worker.ts";
 
 setAhead(JSON.parse("MILLIS_AHEAD"));

@@ -11,7 +11,7 @@ test.each([
   ["a long poll goes to the restarted region", {}, 0, 200],
   ["a POST is not sent twice", { method: "POST" }, 0, 502],
   ["an event stream does not delay the restart", { headers: { accept: "text/event-stream" } }, 600_000, 200],
-])("%s", async (_name, init, patience, status) => {
+])("%s", async (_name, init, timeoutMillis, status) => {
   const [barrier, before, after] = [new Barrier(), createServer(), createServer((_, response) => response.end())];
   let port = await openOn(before, 0);
   const choose = () => ({ targets: [{ host: "127.0.0.1", port, roundTrip: millis(0) }] });
@@ -19,7 +19,7 @@ test.each([
   onTestFinished(async () => void (await Promise.all([door, after].map(closeDoor))));
   const answer = fetch(`http://127.0.0.1:${await openOn(door, 0)}/`, init);
   await once(before, "request");
-  await barrier.close(patience);
+  await barrier.close(timeoutMillis);
   port = await openOn(after, 0);
   await closeDoor(before);
   barrier.open();

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { answersProbe, noteAnswer, untilCaughtUp } from "../../../../control-plane/local/door/sign-of-life.node.ts";
 
 /** Long enough that no probe times out. A probe fails here when its connection is closed. */
-const PATIENCE = 60_000;
+const TIMEOUT = 60_000;
 
 /** A target that handles each probe by the next of `steps`. */
 async function targetThat(...steps: ((response: ServerResponse, answerClient: () => void) => void)[]) {
@@ -26,7 +26,7 @@ const servesOthers = (response: ServerResponse, answerClient: () => void) => {
 };
 
 test("a target that responds to the probe is alive", async () => {
-  expect(await answersProbe(await targetThat(answers), PATIENCE)).toBe(true);
+  expect(await answersProbe(await targetThat(answers), TIMEOUT)).toBe(true);
 });
 
 test("a target that responds to nothing in time is not, even if it responded before", async () => {
@@ -36,11 +36,11 @@ test("a target that responds to nothing in time is not, even if it responded bef
 });
 
 test("a target that responds to clients instead of the probe is probed again", async () => {
-  expect(await answersProbe(await targetThat(servesOthers, servesOthers, answers), PATIENCE)).toBe(true);
+  expect(await answersProbe(await targetThat(servesOthers, servesOthers, answers), TIMEOUT)).toBe(true);
 });
 
 test("a target that was busy is given up once it stops responding to clients", async () => {
-  expect(await answersProbe(await targetThat(servesOthers, fails, answers), PATIENCE)).toBe(false);
+  expect(await answersProbe(await targetThat(servesOthers, fails, answers), TIMEOUT)).toBe(false);
 });
 
 test("a target has caught up only after a second probe, because the first may overtake requests", async () => {

@@ -15,7 +15,7 @@ import { Predictor } from "../../../../edge/sharing/predictor.ts";
 import { navigationFields } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
-const PATIENCE = millis(10_000);
+const TIMEOUT = millis(10_000);
 const SHARED = { confirm: undefined, flightKind: "shared-fill" } as const;
 
 function begin() {
@@ -46,7 +46,7 @@ function begin() {
       vector: {},
       client: { scheme: "http", host: "site.test" },
       requestId: "0".repeat(32),
-      budgetMillis: PATIENCE,
+      budgetMillis: TIMEOUT,
       visited: [],
     } as const;
     const request = { method: "GET", fields: Fields.from(Object.entries(fields)), context };
@@ -64,7 +64,7 @@ describe("a request", () => {
     expect([first.isLeader, second.isLeader]).toEqual([true, false]);
     expect(second.flight).toBe(first.flight);
     (await world.only()).answer(200, { "cache-control": "max-age=60" }, "body");
-    const results = await Promise.all([first, second].map((joined) => flights.wait(joined, PATIENCE)));
+    const results = await Promise.all([first, second].map((joined) => flights.wait(joined, TIMEOUT)));
     expect(results.map((result) => result?.kind)).toEqual(["kept", "kept"]);
   });
 
@@ -96,7 +96,7 @@ describe("a request", () => {
     expect(join(asked("/a")).isLeader).toBe(true);
     await world.settle();
     world.asked[0]?.answer(200, { "cache-control": "max-age=60" }, "old");
-    await flights.wait(first, PATIENCE);
+    await flights.wait(first, TIMEOUT);
     await world.settle();
     expect([...world.entries.of("shard:weur:0")]).toEqual([]);
   });
@@ -121,7 +121,7 @@ describe("a flight without a response header yet", () => {
     const joined = join(asked("/a"));
     const { request } = await world.only();
     const gone = new Cancellation();
-    const waiting = flights.wait(joined, PATIENCE, gone);
+    const waiting = flights.wait(joined, TIMEOUT, gone);
     gone.abort();
     expect(await waiting).toBeUndefined();
     await world.pass(ABANDONED_AFTER_MILLIS - 1);
@@ -136,7 +136,7 @@ describe("a flight without a response header yet", () => {
     const joined = join(asked("/a"));
     const { request } = await world.only();
     const gone = new Cancellation();
-    const waiting = flights.wait(joined, PATIENCE, gone);
+    const waiting = flights.wait(joined, TIMEOUT, gone);
     gone.abort();
     await waiting;
     expect(join(asked("/a")).isLeader).toBe(false);
@@ -158,7 +158,7 @@ test("fails if the next tier rejects against its contract, and cannot be joined 
   const { world, flights, asked, join } = begin();
   const joined = join(asked("/a"));
   (await world.only()).break();
-  expect(await flights.wait(joined, PATIENCE)).toMatchObject({ kind: "failed", failure: { code: "fill-broken" } });
+  expect(await flights.wait(joined, TIMEOUT)).toMatchObject({ kind: "failed", failure: { code: "fill-broken" } });
   await world.settle();
   expect(flights.size).toBe(0);
 });

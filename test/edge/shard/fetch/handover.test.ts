@@ -41,22 +41,22 @@ test.each<[string, Asked, number]>([
   ["a HEAD", { method: "HEAD" }, 200],
   ["a fill with credentials", { context: { fill: undefined } }, 200],
   ["a refresh", { visitors: 0, takesSlot: false }, 200],
-])("the wait for a connection to the shield: %s", (_, asked, patience) => {
-  expect(urgencyToShield(requestOf(asked))?.().patience).toBe(patience);
+])("the wait for a connection to the shield: %s", (_, asked, timeout) => {
+  expect(urgencyToShield(requestOf(asked))?.().queueTimeout).toBe(timeout);
 });
 
 /** A scout's timeout at the shield, if the origin's last response has come `movedAfter` milliseconds after it. */
-function patienceOf(asked: Asked, movedAfter: number): number | undefined {
+function timeoutOf(asked: Asked, movedAfter: number): number | undefined {
   let now = 1_000;
   const queue = new OriginQueue("enam", () => epochMillis(now));
   const urgency = queue.urgencyOf(requestOf({ purpose: "own", ...asked }));
   now += movedAfter;
   queue.moved();
-  return urgency?.().patience;
+  return urgency?.().queueTimeout;
 }
 
 test("a far visitor's file waits briefly on a stalled queue, and at most two round trips on one that moves", () => {
-  const [stalled = 0, moving, endless] = [0, 100, 60_000].map((movedAfter) => patienceOf({}, movedAfter));
+  const [stalled = 0, moving, endless] = [0, 100, 60_000].map((movedAfter) => timeoutOf({}, movedAfter));
   expect(stalled).toBeGreaterThan(50);
   expect(stalled).toBeLessThan(100);
   expect(moving).toBe(stalled + 100);
@@ -65,8 +65,8 @@ test("a far visitor's file waits briefly on a stalled queue, and at most two rou
 });
 
 test("a near visitor's file hardly waits, but a fill keeps its usual timeout", () => {
-  expect(patienceOf({ context: { colo: "IAD" } }, 60_000)).toBeLessThan(20);
-  expect(patienceOf({ context: { colo: "IAD" }, purpose: "fill" }, 60_000)).toBe(200);
+  expect(timeoutOf({ context: { colo: "IAD" } }, 60_000)).toBeLessThan(20);
+  expect(timeoutOf({ context: { colo: "IAD" }, purpose: "fill" }, 60_000)).toBe(200);
 });
 
 test.each<[string, Asked]>([
@@ -74,7 +74,7 @@ test.each<[string, Asked]>([
   ["a file from an edge of an earlier release", { context: { colo: undefined } }],
   ["a file from an unknown data centre", { context: { colo: "???" } }],
 ])("the scout for %s leaves the shield at once", (_, asked) => {
-  expect(patienceOf(asked, 100)).toBe(0);
+  expect(timeoutOf(asked, 100)).toBe(0);
 });
 
 test("a shard fetches 64 files after their handovers, and then two a minute", () => {

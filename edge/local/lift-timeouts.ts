@@ -55,7 +55,7 @@ export function setWaits(waits: Waits): void {
 }
 
 /** For tests that are not about time: waits without a limit for other nodes, and for handshakes and downloads too. */
-export function bePatient(): void {
+export function liftTimeouts(): void {
   setWaits("endless");
   Object.assign(EDGE_LIMITS, {
     handshakeAttemptMillis: ENDLESS_MILLIS,

@@ -8,13 +8,13 @@ import { WorkerPorts } from "../serve/ports.worker.ts";
 import { Flights } from "../shard/fetch/flights.ts";
 import { allowance } from "../shard/isolate.worker.ts";
 import { advanceClock } from "./advanced-clock.worker.ts";
+import { liftTimeouts } from "./lift-timeouts.ts";
 import { Control as LocalControl } from "./local.worker.ts";
-import { bePatient } from "./patience.ts";
 
 export { Hub, Meter, Shard } from "./advanced-clock.worker.ts";
 export { default, Internal } from "./local.worker.ts";
 
-bePatient();
+liftTimeouts();
 allowance.lift();
 // These comparisons come at random times, and would spoil a test's count of origin requests.
 Object.assign(EDGE_LIMITS, { originCheckMillis: Number.POSITIVE_INFINITY });

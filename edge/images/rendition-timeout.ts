@@ -31,7 +31,7 @@ export class RenditionWaits {
   ): Promise<TierResponse | undefined> {
     const { now, after } = this.#clock;
     const isFirst = !this.#dueAt.has(key);
-    const dueAt = this.#dueAt.get(key) ?? now() + IMAGE_LIMITS.patienceMillis;
+    const dueAt = this.#dueAt.get(key) ?? now() + IMAGE_LIMITS.renditionTimeoutMillis;
     this.#dueAt.set(key, dueAt);
     const signal = new Cancellation();
     const answering = answer(signal).finally(() => isFirst && this.#dueAt.delete(key));
