@@ -4,8 +4,8 @@
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { targetsOf } from "../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
-import { targetsOf } from "../../edge/http/terms.ts";
 import { hasUnsharedName } from "../../edge/http/unshared-paths.ts";
 import { roleOf } from "../../edge/request/cookies.ts";
 import { fieldsOf, htmlOf, type SeenResponse } from "./response.ts";

@@ -8,7 +8,7 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { readContentRange } from "../http/range.ts";
 import { decideStore } from "../http/store.ts";
-import { policyOf } from "../http/terms.ts";
+import { policyOf } from "../http/stored-response.ts";
 import { varyOf } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { CAMPAIGN_PARAMETERS, cacheKey } from "../request/cache-key.ts";
@@ -84,13 +84,13 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   if (lacksStrongTag(miss)) return missed("too-large");
   // A fill that has set a cookie is shared only if its body equals a visitor's (edge/sharing/agreement.ts).
   if (miss.isUnsteady && fillCookies.length > 0) return missed("set-cookie");
-  const stored = { ...head, fields, terms: decision.terms };
+  const stored = { ...head, fields, freshness: decision.freshness };
   const objection = objectionTo(stored, visitor, policy);
   if (objection !== undefined) return missed(objection);
   const vary = varyOf(fields);
   if (vary.kind === "fields" && unlistedIn(route, vary.names, request).length > 0) return missed("vary-withheld");
 
-  const { alwaysRevalidate, freshFor, staleWhileRevalidateFor } = decision.terms;
+  const { alwaysRevalidate, freshFor, staleWhileRevalidateFor } = decision.freshness;
   const usableFor = millis(alwaysRevalidate ? 0 : freshFor + staleWhileRevalidateFor);
   if (usableFor === 0 || (cause === "stale" && usableFor < SHORT_LIFE_MILLIS)) return missed("stale");
   // A response that depends on a header which fills lack would be refused, or be the wrong one.

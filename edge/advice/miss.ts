@@ -11,7 +11,7 @@ import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
 import { hasNonce } from "../http/nonce.ts";
-import { targetsOf } from "../http/terms.ts";
+import { targetsOf } from "../http/stored-response.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
 import { cacheKey } from "../request/cache-key.ts";
 import { commonRoleOf, cookiesOf, isNoLogin, withoutPlatformCookies } from "../request/cookies.ts";

@@ -8,7 +8,7 @@ import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { scopeHash, scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";
 import type { Fields } from "../http/fields.ts";
-import type { StoredResponse } from "../http/terms.ts";
+import type { StoredResponse } from "../http/stored-response.ts";
 import { variantKey } from "../http/vary.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { hasGraphqlQuery } from "../request/graphql-url.ts";
@@ -53,7 +53,7 @@ export function mayUseCopies({ handling, route }: Admitted): boolean {
 export function copyOf(
   { url, forwardPath }: Pick<CacheKey, "url" | "forwardPath">,
   { status, fields, body, segments }: Pick<StoredResponse, "status" | "fields"> & Pick<Copy, "body" | "segments">,
-  { id, vary, terms, stamp, cleared }: CopyGrant,
+  { id, vary, terms: freshness, stamp, cleared }: CopyGrant,
   storedAt: EpochMillis,
 ): Copy {
   const target = purgeTarget(url, purgeTagsOf(url, { status, fields }));
@@ -62,7 +62,7 @@ export function copyOf(
   const own = withTarget(url, forwardPath);
   if (hasGraphqlQuery(own)) scopes.push(scopeHash("url", wholeDataUrl(purgeSpelling(own))));
   const judged = { target, scopes, seen: stamp.vector, changes: stamp.changes };
-  const response = { status, fields, terms };
+  const response = { status, fields, freshness };
   return {
     kind: "entry",
     id,

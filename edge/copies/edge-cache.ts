@@ -15,7 +15,7 @@ import { sourceOf } from "../body/body-parts.ts";
 import { NO_BODY } from "../body/source.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import { decideReuse } from "../http/reuse.ts";
-import { policyOf, ttlOf } from "../http/terms.ts";
+import { policyOf, ttlOf } from "../http/stored-response.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { isUnvetted } from "../sharing/recipient.ts";
 import { isOwnPage, suits, unclearedTraits } from "../sharing/suitability.ts";
@@ -69,7 +69,7 @@ export class EdgeCache {
       tallyOf && {
         evicted: (region, copy) => {
           if (this.leases.of(region as RegionId).isInvalidated(copy)) return;
-          const freshness = ttlOf(copy.response.terms, now()) > 0 ? "fresh" : "expired";
+          const freshness = ttlOf(copy.response.freshness, now()) > 0 ? "fresh" : "expired";
           tallyOf(region as RegionId).count(CACHE_METRICS.edge.evictions, { freshness });
         },
         refused: (region) => tallyOf(region as RegionId).count(CACHE_METRICS.edge.refusals, {}),
@@ -115,21 +115,21 @@ export class EdgeCache {
     const now = this.#now();
     // mutant: copies-without-clearance
     if (unclearedTraits(copy.response, request.visitor, copy.cleared, now).length > 0) return undefined;
-    const { terms } = copy.response;
+    const { freshness } = copy.response;
     const details = { key: route.showKey ? key : undefined, detail: from === "store" ? from : undefined };
     const facts: ResponseFacts = {
       v: 1,
       answered: { outcome: "hit", by: "edge" },
-      cacheStatus: [cacheStatusMember("meridian-edge", { kind: "hit", ttl: ttlOf(terms, now), ...details })],
+      cacheStatus: [cacheStatusMember("meridian-edge", { kind: "hit", ttl: ttlOf(freshness, now), ...details })],
       seen: copy.seen,
-      bornAt: terms.bornAt,
+      bornAt: freshness.bornAt,
       vector,
       timings: {},
     };
     const content = this.#contentOf(copy, request, ports);
     const answer = { ...content, kind: "answer", facts, requestAt: now, responseAt: now, timings: {} } as const;
     if (copy.segments === undefined || !("segmentsName" in content)) return answer;
-    const head = { segments: copy.segments, details: { ttl: ttlOf(terms, now) } };
+    const head = { segments: copy.segments, details: { ttl: ttlOf(freshness, now) } };
     const mayRelease = (): boolean => lease.newsFor(route) !== undefined && lease.isAlive(copy);
     return { ...answer, facts: { ...facts, head }, mayRelease };
   }

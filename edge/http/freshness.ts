@@ -23,9 +23,9 @@ import { isWeak } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 import { hasNonce } from "./nonce.ts";
+import { ageField, type Policy } from "./stored-response.ts";
 import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
-import { ageField, type Policy } from "./terms.ts";
 import { hasUnsharedName, hasUnsharedQuery } from "./unshared-paths.ts";
 
 /** The longest guess from `Last-Modified`. A file's age does not say when it is replaced, as by a maintenance page. */

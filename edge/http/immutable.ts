@@ -5,7 +5,7 @@
 // must not survive the deployment that brings the file.
 
 import { listsDirective } from "./cache-control.ts";
-import type { StoredResponse } from "./terms.ts";
+import type { StoredResponse } from "./stored-response.ts";
 
 type Head = Pick<StoredResponse, "status" | "fields">;
 

@@ -6,7 +6,7 @@
 
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
 import { type DatedResponse, hasPageLifetime } from "./freshness.ts";
-import type { Policy } from "./terms.ts";
+import type { Policy } from "./stored-response.ts";
 
 /** Marks a whole page that was read, and may be shared. */
 export const READ_MARK = `${INTERNAL_PREFIX}read`;

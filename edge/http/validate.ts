@@ -11,7 +11,7 @@ import { Fields } from "./fields.ts";
 import { withoutHopByHop, withoutInternal } from "./forwardable.ts";
 import { parseHttpDate } from "./http-date.ts";
 import { isNoncePolicy } from "./nonce.ts";
-import type { Policy, StoredResponse } from "./terms.ts";
+import type { Policy, StoredResponse } from "./stored-response.ts";
 
 type Validated = Pick<StoredResponse, "status" | "fields">;
 
@@ -101,7 +101,7 @@ export function evaluateConditions(
   const ifNoneMatch = request.get("if-none-match");
   if (ifNoneMatch !== undefined) return matches(ifNoneMatch, tag, equalsWeakly) ? "not-modified" : "proceed";
   const ifModifiedSince = parseHttpDate(request.get("if-modified-since"));
-  if (ifModifiedSince === undefined || stored.terms?.ignoresDates) return "proceed";
+  if (ifModifiedSince === undefined || stored.freshness?.ignoresDates) return "proceed";
   // Without Last-Modified, Date is used instead (RFC 9111 section 4.3.2).
   const modifiedAt = parseHttpDate(stored.fields.get("last-modified") ?? stored.fields.get("date"));
   return modifiedAt !== undefined && modifiedAt <= ifModifiedSince ? "not-modified" : "proceed";

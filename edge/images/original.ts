@@ -5,7 +5,7 @@ import type { Route } from "../../config/schema/schema.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { Fields } from "../http/fields.ts";
 import { decideStore } from "../http/store.ts";
-import type { Policy, StoredResponse } from "../http/terms.ts";
+import type { Policy, StoredResponse } from "../http/stored-response.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { hasWidth, JPEG, typeByName } from "../request/image-url.ts";
 import { GUEST_COOKIES_FIELD } from "../sharing/guest-cookies.ts";
@@ -32,8 +32,9 @@ interface Wanted {
 export function objectionTo(original: Original, { url, route, policy, rendition }: Wanted): Objection | undefined {
   const { status, fields, facts, body } = original;
   if (status !== 200) return "status";
-  const terms = termsOf(original, policy);
-  const isShared = terms && isForBrowsers({ status, fields, terms }, visitorOf(new Fields(), { url }, route), policy);
+  const freshness = freshnessOf(original, policy);
+  const isShared =
+    freshness && isForBrowsers({ status, fields, freshness }, visitorOf(new Fields(), { url }, route), policy);
   if (!isShared || facts?.isUnconfirmed || fields.has(GUEST_COOKIES_FIELD)) return "private";
   if (/\bno-transform\b/i.test(fields.get("cache-control") ?? "")) return "no-transform";
   const type = imageTypeOf(fields, url);
@@ -54,8 +55,8 @@ export function imageTypeOf(fields: Fields, url: string): string {
 }
 
 /** The freshness with which a fill's response with this head is stored; undefined if it is not stored. */
-export function termsOf(answer: Original, policy: Policy): StoredResponse["terms"] | undefined {
+export function freshnessOf(answer: Original, policy: Policy): StoredResponse["freshness"] | undefined {
   const response = { ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt };
   const decision = decideStore({ method: "GET", fields: new Fields() }, response, policy);
-  return decision.kind === "store" ? decision.terms : undefined;
+  return decision.kind === "store" ? decision.freshness : undefined;
 }

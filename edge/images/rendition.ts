@@ -11,9 +11,9 @@ import { type Body, discard, NO_BODY } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { withoutInternal } from "../http/forwardable.ts";
 import { isOriginError } from "../http/store.ts";
+import { type Policy, policyOf } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
 import { OWN_TARGETED_FIELD } from "../http/targeted.ts";
-import { type Policy, policyOf } from "../http/terms.ts";
 import { notModifiedFields, versionOf, withoutOwnFields } from "../http/validate.ts";
 import { IMAGE_FIELD } from "../request/image-url.ts";
 import { withBodies } from "../segments/manifest.ts";
@@ -23,7 +23,7 @@ import type { BehindResponse, RequestContext, ResponseFacts } from "../tier/wire
 import { rankOf } from "../upstream/demand.ts";
 import { IMAGE_FILL } from "./image-request.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
-import { imageTypeOf, type Objection, objectionTo, termsOf } from "./original.ts";
+import { freshnessOf, imageTypeOf, type Objection, objectionTo } from "./original.ts";
 import { approachTo, NEEDS_SCOUT, type OriginalStatus } from "./original-status.ts";
 import { varyByAccept } from "./stand-in.ts";
 import type { Transform, Transformer, Untransformed } from "./transformer.ts";
@@ -161,12 +161,12 @@ function inheritedFields(
   const tagWith = (more: string) => fields.set("etag", `W/"${shortHash(`${version} ${rendition} ${more}`)}"`);
   tagWith("");
   const typed = Fields.from([...fields, ["content-type", type]]);
-  const terms = termsOf(original, policy);
-  if (terms === undefined || terms.freshFor === termsOf({ ...original, fields: typed }, policy)?.freshFor)
+  const freshness = freshnessOf(original, policy);
+  if (freshness === undefined || freshness.freshFor === freshnessOf({ ...original, fields: typed }, policy)?.freshFor)
     return fields;
   // The route gives files a lifetime, and only the original's strong tag has shown that this is one.
-  const lifetime = `max-age=${Math.floor(toSeconds(terms.freshFor))}`;
-  fields.set(OWN_TARGETED_FIELD, terms.mustRevalidate ? `${lifetime}, must-revalidate` : lifetime);
+  const lifetime = `max-age=${Math.floor(toSeconds(freshness.freshFor))}`;
+  fields.set(OWN_TARGETED_FIELD, freshness.mustRevalidate ? `${lifetime}, must-revalidate` : lifetime);
   // A 304 cannot remove that header, so it must not confirm this rendition once the origin sends a lifetime.
   tagWith("lifetime");
   return fields;

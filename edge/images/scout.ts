@@ -9,7 +9,7 @@
 
 import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import { discard } from "../body/source.ts";
-import { policyOf } from "../http/terms.ts";
+import { policyOf } from "../http/stored-response.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
 import { IMAGE_FIELD, renditionIn } from "../request/image-url.ts";

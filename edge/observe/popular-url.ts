@@ -16,7 +16,7 @@ import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { isStaticFile, mayBeLink } from "../http/freshness.ts";
 import { isImmutable } from "../http/immutable.ts";
-import { policyOf } from "../http/terms.ts";
+import { policyOf } from "../http/stored-response.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { originalUrl, widthIn } from "../request/image-url.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";

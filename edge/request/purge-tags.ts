@@ -2,8 +2,8 @@
 // An editor's save purges these (edits.ts), so images, scripts and downloads stay cached.
 
 import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
+import type { StoredResponse } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
-import type { StoredResponse } from "../http/terms.ts";
 import { holdsFile, namesFile } from "./static-files.ts";
 
 /** Text that programs render, such as a calendar or a page's source. */

@@ -8,7 +8,7 @@
 import type { FallbackCause } from "../../config/runtime/explain/causes.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { onlyIfCached } from "../http/reuse.ts";
-import { policyOf } from "../http/terms.ts";
+import { policyOf } from "../http/stored-response.ts";
 import { REGION_FAILURES } from "../regions/region-failures.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { FAILURES, ORIGIN_FAILURES, SHIELD_FAILURES } from "../tier/failures.ts";

@@ -6,7 +6,7 @@ import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/ru
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
-import { policyOf, type StoredResponse } from "../http/terms.ts";
+import { policyOf, type StoredResponse } from "../http/stored-response.ts";
 import { ownNames, varyOf } from "../http/vary.ts";
 import type { Admitted } from "../request/admit.ts";
 import { shareabilityOf } from "../sharing/suitability.ts";

@@ -10,8 +10,8 @@ import type { Config } from "../../config/schema/schema.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
 import type { CopyList } from "../changes/copy-list.ts";
 import { Fields } from "../http/fields.ts";
+import { ageAt, ttlOf } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
-import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import { reasonIn } from "../images/stand-in.ts";
 import { keyOf, routeOfRequest } from "../request/cache-key.ts";
@@ -84,7 +84,7 @@ export function inspect(
   const matches = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, fields) === variant;
   const stored = candidates.map((candidate): StoredVariant => {
     const { response, body, segments, target, seen } = candidate.entry;
-    const { status, terms } = response;
+    const { status, freshness } = response;
     const length = segments?.total ?? body?.byteLength ?? response.fields.get("content-length");
     return {
       tiers: candidate.tiers,
@@ -94,8 +94,8 @@ export function inspect(
       selectedBy: selectedBy(candidate.variant),
       status,
       bytes: length === undefined ? undefined : Number(length),
-      ageSeconds: Math.floor(toSeconds(ageAt(now(), terms.bornAt))),
-      freshSeconds: Math.floor(toSeconds(ttlOf(terms, now()))),
+      ageSeconds: Math.floor(toSeconds(ageAt(now(), freshness.bornAt))),
+      freshSeconds: Math.floor(toSeconds(ttlOf(freshness, now()))),
       tags: tagsOf(response.fields),
       purges: matchingPurges(knowledge.purges, canonicalUrls, target, seen),
     };
@@ -164,7 +164,7 @@ function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Looku
     case "revalidate":
       if (judge.trust(shardRequest) === "ask") return "unproven";
       if (reuse.reason === "purged-soft") return "soft-purged";
-      return reuse.reason === "request" || entry.response.terms.alwaysRevalidate ? "insisted" : "expired";
+      return reuse.reason === "request" || entry.response.freshness.alwaysRevalidate ? "insisted" : "expired";
   }
 }
 

@@ -8,7 +8,7 @@ import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { hasPageLifetime } from "../http/freshness.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
-import { ttlOf } from "../http/terms.ts";
+import { ttlOf } from "../http/stored-response.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
 import { decide, mayStandBy, type SharingDecision } from "../sharing/decide.ts";
 import type { Known } from "../sharing/known.ts";
@@ -265,16 +265,16 @@ function isExpiredPage(
   // The shard would store the page as one that has survived the purge.
   // mutant: soft-purged-from-the-shield
   if (verdict !== "alive") return false;
-  const { terms } = response;
-  const ttl = ttlOf(terms, now);
-  if (!policy.pageStaleSeconds || ttl > 0 || -ttl >= terms.staleWhileRevalidateFor) return false;
-  return hasPageLifetime({ ...response, bornAt: terms.bornAt }, policy, url);
+  const { freshness } = response;
+  const ttl = ttlOf(freshness, now);
+  if (!policy.pageStaleSeconds || ttl > 0 || -ttl >= freshness.staleWhileRevalidateFor) return false;
+  return hasPageLifetime({ ...response, bornAt: freshness.bornAt }, policy, url);
 }
 
 /** Marks a found entry as usable only after an error. */
 function usableOnError(found: Found & { readonly kind: "entry" }): Found {
   if (found.reuse.kind === "revalidate" || found.reuse.kind === "unusable") return found;
-  const { bornAt, freshFor, staleWhileRevalidateFor, staleIfErrorFor } = found.entry.response.terms;
+  const { bornAt, freshFor, staleWhileRevalidateFor, staleIfErrorFor } = found.entry.response.freshness;
   const usableOnErrorUntil = epochMillis(bornAt + freshFor + Math.max(staleWhileRevalidateFor, staleIfErrorFor));
   return { ...found, reuse: { kind: "revalidate", reason: "stale", usableOnErrorUntil } };
 }

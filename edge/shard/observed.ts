@@ -5,7 +5,7 @@ import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { RecentResponses, type TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/runtime/units.ts";
-import { ageAt } from "../http/terms.ts";
+import { ageAt } from "../http/stored-response.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 

@@ -15,7 +15,7 @@ import type { Fields } from "../http/fields.ts";
 import { hasExplicitLifetime } from "../http/freshness.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { decideStore } from "../http/store.ts";
-import { policyOf } from "../http/terms.ts";
+import { policyOf } from "../http/stored-response.ts";
 import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
@@ -126,7 +126,7 @@ function cookieStatusBy(
   const policy = policyOf(site.route, site.config.maxRetentionSeconds);
   const page = { status, fields: fields.only((name) => name !== "set-cookie"), bornAt: now, receivedAt: now };
   const decision = decideStore({ method: "GET", fields, personal: false }, page, policy);
-  const isCacheable = decision.kind === "store" && decision.terms.freshFor > 0 && hasExplicitLifetime(page, policy);
+  const isCacheable = decision.kind === "store" && decision.freshness.freshFor > 0 && hasExplicitLifetime(page, policy);
   return status === 200 && isCacheable ? "guest" : "hidden";
 }
 

@@ -9,9 +9,9 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { isStaticFile, lifetimeOf, predatesRequest } from "../http/freshness.ts";
 import { isOriginError, type StoreResponse } from "../http/store.ts";
+import type { Policy } from "../http/stored-response.ts";
 import { streamPartOf } from "../http/stream-parts.ts";
 import { selectDirectives } from "../http/targeted.ts";
-import type { Policy } from "../http/terms.ts";
 import { wholeStatus } from "./outline.ts";
 
 /** A fill that begins this soon after another should bring the same version. Edits are further apart. */

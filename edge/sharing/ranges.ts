@@ -6,8 +6,8 @@ import { KiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { membersOf } from "../http/list.ts";
 import { readContentRange } from "../http/range.ts";
+import type { Freshness, StoredResponse } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
-import type { StoredResponse, Terms } from "../http/terms.ts";
 import { canBeConfirmed } from "../http/validate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
@@ -36,12 +36,12 @@ export function tagOfSegments(fields: Fields, tags: readonly string[]): string |
 }
 
 /** Whether a response can ever be served without waiting for the origin. */
-export const hasLifetime = ({ alwaysRevalidate, freshFor, staleWhileRevalidateFor }: Terms): boolean =>
+export const hasLifetime = ({ alwaysRevalidate, freshFor, staleWhileRevalidateFor }: Freshness): boolean =>
   !alwaysRevalidate && freshFor + staleWhileRevalidateFor > 0;
 
 /** Whether a stored response spares the origin any bytes. Otherwise it is stored only for an outage. */
 export const isReusable = (response: StoredResponse): boolean =>
-  hasLifetime(response.terms) || canBeConfirmed(response);
+  hasLifetime(response.freshness) || canBeConfirmed(response);
 
 /**
  * Why the rest of a file is not worth fetching, according to the headers of a cacheable 206; undefined if it may be.

@@ -6,7 +6,7 @@
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { isOutage } from "../http/store.ts";
-import type { StoredResponse } from "../http/terms.ts";
+import type { StoredResponse } from "../http/stored-response.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
 import { guestCookiesOf, missesCookies } from "./guest-cookies.ts";

@@ -6,7 +6,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
-import { policyOf, type StoredResponse } from "../http/terms.ts";
+import { policyOf, type StoredResponse } from "../http/stored-response.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { contextOf } from "../request/context.ts";

@@ -6,8 +6,8 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Fields } from "../http/fields.ts";
 import { hasRenderedTag } from "../http/freshness.ts";
 import { allowsOthers, decideStore, isListedError, isOriginError, type StoreResponse } from "../http/store.ts";
+import type { Policy, StoredResponse } from "../http/stored-response.ts";
 import { selectDirectives } from "../http/targeted.ts";
-import type { Policy, StoredResponse } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
 import { holdsFile } from "../request/static-files.ts";
@@ -122,7 +122,7 @@ function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, pol
     const isOfGuests = reason === "set-cookie" && missesCookies(visitor, unless);
     return isOfGuests ? { kind: "private", reason, unless } : { kind: "private", reason };
   }
-  const stored = { ...response, terms: decision.terms };
+  const stored = { ...response, freshness: decision.freshness };
   // `Vary: Meridian-Country` does not make the URL private here. request/withheld.ts handles it, and counts its cost.
   const clientFields = visitor.isForwarded ? visitor.clientFields : [];
   const reason =
@@ -139,8 +139,8 @@ export const isForBrowsers = (response: StoredResponse, visitor: VisitorFacts, p
  * RFC 9111 lets a cache store a page that has only a validator. But servers add an entity tag to every personal page,
  * so a page is shared only if it has a lifetime or a stale window, or is a public file on the origin's disk.
  */
-function isMeantForCaches({ fields, terms }: StoredResponse, policy: Policy): boolean {
-  if (hasLifetime(terms)) return true;
+function isMeantForCaches({ fields, freshness }: StoredResponse, policy: Policy): boolean {
+  if (hasLifetime(freshness)) return true;
   const { directives } = selectDirectives(fields, policy.targets);
   return directives.staleIfError !== undefined || (directives.public && fields.has("last-modified"));
 }

@@ -3,7 +3,7 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Verdict } from "../../control-plane/purge/purge-set.ts";
-import { ttlOf } from "../http/terms.ts";
+import { ttlOf } from "../http/stored-response.ts";
 import type { Entry } from "./entry.ts";
 
 export interface EvictionCounts {
@@ -24,6 +24,6 @@ export const noEvictions = (): EvictionCounts => ({ fresh: 0, expired: 0, purged
 export function countVictim(counts: EvictionCounts, victim: Entry, verdict: Verdict, now: EpochMillis): void {
   // A segment has no TTL of its own, and outlasts each revalidation of its file.
   const isSegment = victim.objectBytes !== undefined;
-  const isFresh = isSegment || (verdict === "alive" && ttlOf(victim.response.terms, now) > 0);
+  const isFresh = isSegment || (verdict === "alive" && ttlOf(victim.response.freshness, now) > 0);
   counts[verdict === "hard" ? "purged" : isFresh ? "fresh" : "expired"] += 1;
 }

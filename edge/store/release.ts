@@ -11,7 +11,7 @@ import { cacheStatusMember, type Outcome } from "../http/cache-status.ts";
 import { Fields } from "../http/fields.ts";
 import { problem } from "../http/problem.ts";
 import { selectRange } from "../http/range.ts";
-import type { StoredResponse } from "../http/terms.ts";
+import type { StoredResponse } from "../http/stored-response.ts";
 import { evaluateConditions, notModifiedFields } from "../http/validate.ts";
 import { isCausedByClient } from "../tier/failures.ts";
 import type { TierRequest, TierResponse, UpstreamFailure } from "../tier/tier.ts";
@@ -89,7 +89,7 @@ function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseFacts | unde
 export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseFacts): TierResponse {
   const { method, fields, context } = request;
   const stored = entry.response;
-  const facts = factsOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.terms.bornAt });
+  const facts = factsOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.freshness.bornAt });
   return { ...answerFrom({ method, fields, requestId: context.requestId }, stored, body), facts };
 }
 

@@ -3,8 +3,8 @@
 // After a handover, the edge contacts the server whose slot the shard has lent.
 
 import { parseHttpDate } from "../http/http-date.ts";
+import { policyOf, targetsOf } from "../http/stored-response.ts";
 import { selectDirectives } from "../http/targeted.ts";
-import { policyOf, targetsOf } from "../http/terms.ts";
 import type { Admitted } from "../request/admit.ts";
 import { shareabilityOf } from "../sharing/suitability.ts";
 import { asFill, visitorOf } from "../sharing/visitor.ts";

@@ -62,7 +62,7 @@ export function adviceHeading({ paths, pathCount, route, finding }: Advice): str
 }
 
 /** The gain and the risk, as sentences. */
-export const adviceTerms = (advice: Advice): readonly string[] => [
+export const gainAndRisk = (advice: Advice): readonly string[] => [
   gainOf(advice),
   ...(advice.price === undefined ? [] : [`Risk: ${advice.price}`]),
 ];
@@ -82,7 +82,7 @@ function gainOf({ kind, share, isUpperBound, preventsWrongPages, renewsPages }: 
 /** The lines below the heading. Lines to copy stand by themselves, indented. */
 export const adviceBody = (advice: Advice): readonly string[] => [
   ...advice.steps.flatMap(({ text, lines }) => [text, ...lines.map((line) => `  ${line}`)]),
-  ...adviceTerms(advice),
+  ...gainAndRisk(advice),
 ];
 
 /** All of it as lines, with an empty one between two pieces. */

@@ -5,7 +5,7 @@ import { Fragment, type JSX } from "preact";
 import {
   type Advice,
   adviceHeading,
-  adviceTerms,
+  gainAndRisk,
   type WithheldAdvice,
   withheldLine,
 } from "../../../config/runtime/explain/advice.ts";
@@ -24,7 +24,7 @@ export function adviceList(all: readonly Advice[]): JSX.Element {
               {lines.length > 0 && <code class="setting">{lines.join("\n")}</code>}
             </Fragment>
           ))}
-          {adviceTerms(advice).map((text) => (
+          {gainAndRisk(advice).map((text) => (
             <p key={text}>{prose(text)}</p>
           ))}
         </li>

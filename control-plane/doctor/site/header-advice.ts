@@ -2,8 +2,8 @@
 // requests that differ in one header. A header that the origin or the route already declares is never blamed.
 
 import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
+import { targetsOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
-import { targetsOf } from "../../../edge/http/terms.ts";
 import { fieldsOf, variesBy } from "../../site/response.ts";
 import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
 

@@ -3,8 +3,8 @@
 
 import { configSchema } from "../../../config/schema/schema.ts";
 import { lifetimeOf as cacheLifetimeOf } from "../../../edge/http/freshness.ts";
+import { policyOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
-import { policyOf } from "../../../edge/http/terms.ts";
 import { longTimeText, staysOldForLong } from "../../site/long-lifetimes.ts";
 import { fieldsOf, pathAndQuery, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";

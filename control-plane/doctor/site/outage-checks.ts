@@ -8,8 +8,8 @@ import { conflictsOfPageSeconds } from "../../../edge/advice/page-check.ts";
 import type { Directives } from "../../../edge/http/cache-control.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
+import { type Policy, policyOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
-import { type Policy, policyOf } from "../../../edge/http/terms.ts";
 import { routeForUrl } from "../../../edge/request/cache-key.ts";
 import { fieldsOf, htmlOf, type SeenResponse, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
@@ -41,7 +41,7 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
     return hasHits(observed) ? [failure(when, whyForbidden(directives), advice)] : [];
   }
   if (seconds > 0) return hasHits(observed) ? [ok(CHECK, `served in an outage for ${seconds} s after the TTL`)] : [];
-  const freshFor = decision.kind === "store" && !decision.terms.alwaysRevalidate ? decision.terms.freshFor : 0;
+  const freshFor = decision.kind === "store" && !decision.freshness.alwaysRevalidate ? decision.freshness.freshFor : 0;
   // Such a page is fresh for as long as it is stored.
   if (freshFor >= toMillis(policy.maxRetentionSeconds)) return [];
   if (freshFor > 0) return [withoutWindow(directives, policy, route.name)];
@@ -51,7 +51,7 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
     return [failure("at once", "the origin sends no-cache", "If guests may share the page, send a max-age instead")];
   // pageSeconds leaves out carts, pages with a nonce and the like, which are meant to need their origin.
   const advised = decisionOn(url, page, { ...policy, pageSeconds: asSeconds(1), forceStaleIfError: true });
-  if (advised.kind !== "store" || advised.terms.freshFor === 0) return [];
+  if (advised.kind !== "store" || advised.freshness.freshFor === 0) return [];
   const unread = conflictsOfPageSeconds(route.ttl).map((name) => `ttl.${name}`);
   const removal = unread.length > 0 ? `, and remove its ${unread.join(" and ")}` : "";
   const advice = `If guests may share the page, set ttl.pageSeconds and ${setting}${removal}`;
@@ -68,7 +68,7 @@ function decisionOn(url: URL, page: SeenResponse, policy: Policy): StoreDecision
 /** A page that is served while it is refreshed also outlasts a refresh that fails. */
 const staleSeconds = (decision: StoreDecision): number =>
   decision.kind === "store"
-    ? Math.max(decision.terms.staleIfErrorFor, decision.terms.staleWhileRevalidateFor) / 1000
+    ? Math.max(decision.freshness.staleIfErrorFor, decision.freshness.staleWhileRevalidateFor) / 1000
     : 0;
 
 const failure = (when: string, reason: string, advice: string): CheckResult =>

@@ -44,7 +44,7 @@ export function grantCopy(
   if (!fitsEdge(entry) || !copyList.grant(entry, now())) return undefined;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
-  return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp, cleared };
+  return { vary: store.varyOf(key) ?? [], terms: entry.response.freshness, id: idOf(entry), stamp, cleared };
 }
 
 /**
@@ -77,9 +77,9 @@ function idOf(entry: Entry): string {
   const known = ids.get(entry);
   if (known !== undefined) return known;
   const { response, seen, storedAt, body, segments } = entry;
-  const { status, fields, terms } = response;
+  const { status, fields, freshness } = response;
   const id = shortHash(
-    JSON.stringify([status, [...fields], terms, seen, storedAt, segments?.total ?? body?.byteLength]),
+    JSON.stringify([status, [...fields], freshness, seen, storedAt, segments?.total ?? body?.byteLength]),
   );
   ids.set(entry, id);
   return id;

@@ -9,7 +9,7 @@ import { type Body, NO_BODY } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { announcingEncodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
-import { ttlOf } from "../../http/terms.ts";
+import { ttlOf } from "../../http/stored-response.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { isDisagreement } from "../../sharing/reasons.ts";
 import { bodyOf, type Entry, isManifest } from "../../store/entry.ts";
@@ -130,7 +130,7 @@ export class Responder {
   ): TierResponse {
     const { request } = shardRequest;
     const from = result && { answer: result.answer, until: this.#judge.releasableUntil(shardRequest, result) };
-    const ttl = ttlOf(entry.response.terms, this.#ports.now());
+    const ttl = ttlOf(entry.response.freshness, this.#ports.now());
     const releasing = this.releasing(shardRequest, withDetails(outcome, shardRequest, ttl), from);
     const chosen = selectionFacts(this.#ports, shardRequest, result);
     const stamped = this.#judge.stamped(request, entry);

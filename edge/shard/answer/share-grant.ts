@@ -3,7 +3,7 @@
 // still checks each visitor's cookies. A client's own response never gets this permission.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import type { StoredResponse } from "../../http/terms.ts";
+import type { StoredResponse } from "../../http/stored-response.ts";
 import { guestCookiesOf } from "../../sharing/guest-cookies.ts";
 import { suits } from "../../sharing/suitability.ts";
 import type { TierResponse } from "../../tier/tier.ts";

@@ -10,8 +10,8 @@ import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { Fields } from "../../http/fields.ts";
 import { isImmutable } from "../../http/immutable.ts";
+import type { Freshness, Policy, StoredResponse } from "../../http/stored-response.ts";
 import { tagsOf } from "../../http/tags.ts";
-import type { Policy, StoredResponse, Terms } from "../../http/terms.ts";
 import { DROPPED_AT_FIELD } from "../../http/validate.ts";
 import type { ItemKey } from "../../store/entries.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
@@ -60,7 +60,7 @@ export interface RowHead extends RowKey {
   readonly response: {
     readonly status: number;
     readonly fields: readonly (readonly [string, string])[];
-    readonly terms: Terms;
+    readonly terms: Freshness;
     readonly seen: Vector;
     readonly storedAt: EpochMillis;
     readonly segments?: SegmentSet | undefined;
@@ -107,9 +107,9 @@ function versionOf(policy: Policy): string {
 /** An entry as a row, under the policy by which it was stored. */
 export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy: Policy): DiskCacheRow {
   const { response, body, seen, storedAt, segments, objectBytes } = entry;
-  const { status, fields, terms } = response;
+  const { status, fields, freshness } = response;
   const form = { segments, objectBytes };
-  const stored = { status, fields: [...fields], terms, seen, storedAt, ...form, policy: versionOf(policy) };
+  const stored = { status, fields: [...fields], terms: freshness, seen, storedAt, ...form, policy: versionOf(policy) };
   const head: RowHead = { v: 2, key, url, vary, variant, otherAddresses: policy.otherAddresses, response: stored };
   return { id: rowId({ key, url }, variant), head: JSON.stringify(head), body };
 }
@@ -129,8 +129,8 @@ export function parseHead(json: string): RowHead | undefined {
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
   rulesOf(before) === rulesOf(after) && before.fields.has(DROPPED_AT_FIELD) === after.fields.has(DROPPED_AT_FIELD);
 
-const rulesOf = ({ status, fields, terms }: StoredResponse): string =>
-  JSON.stringify([{ ...terms, bornAt: 0 }, fields.get("vary"), tagsOf(fields), isImmutable({ status, fields })]);
+const rulesOf = ({ status, fields, freshness }: StoredResponse): string =>
+  JSON.stringify([{ ...freshness, bornAt: 0 }, fields.get("vary"), tagsOf(fields), isImmutable({ status, fields })]);
 
 /** Whether a row's entry was stored under the route's present policy, and none of its origins has moved since. */
 export const isUsable = (head: RowHead, policy: Policy): boolean =>
@@ -151,11 +151,11 @@ export function entryOf(
   body: Uint8Array | undefined,
   target: PurgeTarget | undefined,
 ): Entry {
-  const { status, terms, seen, storedAt, segments, objectBytes } = response;
+  const { status, terms: freshness, seen, storedAt, segments, objectBytes } = response;
   const fields = Fields.from(response.fields);
   return {
     kind: "entry",
-    response: { status, fields, terms },
+    response: { status, fields, freshness },
     body,
     segments,
     objectBytes,

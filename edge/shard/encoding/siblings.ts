@@ -10,7 +10,7 @@ import { ACCEPTED_FORMS, type AcceptedForm, type Encoding } from "../../http/acc
 import { decodedFields, fieldsInEncoding, plainFacts } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { decideReuse } from "../../http/reuse.ts";
-import type { Policy } from "../../http/terms.ts";
+import type { Policy } from "../../http/stored-response.ts";
 import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import { mayAnswer } from "../../sharing/recipient.ts";
@@ -53,10 +53,10 @@ export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest):
   const names = ports.store.varyOf(wanted.key) ?? [];
   if (selecting.some((name) => sent.has(name) && !names.includes(name))) return undefined;
   const { response, seen, body } = sibling;
-  const { fields, terms } = response;
+  const { fields, freshness } = response;
   const now = ports.now();
   const answered = { outcome: "hit", by: wanted.request.context.tier } as const;
-  const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: terms.bornAt, validFor, timings: {} } as const;
+  const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: freshness.bornAt, validFor, timings: {} } as const;
   const answer = { kind: "answer", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, facts } as const;
   if (evaluateConditions(wanted.request.fields, response) === "not-modified") {
     const confirming = notModifiedFields(fields);

@@ -16,7 +16,7 @@ import { isWeak } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
 import { hasFile } from "../../http/immutable.ts";
 import { isOriginError } from "../../http/store.ts";
-import { ttlOf } from "../../http/terms.ts";
+import { ttlOf } from "../../http/stored-response.ts";
 import { DROPPED_AT_FIELD } from "../../http/validate.ts";
 import { fieldsOfVariant, ownNames, variantKey } from "../../http/vary.ts";
 import { compiled, hostOf } from "../../route/match-route.ts";
@@ -80,7 +80,15 @@ export async function fromDroppedFile(
   const seen = join(entry.seen, knowledge.purges.vector);
   const { timings } = missing;
   const answered = { outcome: "hit", by: request.context.tier } as const;
-  const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: response.terms.bornAt, validFor, timings } as const;
+  const facts = {
+    v: 1,
+    answered,
+    cacheStatus: [],
+    seen,
+    bornAt: response.freshness.bornAt,
+    validFor,
+    timings,
+  } as const;
   const times = { requestAt: now(), responseAt: now(), timings };
   const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, facts, ...times } as const;
   // Keep the file's variant, even if this fill has sent further headers.
@@ -113,8 +121,8 @@ function keptFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamAnswer): He
   });
 }
 
-const isFreshImmutable = ({ target, response: { terms } }: Entry, now: EpochMillis): boolean =>
-  target.isImmutable === true && !terms.alwaysRevalidate && ttlOf(terms, now) > 0;
+const isFreshImmutable = ({ target, response: { freshness } }: Entry, now: EpochMillis): boolean =>
+  target.isImmutable === true && !freshness.alwaysRevalidate && ttlOf(freshness, now) > 0;
 
 /** How long `pageSeconds` can serve a page of a fetch's host, on any route. */
 function pagesServedFor({ config }: FetchPorts, { url }: Fetch): Millis {

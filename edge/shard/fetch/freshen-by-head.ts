@@ -7,7 +7,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { lacksReading } from "../../http/page-marks.ts";
 import { decideStore } from "../../http/store.ts";
-import { ageAt } from "../../http/terms.ts";
+import { ageAt } from "../../http/stored-response.ts";
 import { headSays, mergeNotModified } from "../../http/validate.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
@@ -32,7 +32,7 @@ export function applyHead(
   if (entry?.kind !== "entry" || knowledge.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfAnswer(answer);
   // A response fetched by a GET since then is newer than this.
-  if (bornAt < entry.response.terms.bornAt) return;
+  if (bornAt < entry.response.freshness.bornAt) return;
   const rowKey = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
   const put = (update: Partial<Entry>): void => store.update(rowKey, { ...entry, ...update });
   const { response } = entry;
@@ -56,14 +56,14 @@ export function applyHead(
         store.delete(rowKey);
       } else if (!lacksReading(renewed, shardRequest.policy, shardRequest.url)) {
         const target = purgeTargetOf(shardRequest.url, { ...response, fields });
-        put({ response: { ...response, fields, terms: decision.terms }, seen, target, storedAt: now() });
+        put({ response: { ...response, fields, freshness: decision.freshness }, seen, target, storedAt: now() });
       }
       return;
     }
     case "changed": {
-      const { terms } = response;
-      const freshFor = millis(Math.min(terms.freshFor, ageAt(now(), terms.bornAt)));
-      put({ response: { ...response, terms: { ...terms, freshFor, staleWhileRevalidateFor: millis(0) } } });
+      const { freshness } = response;
+      const freshFor = millis(Math.min(freshness.freshFor, ageAt(now(), freshness.bornAt)));
+      put({ response: { ...response, freshness: { ...freshness, freshFor, staleWhileRevalidateFor: millis(0) } } });
       return;
     }
   }

@@ -23,7 +23,7 @@ import {
   readUnsatisfiedLength,
 } from "../../http/range.ts";
 import { decideStore } from "../../http/store.ts";
-import type { StoredResponse } from "../../http/terms.ts";
+import type { StoredResponse } from "../../http/stored-response.ts";
 import { mergeNotModified } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { WIDENED_RANGE } from "../../sharing/after-fetch.ts";
@@ -90,7 +90,7 @@ export async function concludePart(
   if (decision.kind === "refuse" || answer.facts?.personal === true) {
     return passedOn(decision.kind === "refuse" ? decision.reason : "personal");
   }
-  const response = { status: 200, fields, terms: decision.terms };
+  const response = { status: 200, fields, freshness: decision.freshness };
   if (isWhole) {
     const body = { ...answer.body, length: where.total };
     const whole = { ...answer, status: 200, fields, body };
@@ -227,13 +227,13 @@ async function combine(
   const received = buffer.whole ? buffer.bytes() : undefined;
   buffer.release();
   const fields = fieldsOfWhole(mergeNotModified(stored, answer), part.total);
-  const decision = decideWhole(fetch, fields, answer, epochMillis(Math.min(bornAt, stored.terms.bornAt)));
+  const decision = decideWhole(fetch, fields, answer, epochMillis(Math.min(bornAt, stored.freshness.bornAt)));
   if (received === undefined || decision.kind === "refuse") return { kind: "again", part: undefined };
   const bytes = new Uint8Array(part.total);
   bytes.set(own, part.first);
   bytes.set(received, where.first);
   const whole = { ...answer, status: 200, fields, body: { kind: "bytes", bytes } as const };
-  return keep(ports, fetch, { answer: whole, seen: held.seen }, { status: 200, fields, terms: decision.terms });
+  return keep(ports, fetch, { answer: whole, seen: held.seen }, { status: 200, fields, freshness: decision.freshness });
 }
 
 const lengthOf = ({ first, last }: ByteRange): number => last - first + 1;

@@ -67,7 +67,7 @@ export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all
  * lifetime is revalidated for each request, so it gets the client's own range instead of a segment.
  */
 function partIfChanged(request: TierRequest, { response, segments, part, body }: Entry): PartWanted | undefined {
-  if (hasLifetime(response.terms)) return segments && partToAsk(request, "key");
+  if (hasLifetime(response.freshness)) return segments && partToAsk(request, "key");
   const own = partToAsk(request, "all");
   if (own === undefined || !PLAIN_RANGE.test(own.range)) return undefined;
   const total = (segments ?? part)?.total ?? body?.byteLength ?? 0;

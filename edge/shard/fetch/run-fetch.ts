@@ -137,7 +137,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
   }
   if (wouldEvictFile(ports, fetch, answer) || mayBeErrorOfRange(fetch, answer))
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
-  return keep(ports, fetch, fetched, { status: answer.status, fields: answer.fields, terms: decision.terms });
+  return keep(ports, fetch, fetched, { status: answer.status, fields: answer.fields, freshness: decision.freshness });
 }
 
 /**
@@ -205,7 +205,7 @@ async function mergeConfirmation(
       confirm.body === undefined ? ({ kind: "none" } as const) : ({ kind: "bytes", bytes: confirm.body } as const);
     return passOn(ports, fetch, { answer: { ...whole, body }, seen }, { reason: decision.reason, isShareable: false });
   }
-  const response = { status: confirm.response.status, fields, terms: decision.terms };
+  const response = { status: confirm.response.status, fields, freshness: decision.freshness };
   // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.
   const isOnDisk = confirm.isOnDisk && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
   const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isOnDisk });

@@ -8,7 +8,7 @@ import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { hasExplicitLifetime, hasPageLifetime } from "../../http/freshness.ts";
 import { decideStore } from "../../http/store.ts";
-import { bornAt, type Terms } from "../../http/terms.ts";
+import { bornAt, type Freshness } from "../../http/stored-response.ts";
 import { cacheKey } from "../../request/cache-key.ts";
 import { matchRoute } from "../../route/match-route.ts";
 import { mayAnswerOthers } from "../../sharing/recipient.ts";
@@ -16,11 +16,11 @@ import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
 /** The terms for storing the response to a POST as its URL's representation; undefined if it must not be stored. */
-export function termsOfPost(
+export function freshnessOfPost(
   shardRequest: ShardRequest,
   answer: UpstreamAnswer,
   routes: readonly Route[],
-): Terms | undefined {
+): Freshness | undefined {
   const { request, route, policy, personal } = shardRequest;
   if (request.method !== "POST" || route.storePost !== "explicit" || route.mode !== "cache") return undefined;
   if (answer.status !== 200 || !isOfItsUrl(shardRequest, answer, routes)) return undefined;
@@ -35,7 +35,7 @@ export function termsOfPost(
   // With `max-age=0`, a page has only the TTL of `pageSeconds`. Its path does not matter: `/cart` has none at all.
   if (hasPageLifetime(response, policy, "")) return undefined;
   const decision = decideStore({ method: "GET", fields: request.fields, personal }, response, policy);
-  return decision.kind === "store" ? decision.terms : undefined;
+  return decision.kind === "store" ? decision.freshness : undefined;
 }
 
 /** Whether Content-Location names the POSTed URL, by cache key, and GETs of that URL use the same route. */

@@ -8,7 +8,7 @@ import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Fields } from "../../http/fields.ts";
 import { isHtml } from "../../http/freshness.ts";
 import { isListedError, isOriginError } from "../../http/store.ts";
-import { ttlOf } from "../../http/terms.ts";
+import { ttlOf } from "../../http/stored-response.ts";
 import { fieldsOfVariant, variantKey } from "../../http/vary.ts";
 import { expectedOf, type Known } from "../../sharing/known.ts";
 import type { Entry } from "../../store/entry.ts";
@@ -49,7 +49,7 @@ export function hasUsablePage(
     (entry) =>
       entry.response.status === 200 &&
       isHtml(entry.response.fields.get("content-type")) &&
-      ttlOf(entry.response.terms, ports.now()) + staleFor > 0 &&
+      ttlOf(entry.response.freshness, ports.now()) + staleFor > 0 &&
       canAnswer(entry, ports.now()),
   );
 }
@@ -95,5 +95,6 @@ export class FailedClients {
 }
 
 /** An immutable file answers even after the origin has deleted it. */
-const canAnswer = ({ response: { terms }, target }: Entry, now: EpochMillis): boolean =>
-  target.isImmutable === true || ttlOf(terms, now) + Math.max(terms.staleWhileRevalidateFor, terms.staleIfErrorFor) > 0;
+const canAnswer = ({ response: { freshness }, target }: Entry, now: EpochMillis): boolean =>
+  target.isImmutable === true ||
+  ttlOf(freshness, now) + Math.max(freshness.staleWhileRevalidateFor, freshness.staleIfErrorFor) > 0;

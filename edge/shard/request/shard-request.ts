@@ -4,7 +4,7 @@ import { type EpochMillis, type Millis, millis } from "../../../config/runtime/u
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { Fields } from "../../http/fields.ts";
 import { insistenceOf } from "../../http/reuse.ts";
-import { type Policy, policyOf } from "../../http/terms.ts";
+import { type Policy, policyOf } from "../../http/stored-response.ts";
 import { candidateNames, variantKey } from "../../http/vary.ts";
 import { keyOf } from "../../request/cache-key.ts";
 import { isPersonal, withoutCredentials } from "../../request/keyed-fields.ts";

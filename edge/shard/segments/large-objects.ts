@@ -63,7 +63,7 @@ export class LargeObjects {
     this.#bodies.take(wanted, {
       source,
       covered,
-      stamp: { seen: manifest.seen, bornAt: manifest.response.terms.bornAt },
+      stamp: { seen: manifest.seen, bornAt: manifest.response.freshness.bornAt },
     });
   }
 

@@ -53,8 +53,8 @@ export function segmentEntry(
   const none = millis(0);
   const windows = { freshFor: none, staleWhileRevalidateFor: none, staleIfErrorFor: none };
   // A segment needs no lifetime, because it is served only while its manifest may be.
-  const terms = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
-  const response = { status: 206, fields, terms };
+  const freshness = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
+  const response = { status: 206, fields, freshness };
   const common = { kind: "entry", checkedVersion: -1, uses: 0 } as const;
   return { ...common, response, body: undefined, objectBytes: segment.total, seen, target, storedAt };
 }
@@ -83,7 +83,10 @@ export function segmentResponse(
     case "segment": {
       const { target, response } = answer.entry;
       const seen = stampFor(request.context, purges, target, answer.entry.seen);
-      const facts = factsOf(tier, releasing(answer.outcome, answer.answer), { seen, bornAt: response.terms.bornAt });
+      const facts = factsOf(tier, releasing(answer.outcome, answer.answer), {
+        seen,
+        bornAt: response.freshness.bornAt,
+      });
       return { status: 206, fields: response.fields, body: answer.body, facts };
     }
   }

@@ -2,7 +2,7 @@
 // and its tags from its manifest. It has no freshness: the manifest alone decides that.
 
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
-import { policyOf } from "../../http/terms.ts";
+import { policyOf } from "../../http/stored-response.ts";
 import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../../store/entry.ts";
 import { rowKeyOfSegment, type SegmentLookup } from "../store/shard-store.ts";
@@ -48,6 +48,6 @@ export class SegmentStore {
 
   #isTooOld({ response }: Entry): boolean {
     const { now, config } = this.#ports;
-    return between(response.terms.bornAt, now()) >= toMillis(seconds(config.maxRetentionSeconds));
+    return between(response.freshness.bornAt, now()) >= toMillis(seconds(config.maxRetentionSeconds));
   }
 }

@@ -31,7 +31,7 @@ import {
 import { Fields } from "../../http/fields.ts";
 import { loopOf } from "../../http/forwardable.ts";
 import { decideStore } from "../../http/store.ts";
-import { bornAt, policyOf } from "../../http/terms.ts";
+import { bornAt, policyOf } from "../../http/stored-response.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { isPersonal } from "../../request/keyed-fields.ts";

@@ -5,7 +5,7 @@ import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/u
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
-import { type Policy, policyOf, type StoredResponse, type Terms } from "../../../edge/http/terms.ts";
+import { type Freshness, type Policy, policyOf, type StoredResponse } from "../../../edge/http/stored-response.ts";
 
 /** The time of the tests, a whole second. */
 export const NOW = epochMillis(Date.UTC(2026, 10, 21, 12, 0, 0));
@@ -56,10 +56,10 @@ export function decide(
 }
 
 /** The freshness with which a response is stored. Fails the test if it is not stored. */
-export function termsOf(...parameters: Parameters<typeof decide>): Terms {
+export function freshnessOf(...parameters: Parameters<typeof decide>): Freshness {
   const decision = decide(...parameters);
   if (decision.kind !== "store") throw new Error(`not stored: ${decision.reason}`);
-  return decision.terms;
+  return decision.freshness;
 }
 
 /** Why a response is not stored; "stored" if it is. */
@@ -71,20 +71,20 @@ export function refusalOf(...parameters: Parameters<typeof decide>): string {
 /** A stored response with these headers, generated at `NOW` and fresh for 60 s unless given otherwise. */
 export function storedWith(
   fields: Readonly<Record<string, string | readonly string[]>> = {},
-  terms: Partial<Terms> = {},
+  freshness: Partial<Freshness> = {},
   status = 200,
 ): StoredResponse {
   return {
     status,
     fields: fieldsOf(fields),
-    terms: {
+    freshness: {
       bornAt: NOW,
       freshFor: millis(60_000),
       staleWhileRevalidateFor: millis(0),
       staleIfErrorFor: millis(0),
       mustRevalidate: false,
       alwaysRevalidate: false,
-      ...terms,
+      ...freshness,
     },
   };
 }

@@ -3,8 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { decodedFields, fieldsInEncoding, identityFields } from "../../../edge/http/compression.ts";
 import { predatesRequest } from "../../../edge/http/freshness.ts";
-import type { Terms } from "../../../edge/http/terms.ts";
-import { dateIn, decide, fieldsOf, NOW, policyWith, type RouteOptions, termsOf } from "./exchange.ts";
+import type { Freshness } from "../../../edge/http/stored-response.ts";
+import { dateIn, decide, fieldsOf, freshnessOf, NOW, policyWith, type RouteOptions } from "./exchange.ts";
 
 type Sent = Record<string, string>;
 
@@ -16,7 +16,7 @@ const hex = (number: number): string => number.toString(16);
 /** For how many seconds a response is fresh on a route with these lifetimes. */
 function freshSeconds(fields: Sent, ttl: object = {}, status = 200): number {
   const decision = decide(fields, { policy: policyWith({ ttl }), status });
-  return decision.kind === "store" ? decision.terms.freshFor / 1000 : 0;
+  return decision.kind === "store" ? decision.freshness.freshFor / 1000 : 0;
 }
 
 /** Without settings, with `fileSeconds`, and with `defaultSeconds`. */
@@ -115,14 +115,14 @@ describe("a stream may be live", () => {
   const FILE = { "last-modified": dateIn(-72_000), "accept-ranges": "bytes" };
   const HLS = "application/vnd.apple.mpegurl";
 
-  function termsAt(path: string, type: string, route: RouteOptions = {}, more: Sent = {}, status = 200): Terms {
+  function freshnessAt(path: string, type: string, route: RouteOptions = {}, more: Sent = {}, status = 200): Freshness {
     const options = { policy: policyWith(route), url: `https://h.example${path}`, status };
-    return termsOf({ ...FILE, "content-type": type, ...more }, options);
+    return freshnessOf({ ...FILE, "content-type": type, ...more }, options);
   }
 
   /** Without settings, with `fileSeconds`, and with `defaultSeconds`. */
   const secondsAt = (path: string, type: string): number[] =>
-    [{}, { fileSeconds: 300 }, { defaultSeconds: 60 }].map((ttl) => termsAt(path, type, { ttl }).freshFor / 1000);
+    [{}, { fileSeconds: 300 }, { defaultSeconds: 60 }].map((ttl) => freshnessAt(path, type, { ttl }).freshFor / 1000);
 
   test.each([
     ["/live", HLS],
@@ -158,24 +158,24 @@ describe("a stream may be live", () => {
 
   test("a file that was just written gets that second too, unless an application made it", () => {
     const now = { "last-modified": dateIn(0) };
-    expect(termsAt("/7.ts", "video/mp2t", {}, now).freshFor).toBe(1000);
-    expect(termsAt("/7.ts", "video/mp2t", { ttl: { maxSeconds: 0 } }, now).freshFor).toBe(0);
+    expect(freshnessAt("/7.ts", "video/mp2t", {}, now).freshFor).toBe(1000);
+    expect(freshnessAt("/7.ts", "video/mp2t", { ttl: { maxSeconds: 0 } }, now).freshFor).toBe(0);
     expect(freshSeconds({ ...now, "content-type": HLS })).toBe(0);
     expect(freshSeconds({ "content-type": HLS })).toBe(0);
   });
 
   test("a lifetime that is meant for playlists applies", () => {
     const named = { match: { paths: ["*.m3u8"] }, ttl: { defaultSeconds: 60 } };
-    expect(termsAt("/films/a.m3u8", HLS, named).freshFor).toBe(60_000);
-    expect(termsAt("/a.m3u8", HLS, { ttl: { edgeSeconds: 60 } }).freshFor).toBe(60_000);
-    expect(termsAt("/a.m3u8", HLS, {}, { "cache-control": "max-age=60" }).freshFor).toBe(60_000);
+    expect(freshnessAt("/films/a.m3u8", HLS, named).freshFor).toBe(60_000);
+    expect(freshnessAt("/a.m3u8", HLS, { ttl: { edgeSeconds: 60 } }).freshFor).toBe(60_000);
+    expect(freshnessAt("/a.m3u8", HLS, {}, { "cache-control": "max-age=60" }).freshFor).toBe(60_000);
   });
 
   test("the route's window does not serve the earlier broadcast while it is revalidated", () => {
     const route = { ttl: { staleWhileRevalidateSeconds: 600 } };
-    expect(termsAt("/a.m3u8", HLS, route).staleWhileRevalidateFor).toBe(0);
-    expect(termsAt("/7.ts", "video/mp2t", route).staleWhileRevalidateFor).toBe(0);
-    expect(termsAt("/a.png", "image/png", route).staleWhileRevalidateFor).toBe(600_000);
+    expect(freshnessAt("/a.m3u8", HLS, route).staleWhileRevalidateFor).toBe(0);
+    expect(freshnessAt("/7.ts", "video/mp2t", route).staleWhileRevalidateFor).toBe(0);
+    expect(freshnessAt("/a.png", "image/png", route).staleWhileRevalidateFor).toBe(600_000);
   });
 });
 

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { type Circumstances, decideReuse, onlyIfCached } from "../../../edge/http/reuse.ts";
-import type { Terms } from "../../../edge/http/terms.ts";
+import type { Freshness } from "../../../edge/http/stored-response.ts";
 import { fieldsOf, NOW, POLICY, policyWith, storedWith } from "./exchange.ts";
 
 const CLIENT_FACING: Circumstances = { verdict: "alive", mayServeStale: true, policy: POLICY };
@@ -13,11 +13,15 @@ const CLIENT_FACING: Circumstances = { verdict: "alive", mayServeStale: true, po
 /** Decides about a response that is fresh for 60 s, `ageSeconds` after it was generated. */
 function reuse(
   ageSeconds: number,
-  options: { terms?: Partial<Terms>; request?: Record<string, string>; method?: string } & Partial<Circumstances> = {},
+  options: {
+    freshness?: Partial<Freshness>;
+    request?: Record<string, string>;
+    method?: string;
+  } & Partial<Circumstances> = {},
 ) {
-  const { terms = {}, request = {}, method = "GET", ...circumstances } = options;
+  const { freshness = {}, request = {}, method = "GET", ...circumstances } = options;
   return decideReuse(
-    storedWith({}, terms),
+    storedWith({}, freshness),
     { method, fields: fieldsOf(request) },
     epochMillis(NOW + ageSeconds * 1000),
     {
@@ -27,8 +31,8 @@ function reuse(
   );
 }
 
-const SWR: Partial<Terms> = { staleWhileRevalidateFor: millis(10_000) };
-const SIE: Partial<Terms> = { staleIfErrorFor: millis(20_000) };
+const SWR: Partial<Freshness> = { staleWhileRevalidateFor: millis(10_000) };
+const SIE: Partial<Freshness> = { staleIfErrorFor: millis(20_000) };
 
 describe("a range that demands revalidation", () => {
   const request = { range: "bytes=0-9", "cache-control": "no-cache" };
@@ -39,9 +43,9 @@ describe("a range that demands revalidation", () => {
 
   test.each<[string, Parameters<typeof reuse>[1]]>([
     ["it resumes a download", { request: { ...request, "if-range": '"1"' } }],
-    ["the response is purged", { verdict: "soft", terms: SWR }],
-    ["the response has expired", { terms: { ...SWR, freshFor: millis(100) } }],
-    ["the origin demands it too", { terms: { alwaysRevalidate: true } }],
+    ["the response is purged", { verdict: "soft", freshness: SWR }],
+    ["the response has expired", { freshness: { ...SWR, freshFor: millis(100) } }],
+    ["the origin demands it too", { freshness: { alwaysRevalidate: true } }],
   ])("gets its own if %s", (_, options) => {
     expect(reuse(0.5, { request, ...options }).kind).toBe("revalidate");
   });
@@ -69,7 +73,7 @@ describe("RFC 9111 section 4.2: fresh and stale", () => {
   });
 
   it("does not matter for no-cache, which is always revalidated", () => {
-    expect(reuse(1, { terms: { ...SIE, ...SWR, alwaysRevalidate: true } })).toEqual({
+    expect(reuse(1, { freshness: { ...SIE, ...SWR, alwaysRevalidate: true } })).toEqual({
       kind: "revalidate",
       reason: "stale",
       usableOnErrorUntil: undefined,
@@ -84,11 +88,11 @@ describe("RFC 5861: stale while revalidating, stale if there is an error", () =>
     [69.999, "stale-while-revalidate"],
     [70, "revalidate"],
   ])("with a window of 10 s, at %d s it is: %s", (age, kind) => {
-    expect(reuse(age, { terms: SWR }).kind).toBe(kind);
+    expect(reuse(age, { freshness: SWR }).kind).toBe(kind);
   });
 
   it("returns how long it has been stale", () => {
-    expect(reuse(65, { terms: SWR })).toEqual({ kind: "stale-while-revalidate", age: 65_000, ttl: -5_000 });
+    expect(reuse(65, { freshness: SWR })).toEqual({ kind: "stale-while-revalidate", age: 65_000, ttl: -5_000 });
   });
 
   test.each<[number, number | undefined]>([
@@ -97,12 +101,16 @@ describe("RFC 5861: stale while revalidating, stale if there is an error", () =>
     [80, undefined],
   ])("at %d s, if the origin fails, it may be used until %s s", (age, until) => {
     const expected = until === undefined ? undefined : NOW + until * 1000;
-    expect(reuse(age, { terms: SIE })).toEqual({ kind: "revalidate", reason: "stale", usableOnErrorUntil: expected });
+    expect(reuse(age, { freshness: SIE })).toEqual({
+      kind: "revalidate",
+      reason: "stale",
+      usableOnErrorUntil: expected,
+    });
   });
 
   test.each<[string, Parameters<typeof reuse>[1]]>([
-    ["where it must be revalidated", { terms: { ...SWR, ...SIE, mustRevalidate: true } }],
-    ["by a shield, whose answer a shard would take for fresh", { terms: { ...SWR, ...SIE }, mayServeStale: false }],
+    ["where it must be revalidated", { freshness: { ...SWR, ...SIE, mustRevalidate: true } }],
+    ["by a shield, whose answer a shard would take for fresh", { freshness: { ...SWR, ...SIE }, mayServeStale: false }],
   ])("is not done %s", (_name, options) => {
     expect(reuse(65, options)).toEqual({ kind: "revalidate", reason: "stale", usableOnErrorUntil: undefined });
   });
@@ -112,7 +120,7 @@ describe("purges", () => {
   it("make a response unusable if they are hard, fresh or not, whatever the client accepts", () => {
     for (const age of [1, 65]) {
       expect(
-        reuse(age, { verdict: "hard", terms: { ...SWR, ...SIE }, request: { "cache-control": "max-stale" } }),
+        reuse(age, { verdict: "hard", freshness: { ...SWR, ...SIE }, request: { "cache-control": "max-stale" } }),
       ).toEqual({
         kind: "unusable",
         reason: "purged",
@@ -126,14 +134,18 @@ describe("purges", () => {
       reason: "purged-soft",
       usableOnErrorUntil: NOW + 60_000,
     });
-    expect(reuse(1, { verdict: "soft", terms: SIE })).toMatchObject({ usableOnErrorUntil: NOW + 80_000 });
-    expect(reuse(1, { verdict: "soft", terms: SWR })).toEqual({ kind: "stale-while-revalidate", age: 1000, ttl: 0 });
+    expect(reuse(1, { verdict: "soft", freshness: SIE })).toMatchObject({ usableOnErrorUntil: NOW + 80_000 });
+    expect(reuse(1, { verdict: "soft", freshness: SWR })).toEqual({
+      kind: "stale-while-revalidate",
+      age: 1000,
+      ttl: 0,
+    });
   });
 
   it("leave nothing usable if it must be revalidated, or at a shield", () => {
     const nothing = { kind: "revalidate", reason: "purged-soft", usableOnErrorUntil: undefined };
-    expect(reuse(1, { verdict: "soft", terms: { ...SWR, mustRevalidate: true } })).toEqual(nothing);
-    expect(reuse(1, { verdict: "soft", terms: SWR, mayServeStale: false })).toEqual(nothing);
+    expect(reuse(1, { verdict: "soft", freshness: { ...SWR, mustRevalidate: true } })).toEqual(nothing);
+    expect(reuse(1, { verdict: "soft", freshness: SWR, mayServeStale: false })).toEqual(nothing);
   });
 });
 
@@ -172,14 +184,14 @@ describe("RFC 9111 section 5.2.1: what the client demands", () => {
   test.each(["no-cache", "max-age=0", "max-age=600", "min-fresh=0"])(
     "%j does not wish for a stale response, even in its window",
     (value) => {
-      expect(reuse(65, { terms: SWR, request: { "cache-control": value } }).kind).toBe("revalidate");
+      expect(reuse(65, { freshness: SWR, request: { "cache-control": value } }).kind).toBe("revalidate");
     },
   );
 
   it("allows nothing that the origin forbids", () => {
     const request = { "cache-control": "max-stale" };
-    expect(reuse(65, { request, terms: { mustRevalidate: true } }).kind).toBe("revalidate");
-    expect(reuse(65, { request, terms: { alwaysRevalidate: true } }).kind).toBe("revalidate");
+    expect(reuse(65, { request, freshness: { mustRevalidate: true } }).kind).toBe("revalidate");
+    expect(reuse(65, { request, freshness: { alwaysRevalidate: true } }).kind).toBe("revalidate");
     expect(reuse(65, { request, mayServeStale: false }).kind).toBe("revalidate");
   });
 
@@ -205,7 +217,7 @@ describe("RFC 9111 section 5.2.1: what the client demands", () => {
 
 describe("properties", () => {
   const length = fc.integer({ min: 0, max: 100_000 }).map(millis);
-  const terms = fc.record({
+  const freshness = fc.record({
     freshFor: length,
     staleWhileRevalidateFor: length,
     staleIfErrorFor: length,
@@ -226,12 +238,12 @@ describe("properties", () => {
   it("a response that must be revalidated, was purged, or is at a shield is never served stale", () => {
     fc.assert(
       fc.property(
-        terms,
+        freshness,
         request,
         circumstances,
         fc.integer({ min: -1000, max: 300_000 }),
         (given_, asked, around, elapsed) => {
-          const decision = reuse(elapsed / 1000, { terms: given_, request: asked, ...around });
+          const decision = reuse(elapsed / 1000, { freshness: given_, request: asked, ...around });
           const stale = elapsed >= given_.freshFor || around.verdict !== "alive";
           const served = decision.kind === "fresh" || decision.kind === "stale-while-revalidate";
           if (served) expect(decision.age).toBeGreaterThanOrEqual(0);
@@ -249,10 +261,10 @@ describe("properties", () => {
 
   it("a response that has become unusable with time never becomes usable again", () => {
     fc.assert(
-      fc.property(terms, fc.nat(300_000), fc.nat(300_000), (given_, early, later) => {
+      fc.property(freshness, fc.nat(300_000), fc.nat(300_000), (given_, early, later) => {
         const rank = { fresh: 0, "stale-while-revalidate": 1, revalidate: 2, unusable: 3 };
-        const before = reuse(early / 1000, { terms: given_ });
-        const after = reuse((early + later) / 1000, { terms: given_ });
+        const before = reuse(early / 1000, { freshness: given_ });
+        const after = reuse((early + later) / 1000, { freshness: given_ });
         expect(rank[after.kind]).toBeGreaterThanOrEqual(rank[before.kind]);
       }),
     );

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { dateIn, decide, NOW, policyWith, refusalOf, termsOf } from "./exchange.ts";
+import { dateIn, decide, freshnessOf, NOW, policyWith, refusalOf } from "./exchange.ts";
 
 const DAY = 86_400;
 const FRESH = { "cache-control": "max-age=60" };
@@ -136,12 +136,14 @@ describe("RFC 9111 section 4.2.1: freshness lifetime", () => {
     ["two Expires", { expires: [dateIn(60), dateIn(90)], date: dateIn(0) }, 0],
     ["an unquoted and a quoted lifetime", { "cache-control": 'max-age="60"' }, 60],
   ])("%s", (_name, response, expected) => {
-    expect(termsOf({ ...response, etag: '"a"' })).toMatchObject({ freshFor: expected * 1000 });
+    expect(freshnessOf({ ...response, etag: '"a"' })).toMatchObject({ freshFor: expected * 1000 });
   });
 
   it("is never longer than the retention, however much a server promises", () => {
     const born = epochMillis(NOW - 1000);
-    expect(termsOf({ "cache-control": "max-age=99999999999" }, { bornAt: born }).freshFor).toBe(7 * DAY * 1000 + 1000);
+    expect(freshnessOf({ "cache-control": "max-age=99999999999" }, { bornAt: born }).freshFor).toBe(
+      7 * DAY * 1000 + 1000,
+    );
   });
 });
 
@@ -151,14 +153,14 @@ describe("RFC 9111 section 4.2.2: heuristic freshness without an explicit lifeti
   test.each([200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 501])(
     "a %d may have it, an error for seconds",
     (status) => {
-      const terms = termsOf({ "last-modified": dateIn(-1000), date: dateIn(0) }, { status });
-      expect(terms).toMatchObject({ freshFor: guessFor(status) });
+      const freshness = freshnessOf({ "last-modified": dateIn(-1000), date: dateIn(0) }, { status });
+      expect(freshness).toMatchObject({ freshFor: guessFor(status) });
     },
   );
 
   test.each([201, 202, 302, 303, 307, 400, 403, 500, 502, 503, 504, 599])("a %d must not", (status) => {
     expect(refusalOf({ "last-modified": dateIn(-1000), date: dateIn(0) }, { status })).toBe("no-freshness");
-    expect(termsOf({ "last-modified": dateIn(-1000), "cache-control": "public" }, { status }).freshFor).toBe(
+    expect(freshnessOf({ "last-modified": dateIn(-1000), "cache-control": "public" }, { status }).freshFor).toBe(
       guessFor(status),
     );
   });
@@ -170,15 +172,15 @@ describe("RFC 9111 section 4.2.2: heuristic freshness without an explicit lifeti
     ["font/woff2", DAY],
     ["video/mp4", DAY],
   ])("is for %s never more than %i seconds", (type, max) => {
-    expect(termsOf({ "last-modified": dateIn(-365 * DAY), "content-type": type }).freshFor).toBe(max * 1000);
+    expect(freshnessOf({ "last-modified": dateIn(-365 * DAY), "content-type": type }).freshFor).toBe(max * 1000);
   });
 
   it("is not derived from a modification in the future", () => {
-    expect(termsOf({ "last-modified": dateIn(60) }).freshFor).toBe(0);
+    expect(freshnessOf({ "last-modified": dateIn(60) }).freshFor).toBe(0);
   });
 
   it("is not used if the origin gave a lifetime, even an invalid one", () => {
-    expect(termsOf({ "last-modified": dateIn(-DAY), expires: "0" })).toMatchObject({ freshFor: 0 });
+    expect(freshnessOf({ "last-modified": dateIn(-DAY), expires: "0" })).toMatchObject({ freshFor: 0 });
   });
 });
 
@@ -187,7 +189,7 @@ describe("a route's lifetimes", () => {
   const silent = policyWith({ ttl: { defaultSeconds: 30, byStatus: { 404: 5, 503: 2, 200: 7 } } });
   const fallback = policyWith({ ttl: { defaultSeconds: 30 } });
 
-  test.each<[string, Parameters<typeof termsOf>, number]>([
+  test.each<[string, Parameters<typeof freshnessOf>, number]>([
     ["overrides the origin", [FRESH, { policy: edge }], 300],
     ["overrides max-age=0", [{ "cache-control": "max-age=0" }, { policy: edge }], 300],
     ["speaks for a silent origin", [{}, { policy: edge }], 300],
@@ -200,7 +202,7 @@ describe("a route's lifetimes", () => {
     ["assumes a default", [{}, { policy: fallback }], 30],
     ["assumes a default before it guesses", [{ "last-modified": dateIn(-1000) }, { policy: fallback }], 30],
   ])("%s", (_name, parameters, expected) => {
-    expect(termsOf(...parameters).freshFor).toBe(expected * 1000);
+    expect(freshnessOf(...parameters).freshFor).toBe(expected * 1000);
   });
 
   test.each<[string, Parameters<typeof refusalOf>]>([
@@ -216,7 +218,7 @@ describe("a route's lifetimes", () => {
   });
 
   it("do not change that no-cache is revalidated before each use", () => {
-    expect(termsOf({ "cache-control": "no-cache", etag: '"a"' }, { policy: edge }).alwaysRevalidate).toBe(true);
+    expect(freshnessOf({ "cache-control": "no-cache", etag: '"a"' }, { policy: edge }).alwaysRevalidate).toBe(true);
   });
 });
 
@@ -224,7 +226,7 @@ describe("the longest freshness that a route lets an origin give", () => {
   const limited = policyWith({ ttl: { maxSeconds: 20, byStatus: { 404: 40 } } });
   const overridden = policyWith({ ttl: { maxSeconds: 20, edgeSeconds: 300 } });
 
-  test.each<[string, Parameters<typeof termsOf>, number]>([
+  test.each<[string, Parameters<typeof freshnessOf>, number]>([
     ["shortens max-age", [FRESH, { policy: limited }], 20],
     ["shortens s-maxage", [{ "cache-control": "max-age=1, s-maxage=60" }, { policy: limited }], 20],
     ["shortens Expires", [{ expires: dateIn(60) }, { policy: limited }], 20],
@@ -236,7 +238,7 @@ describe("the longest freshness that a route lets an origin give", () => {
     ["does not affect the route's own freshness", [FRESH, { policy: overridden }], 300],
     ["shortens an error's, which the route does not override", [FRESH, { policy: overridden, status: 404 }], 20],
   ])("%s", (_name, parameters, expected) => {
-    expect(termsOf(...parameters).freshFor).toBe(expected * 1000);
+    expect(freshnessOf(...parameters).freshFor).toBe(expected * 1000);
   });
 });
 
@@ -255,7 +257,7 @@ describe("RFC 5861 and RFC 9111 section 4.2.4: windows in which a stale response
     ["s-maxage=60, stale-if-error=6", 0, 6, false],
     ["s-maxage=60, stale-if-error=6, must-revalidate", 0, 0, true],
   ])("%j", (value, whileRevalidate, ifError, mustRevalidate) => {
-    expect(termsOf({ "cache-control": value, etag: '"a"' }, { policy })).toMatchObject({
+    expect(freshnessOf({ "cache-control": value, etag: '"a"' }, { policy })).toMatchObject({
       staleWhileRevalidateFor: whileRevalidate * 1000,
       staleIfErrorFor: ifError * 1000,
       mustRevalidate,
@@ -263,7 +265,7 @@ describe("RFC 5861 and RFC 9111 section 4.2.4: windows in which a stale response
   });
 
   it("are empty without an explicit lifetime, so the response is always revalidated", () => {
-    expect(termsOf({ etag: '"a"' }, { policy })).toMatchObject({
+    expect(freshnessOf({ etag: '"a"' }, { policy })).toMatchObject({
       freshFor: 0,
       staleWhileRevalidateFor: 0,
       staleIfErrorFor: 0,
@@ -272,22 +274,25 @@ describe("RFC 5861 and RFC 9111 section 4.2.4: windows in which a stale response
   });
 
   it("are empty for an origin's error, because an old one is no better than a new one", () => {
-    expect(termsOf(FRESH, { policy, status: 503 })).toMatchObject({ staleWhileRevalidateFor: 0, staleIfErrorFor: 0 });
+    expect(freshnessOf(FRESH, { policy, status: 503 })).toMatchObject({
+      staleWhileRevalidateFor: 0,
+      staleIfErrorFor: 0,
+    });
   });
 
   it("end with the retention", () => {
     const long = policyWith({ ttl: { staleIfErrorSeconds: 30 * DAY } });
-    const terms = termsOf({ "cache-control": `max-age=${6 * DAY}` }, { policy: long });
-    expect(terms.freshFor + terms.staleIfErrorFor).toBe(7 * DAY * 1000);
+    const freshness = freshnessOf({ "cache-control": `max-age=${6 * DAY}` }, { policy: long });
+    expect(freshness.freshFor + freshness.staleIfErrorFor).toBe(7 * DAY * 1000);
   });
 
   test.each(["cache-control", "cdn-cache-control"])(
     "last as long as the route allows without a value in %s",
     (name) => {
       const fields = { [name]: "s-maxage=60, stale-while-revalidate" };
-      expect(termsOf(fields).staleWhileRevalidateFor).toBe((7 * DAY - 60) * 1000);
+      expect(freshnessOf(fields).staleWhileRevalidateFor).toBe((7 * DAY - 60) * 1000);
       const limited = policyWith({ ttl: { maxStaleSeconds: 90 } });
-      expect(termsOf(fields, { policy: limited }).staleWhileRevalidateFor).toBe(90_000);
+      expect(freshnessOf(fields, { policy: limited }).staleWhileRevalidateFor).toBe(90_000);
     },
   );
 });
@@ -321,7 +326,7 @@ describe("RFC 9213: headers for CDNs", () => {
   ])("the targeted header %s", (_name, response, expected) => {
     const decision = decide({ ...response, etag: '"a"' });
     if (typeof expected === "string") expect(decision).toMatchObject({ kind: "refuse", reason: expected });
-    else expect(decision).toMatchObject({ kind: "store", terms: { freshFor: expected * 1000 } });
+    else expect(decision).toMatchObject({ kind: "store", freshness: { freshFor: expected * 1000 } });
   });
 
   test.each<[string, Record<string, string>, string | number]>([
@@ -340,7 +345,7 @@ describe("RFC 9213: headers for CDNs", () => {
   ])("Surrogate-Control %s", (_name, response, expected) => {
     const decision = decide({ ...response, etag: '"a"' });
     if (typeof expected === "string") expect(decision).toMatchObject({ kind: "refuse", reason: expected });
-    else expect(decision).toMatchObject({ kind: "store", terms: { freshFor: expected * 1000 } });
+    else expect(decision).toMatchObject({ kind: "store", freshness: { freshFor: expected * 1000 } });
   });
 });
 
@@ -418,7 +423,7 @@ describe("properties", () => {
       fc.property(response, status, fc.integer({ min: 0, max: 10 * DAY }), (fields, code, old) => {
         const decision = decide(present(fields), { status: code, bornAt: epochMillis(NOW - old * 1000) });
         if (decision.kind === "refuse") return;
-        const { bornAt, freshFor, staleIfErrorFor, staleWhileRevalidateFor, mustRevalidate } = decision.terms;
+        const { bornAt, freshFor, staleIfErrorFor, staleWhileRevalidateFor, mustRevalidate } = decision.freshness;
         for (const length of [freshFor, staleIfErrorFor, staleWhileRevalidateFor])
           expect(length).toBeGreaterThanOrEqual(0);
         expect(bornAt + freshFor + Math.max(staleIfErrorFor, staleWhileRevalidateFor)).toBeLessThanOrEqual(

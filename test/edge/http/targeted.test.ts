@@ -1,10 +1,10 @@
 // RFC 9213: the route determines which header controls this cache.
 
 import { describe, expect, test } from "vitest";
-import { policyWith, refusalOf, termsOf } from "./exchange.ts";
+import { freshnessOf, policyWith, refusalOf } from "./exchange.ts";
 
 const freshFor = (response: Record<string, string>, targets: string[]): number =>
-  termsOf({ "last-modified": "Sat, 21 Nov 2026 12:00:00 GMT", ...response }, { policy: policyWith({ targets }) })
+  freshnessOf({ "last-modified": "Sat, 21 Nov 2026 12:00:00 GMT", ...response }, { policy: policyWith({ targets }) })
     .freshFor / 1000;
 
 describe("RFC 9213 section 2.2: the target list", () => {
@@ -62,8 +62,8 @@ describe("Cloudflare-CDN-Cache-Control, by default", () => {
 
   test("comes before CDN-Cache-Control, and after Meridian's own header", () => {
     const response = { "cloudflare-cdn-cache-control": "max-age=60", "cdn-cache-control": "max-age=1" };
-    expect(termsOf(response).freshFor).toBe(60_000);
-    expect(termsOf({ ...response, "meridian-cdn-cache-control": "max-age=9" }).freshFor).toBe(9000);
+    expect(freshnessOf(response).freshFor).toBe(60_000);
+    expect(freshnessOf({ ...response, "meridian-cdn-cache-control": "max-age=9" }).freshFor).toBe(9000);
   });
 });
 
@@ -73,8 +73,8 @@ describe("RFC 5861: a route's limit", () => {
     ["the route's own", { "cache-control": "max-age=60" }],
   ])("bounds %s", (_name, response) => {
     const ttl = { maxStaleSeconds: 10, staleWhileRevalidateSeconds: 600, staleIfErrorSeconds: 600 };
-    const terms = termsOf(response, { policy: policyWith({ ttl }) });
-    expect(terms.staleWhileRevalidateFor).toBe(10_000);
-    expect(terms.staleIfErrorFor).toBe(10_000);
+    const freshness = freshnessOf(response, { policy: policyWith({ ttl }) });
+    expect(freshness.staleWhileRevalidateFor).toBe(10_000);
+    expect(freshness.staleIfErrorFor).toBe(10_000);
   });
 });

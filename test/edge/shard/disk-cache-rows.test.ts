@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { addMillis, bytes, epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { policyOf } from "../../../edge/http/terms.ts";
+import { policyOf } from "../../../edge/http/stored-response.ts";
 import { variantKey } from "../../../edge/http/vary.ts";
 import { DiskCache } from "../../../edge/shard/disk-cache/disk-cache.ts";
 import { Frequencies } from "../../../edge/shard/disk-cache/frequencies.ts";
@@ -62,8 +62,8 @@ class World {
   /** A response is stored in memory and used again. */
   store(rowKey: RowKey): void {
     const plain = plainEntry(new Uint8Array([this.stored.push(rowKey) - 1]));
-    const terms = { ...plain.response.terms, bornAt: this.#now, freshFor: millis(3_600_000) };
-    const entry: Entry = { ...plain, response: { ...plain.response, terms } };
+    const freshness = { ...plain.response.freshness, bornAt: this.#now, freshFor: millis(3_600_000) };
+    const entry: Entry = { ...plain, response: { ...plain.response, freshness } };
     this.#diskCache.stored(rowKey, entry, { policy: POLICY, tier: "shard" });
     this.#diskCache.used(rowKey, entry, POLICY);
   }
@@ -132,9 +132,9 @@ test("an entry that still waited when its shard was restarted is written once it
   const ports = { now: () => epochMillis(0), hold: () => undefined, frequencies: new Frequencies(2 ** 10) };
   const started = () => new DiskCache(rows, bytes(MiB), ports);
   const plain = plainEntry(new Uint8Array(1));
-  const terms = { ...plain.response.terms, bornAt: epochMillis(0), freshFor: millis(3_600_000) };
+  const freshness = { ...plain.response.freshness, bornAt: epochMillis(0), freshFor: millis(3_600_000) };
   // The isolate keeps it, although the platform has evicted the shard's object.
-  const entry: Entry = { ...plain, response: { ...plain.response, terms } };
+  const entry: Entry = { ...plain, response: { ...plain.response, freshness } };
   const rowKey = rowKeyOf("a", VARY, "en");
   started().used(rowKey, entry, POLICY);
   const again = started();

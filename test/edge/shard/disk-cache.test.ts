@@ -6,7 +6,7 @@ import { KiB, MiB } from "../../../config/runtime/units.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { policyOf } from "../../../edge/http/terms.ts";
+import { policyOf } from "../../../edge/http/stored-response.ts";
 import {
   DISK_CACHE_BATCH_BYTES,
   DISK_CACHE_FIRST_WRITE_BURST,

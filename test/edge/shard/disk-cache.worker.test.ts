@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import { policyOf } from "../../../edge/http/terms.ts";
+import { policyOf } from "../../../edge/http/stored-response.ts";
 import { ShardUsage } from "../../../edge/shard/cache-usage.ts";
 import { DISK_CACHE_SEGMENT_BURST } from "../../../edge/shard/disk-cache/disk-cache.ts";
 import {
@@ -61,10 +61,10 @@ class Disk {
     for (let index = 0; index < count; index += 1) {
       this.#keys += 1;
       const plain = plainEntry(body);
-      const terms = { ...plain.response.terms, bornAt: this.#now, freshFor: millis(3_600_000) };
+      const freshness = { ...plain.response.freshness, bornAt: this.#now, freshFor: millis(3_600_000) };
       const objectBytes = kind === "segment" ? 100 * MiB : undefined;
       const rowKey = { key: `${this.#keys}`, url: `http://site.test/${this.#keys}`, vary: [], variant: "" };
-      this.shell.diskCache.used(rowKey, { ...plain, response: { ...plain.response, terms }, objectBytes }, POLICY);
+      this.shell.diskCache.used(rowKey, { ...plain, response: { ...plain.response, freshness }, objectBytes }, POLICY);
     }
   }
 

@@ -59,8 +59,8 @@ class Shard {
     const rowKey = { key: url, url, vary: [], variant: "" };
     const body = { byteLength: size, buffer: { byteLength: size }, slice: () => body };
     const entry = plainEntry(body);
-    const terms = { ...entry.response.terms, bornAt: this.now, freshFor: ttl, staleIfErrorFor: 1_000 * HOUR };
-    const response = { status: 200, fields: Fields.from(Object.entries(headers)), terms };
+    const freshness = { ...entry.response.freshness, bornAt: this.now, freshFor: ttl, staleIfErrorFor: 1_000 * HOUR };
+    const response = { status: 200, fields: Fields.from(Object.entries(headers)), freshness };
     const target = purgeTargetOf(url, response);
     if (this.disk.find({ ...rowKey, policy, target, fields: new Fields() }, this) !== undefined) return true;
     // A segment's row has none of its file's headers.

@@ -46,7 +46,7 @@ function begin() {
     response: {
       status: 200,
       fields: new Fields(),
-      terms: {
+      freshness: {
         bornAt: world.now,
         freshFor: millis(60_000),
         staleWhileRevalidateFor: millis(0),

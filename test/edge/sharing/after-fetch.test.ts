@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { policyOf } from "../../../edge/http/terms.ts";
+import { policyOf } from "../../../edge/http/stored-response.ts";
 import {
   type AfterFetch,
   afterFailedScout,

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { policyOf } from "../../../edge/http/terms.ts";
+import { policyOf } from "../../../edge/http/stored-response.ts";
 import { AGREEING_AFTER_DIFFERENCE, AGREEING_VALUES, hashedTrait } from "../../../edge/sharing/comparisons.ts";
 import { decide } from "../../../edge/sharing/decide.ts";
 import { NOTHING_KNOWN, SPARE_FILLS } from "../../../edge/sharing/known.ts";

@@ -38,7 +38,7 @@ function entry(url: string, body = 2, more: { tags?: string[]; fields?: [string,
     response: {
       status: 200,
       fields: Fields.from(lines),
-      terms: {
+      freshness: {
         bornAt: epochMillis(1_700_000_000_000 + Math.random()),
         freshFor: millis(300_000),
         staleWhileRevalidateFor: millis(0),

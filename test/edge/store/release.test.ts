@@ -16,7 +16,7 @@ const STORED = {
     ["last-modified", "Mon, 01 Jan 2024 00:00:00 GMT"],
     ["content-type", "text/plain"],
   ]),
-  terms: {
+  freshness: {
     bornAt: epochMillis(0),
     freshFor: none,
     staleWhileRevalidateFor: none,

@@ -26,7 +26,7 @@ const copyList = new CopyList();
 function fillCopies(): void {
   for (let number = 0; number < SHARD_LIMITS.copiedUrls; number += 1) {
     const url = `https://copies.example/${number}`;
-    const terms = {
+    const freshness = {
       bornAt: epochMillis(0),
       freshFor: millis(0),
       staleWhileRevalidateFor: millis(0),
@@ -36,7 +36,7 @@ function fillCopies(): void {
     };
     const entry: Entry = {
       kind: "entry",
-      response: { status: 200, fields: Fields.from([["content-type", "text/html"]]), terms },
+      response: { status: 200, fields: Fields.from([["content-type", "text/html"]]), freshness },
       body: new Uint8Array(number % 4_096),
       seen: {},
       target: purgeTarget(url, []),

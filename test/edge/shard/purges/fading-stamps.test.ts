@@ -5,7 +5,7 @@ import { bytes, epochMillis, MiB, millis } from "../../../../config/runtime/unit
 import type { Severity } from "../../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { policyOf } from "../../../../edge/http/terms.ts";
+import { policyOf } from "../../../../edge/http/stored-response.ts";
 import { variantKey } from "../../../../edge/http/vary.ts";
 import { DiskCache } from "../../../../edge/shard/disk-cache/disk-cache.ts";
 import { Frequencies } from "../../../../edge/shard/disk-cache/frequencies.ts";
@@ -29,7 +29,7 @@ function shardWithPage() {
   let store = start();
   let counter = 0;
   const plain = plainEntry(new Uint8Array(1));
-  const response = { ...plain.response, terms: { ...plain.response.terms, freshFor: millis(3_600_000) } };
+  const response = { ...plain.response, freshness: { ...plain.response.freshness, freshFor: millis(3_600_000) } };
   store.put({ ...PAGE, vary: [], variant: variantKey([], fields) }, { ...plain, response }, { policy, tier: "shard" });
   disk.write();
   const purge = (url: string, severity: Severity): void =>

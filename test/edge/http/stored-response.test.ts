@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { ageAt, bornAt } from "../../../edge/http/terms.ts";
+import { ageAt, bornAt } from "../../../edge/http/stored-response.ts";
 import { dateIn, fieldsOf, NOW, policyWith } from "./exchange.ts";
 
 /** The age in seconds of a response that arrives at `NOW`, `delay` seconds after its request. */

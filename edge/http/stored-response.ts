@@ -21,7 +21,7 @@ import { namesPlaylist } from "./stream-parts.ts";
 import { OWN_TARGETED_FIELD } from "./targeted.ts";
 
 /** How long a stored response is fresh, and how it may be used afterwards. All durations count from `bornAt`. */
-export interface Terms {
+export interface Freshness {
   /** When the response had age 0, by this node's clock; it may be before 1970 if an `Age` was absurd. */
   readonly bornAt: EpochMillis;
   /** Freshness lifetime (RFC 9111 section 4.2.1). */
@@ -45,7 +45,7 @@ export interface Terms {
 export interface StoredResponse {
   readonly status: number;
   readonly fields: Fields;
-  readonly terms: Terms;
+  readonly freshness: Freshness;
 }
 
 /** A route's settings for storing and reusing responses. */
@@ -143,7 +143,7 @@ export function bornAt(response: { fields: Fields; requestAt: EpochMillis; respo
 }
 
 /** The remaining freshness; negative for a stale response. */
-export const ttlOf = ({ bornAt: born, freshFor }: Terms, now: EpochMillis): Millis =>
+export const ttlOf = ({ bornAt: born, freshFor }: Freshness, now: EpochMillis): Millis =>
   millis(freshFor - ageAt(now, born));
 
 /** A response's age; never negative, even if a clock was set back. */
