@@ -14,7 +14,7 @@ import { connectionsFor, shardsFor, shardsForConnections } from "./needed-shards
 type Stats = z.output<typeof statsSchema>;
 type Report = Stats["regions"][number];
 
-const JUDGED_SECONDS = 60;
+const WINDOW_SECONDS = 60;
 /** An origin that takes longer may have been overloaded from the start, so that its usual time is unknown. */
 const HEALTHY_ORIGIN_MILLIS = 2_500;
 
@@ -38,7 +38,7 @@ export function busyRegions(
     ({ origins = [], breakers }) =>
       origins.some(({ health }) => health !== "up") || breakers.some(({ concurrency }) => concurrency < 1),
   );
-  const since = Date.parse(stats.at) - 1000 * JUDGED_SECONDS;
+  const since = Date.parse(stats.at) - 1000 * WINDOW_SECONDS;
   return regions.flatMap(({ id, shards }) => {
     const report = stats.regions.find(({ region }) => region === id);
     if (report === undefined) return [];
@@ -64,8 +64,8 @@ function ratesOfShards(report: Report, since: number): { readonly requests: numb
   const fetches = sum("originRequests") - sum("requests") * (1 - cacheable);
   const missed = recent.reduce((all, { requests, hitRatio }) => all + requests * cacheable * (1 - (hitRatio ?? 1)), 0);
   return {
-    requests: Math.max(sum("requests") * (cacheable - edgeHits), fetches) / JUDGED_SECONDS,
-    misses: Math.max(missed, fetches) / JUDGED_SECONDS,
+    requests: Math.max(sum("requests") * (cacheable - edgeHits), fetches) / WINDOW_SECONDS,
+    misses: Math.max(missed, fetches) / WINDOW_SECONDS,
   };
 }
 

@@ -11,7 +11,7 @@ import { PROJECT, upwardFrom } from "../package/locations.node.ts";
 import type { LauncherAnswer, RegionStatus } from "./admin.node.ts";
 import { askLauncher, beginExperiment } from "./ask-launcher.node.ts";
 import { describeFileFault, type FileFault } from "./state/file-faults.ts";
-import { judgeRun, type RunRecord } from "./state/state-files.ts";
+import { checkRun, type RunRecord } from "./state/state-files.ts";
 
 /** The nearest `.meridian` at or above `folder`, else the project's own, which may not exist yet. */
 export function findStateFolder(folder: string): string {
@@ -40,7 +40,7 @@ export function runIn(stateFolder: string): RunRecord | undefined {
   const file = join(stateFolder, "run.json");
   const json = readIfThere(file);
   if (json === undefined) return undefined;
-  const found = judgeRun(json);
+  const found = checkRun(json);
   if (found.kind === "good") return found.value;
   if (found.kind === "refused") throw new Error(`${file}: ${found.detail}, or give the API's address: --api URL`);
   throw new Error(

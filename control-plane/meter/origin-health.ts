@@ -16,7 +16,7 @@ const ERRORS_FROM = 0.25;
 /** Errors count in the present span and the one before it, so for half a minute at most. */
 export const ERROR_SPAN_MILLIS = 15_000;
 /** Origins that a meter remembers. The one that was contacted longest ago is forgotten first. */
-export const JUDGED_ORIGINS = 1_024;
+export const TRACKED_ORIGINS = 1_024;
 
 export type Health = (typeof ORIGIN_HEALTH)[number];
 
@@ -56,7 +56,7 @@ export class OriginHealth {
   add(counters: Measurements["counters"], now: EpochMillis): void {
     for (const [origin, counts] of countsByOrigin(counters)) {
       const history = extended(this.#histories.get(origin), counts, now);
-      if (history !== undefined) setLatest(this.#histories, origin, history, JUDGED_ORIGINS);
+      if (history !== undefined) setLatest(this.#histories, origin, history, TRACKED_ORIGINS);
     }
   }
 
@@ -65,7 +65,7 @@ export class OriginHealth {
     const gauges: Record<SeriesKey, number> = {};
     for (const [origin, history] of this.#histories) {
       if (!isRecent(history, now)) continue;
-      const health = judge(history, now);
+      const health = evaluate(history, now);
       gauges[seriesKey("meridian_origin_health", { origin })] = ORIGIN_HEALTH.indexOf(health);
       // Edges report no state, so without this series a query for open breakers would miss theirs.
       if (health === "down" && history.hasOpened)
@@ -77,7 +77,7 @@ export class OriginHealth {
 }
 
 /** An origin stays down until it responds, because a quiet site may not contact it again for minutes. */
-function judge({ unanswered, spans }: History, now: EpochMillis): Health {
+function evaluate({ unanswered, spans }: History, now: EpochMillis): Health {
   if (unanswered >= BAD_REQUESTS) return "down";
   const recent = recentSpans(spans, now);
   const sum = (field: "requests" | "bad"): number => recent.reduce((total, span) => total + span[field], 0);

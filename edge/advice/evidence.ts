@@ -88,7 +88,7 @@ export function routedMisses(evidence: Evidence): RoutedMiss[] {
     return kind === "turned-away" || kind === "private" ? kind : undefined;
   };
   const isDevelopment = [...byPath.keys(), ...hitUrls].some(isOfDevelopment);
-  const judged = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
+  const classified = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
     // A cookie for each guest may belong to a CSRF token, so such a page counts as unshared until its body was read.
     const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
@@ -99,7 +99,7 @@ export function routedMisses(evidence: Evidence): RoutedMiss[] {
     return ofPath.map((one) => ({ ...one, unshared }));
   };
   return [...byPath.values()]
-    .flatMap((ofPath) => withoutMended(judged(ofPath.map((one) => completed(one, ofPath, guestCookies)))))
+    .flatMap((ofPath) => withoutMended(classified(ofPath.map((one) => completed(one, ofPath, guestCookies)))))
     .sort((a, b) => b.requests - a.requests || (a.miss.url < b.miss.url ? -1 : 1));
 }
 

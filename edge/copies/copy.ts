@@ -61,7 +61,7 @@ export function copyOf(
   // Shards of releases up to 0.7.0 list the purge of a GraphQL query under its own URL, and not its endpoint's.
   const own = withTarget(url, forwardPath);
   if (hasGraphqlQuery(own)) scopes.push(scopeHash("url", wholeDataUrl(purgeSpelling(own))));
-  const judged = { target, scopes, seen: stamp.vector, changes: stamp.changes };
+  const purgeInfo = { target, scopes, seen: stamp.vector, changes: stamp.changes };
   const response = { status, fields, freshness };
   return {
     kind: "entry",
@@ -71,7 +71,7 @@ export function copyOf(
     response,
     body,
     segments,
-    ...judged,
+    ...purgeInfo,
     storedAt,
     checkedVersion: -1,
     uses: 0,

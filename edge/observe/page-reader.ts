@@ -40,7 +40,7 @@ export class PageReader {
     const { admitted } = record.request;
     if (body.kind === "none" || admitted.kind === "refused" || !this.#takes(record)) return body;
     const encoding = record.response.given?.fields.get("content-encoding");
-    const judge = (bytes: Uint8Array): void => {
+    const inspect = (bytes: Uint8Array): void => {
       const text = this.#textOf(bytes, encoding);
       if (text === undefined) return;
       if (hasFormToken(text, admitted.route)) report("token");
@@ -48,8 +48,8 @@ export class PageReader {
       else if (bytes.length < PAGE_BYTES) report("plain");
     };
     if (body.kind === "stream")
-      return { kind: "stream", length: body.length, open: () => this.#reading(body.open(), body.length, judge) };
-    judge(body.bytes.subarray(0, PAGE_BYTES));
+      return { kind: "stream", length: body.length, open: () => this.#reading(body.open(), body.length, inspect) };
+    inspect(body.bytes.subarray(0, PAGE_BYTES));
     return body;
   }
 
@@ -72,7 +72,7 @@ export class PageReader {
     return true;
   }
 
-  #reading(source: ByteSource, length: number | undefined, judge: (bytes: Uint8Array) => void): ByteSource {
+  #reading(source: ByteSource, length: number | undefined, inspect: (bytes: Uint8Array) => void): ByteSource {
     if (this.#open.size >= OPEN_READS) return source;
     this.#open.set(source, new Uint8Array(Math.min(length ?? PAGE_BYTES, PAGE_BYTES)));
     let filled = 0;
@@ -84,7 +84,7 @@ export class PageReader {
       filled += part.length;
       if (chunk !== undefined && filled < buffer.length) return chunk;
       this.#open.delete(source);
-      judge(buffer.subarray(0, filled));
+      inspect(buffer.subarray(0, filled));
       return chunk;
     };
     return {

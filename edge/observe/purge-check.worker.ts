@@ -49,7 +49,7 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
     const whole = { status: status === 304 ? 200 : status, fields };
     const [tags, isFile] = [purgeTagsOf(url, whole), isImmutable(whole) || undefined];
     const checked = { url, tags, isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
-    const verdict = check.purges.judge(checked);
+    const verdict = check.purges.evaluate(checked);
     edgeTally(region).count("meridian_self_checks_total", { verdict });
     if (verdict === "outdated") {
       const counts = { requests: 1, causes: { "purge-ignored": 1 }, before: 0 };

@@ -24,10 +24,10 @@ import { fitsEdge } from "./answer/copy-grant.ts";
 import { whyMemoryOnly } from "./disk-cache/disk-cache.ts";
 import { siblingOf } from "./encoding/siblings.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
-import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
+import type { ReuseCheck, ReusePorts } from "./reuse-check.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 import { whyNotWarmed } from "./warming.ts";
 
@@ -69,12 +69,12 @@ export interface Inspection {
 }
 
 export function inspect(
-  ports: JudgePorts & {
+  ports: ReusePorts & {
     readonly config: Config;
     readonly canonicalUrls: (url: string) => readonly string[];
     readonly copyList: CopyList;
   },
-  judge: Judge,
+  reuseCheck: ReuseCheck,
   shardRequest: ShardRequest,
 ): Inspection {
   const { store, knowledge, now, canonicalUrls } = ports;
@@ -102,19 +102,19 @@ export function inspect(
   });
   const own = candidates.find(matches);
   if (own === undefined && shardRequest.request.method === "GET") restoreFirstVisit(ports, shardRequest);
-  const whole = whyWhole(ports, judge, shardRequest, own?.entry);
-  const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
+  const whole = whyWhole(ports, reuseCheck, shardRequest, own?.entry);
+  const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(reuseCheck, shardRequest, own.entry);
   // A body on disk is not read here, and every body that fits there also fits an edge.
   const isLarge = own !== undefined && lookup === "fresh" && own.tiers.includes("memory") && !fitsEdge(own.entry);
   return {
     v: 1,
-    trust: judge.trust(shardRequest),
+    trust: reuseCheck.trust(shardRequest),
     drained: knowledge.isolate.drained,
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy: whole?.cause,
     whyOriginal: own && lookup === "fresh" ? reasonIn(own.entry.response.fields) : undefined,
-    learned: learnedFrom(judge.knownOf(shardRequest).known.comparisons, now()),
+    learned: learnedFrom(reuseCheck.knownOf(shardRequest).known.comparisons, now()),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, encoding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.copyList.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };
@@ -135,25 +135,25 @@ export async function withDoubt(
 
 /** The same decisions as those of a request (cached-request.ts), in the same order. */
 function whyWhole(
-  ports: JudgePorts,
-  judge: Judge,
+  ports: ReusePorts,
+  reuseCheck: ReuseCheck,
   shardRequest: ShardRequest,
   own: Entry | undefined,
 ): { readonly cause: string; readonly isPrivate: boolean } | undefined {
-  const usable = own !== undefined && judge.entryVerdict(own) !== "hard" ? own : undefined;
-  const { sharing, vary } = judge.planWith(shardRequest, usable);
+  const usable = own !== undefined && reuseCheck.entryVerdict(own) !== "hard" ? own : undefined;
+  const { sharing, vary } = reuseCheck.planWith(shardRequest, usable);
   if (sharing.kind === "private") return { cause: sharing.reason, isPrivate: true };
-  if (sharing.kind !== "stored" && judge.hasUnlistedField(shardRequest, vary))
+  if (sharing.kind !== "stored" && reuseCheck.hasUnlistedField(shardRequest, vary))
     return { cause: "vary-withheld", isPrivate: true };
   if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
   // One private response does not end the scouts, but the next one is likely to be private for the same reason.
-  const last = lastReason(judge.knownOf(shardRequest).known.markers, shardRequest.visitor, ports.now());
+  const last = lastReason(reuseCheck.knownOf(shardRequest).known.markers, shardRequest.visitor, ports.now());
   return { cause: last ?? (sharing.kind === "compare" ? sharing.cause : "scout"), isPrivate: false };
 }
 
-function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Lookup {
-  const verdict = judge.entryVerdict(entry);
-  const reuse = judge.reuse(shardRequest, entry, verdict);
+function lookupOf(reuseCheck: ReuseCheck, shardRequest: ShardRequest, entry: Entry): Lookup {
+  const verdict = reuseCheck.entryVerdict(entry);
+  const reuse = reuseCheck.reuse(shardRequest, entry, verdict);
   switch (reuse.kind) {
     case "fresh":
       return "fresh";
@@ -162,7 +162,7 @@ function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Looku
     case "unusable":
       return "purged";
     case "revalidate":
-      if (judge.trust(shardRequest) === "ask") return "unproven";
+      if (reuseCheck.trust(shardRequest) === "ask") return "unproven";
       if (reuse.reason === "purged-soft") return "soft-purged";
       return reuse.reason === "request" || entry.response.freshness.alwaysRevalidate ? "insisted" : "expired";
   }

@@ -33,7 +33,7 @@ export const needsWholeBody = ({ page }: Known): boolean =>
   page?.digest !== undefined && page.isFile !== true && setsGuestCookies(page);
 
 /** Compares a fill's response with visitors' responses. `unknown`: that needs a body which is not known yet. */
-export function judgeFill(
+export function evaluateFill(
   fill: ResponseOutline,
   expected: readonly ResponseOutline[],
   { mayBeOneOff = false }: { readonly mayBeOneOff?: boolean } = {},

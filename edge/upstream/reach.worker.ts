@@ -64,7 +64,7 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
     return node().fetch(`${NODE_URL}${path}`, { ...init, signal: controller.signal });
   };
   /** A failed call says little about the node, so the node is probed separately. */
-  const judged = async (fault: unknown): Promise<Reached> => {
+  const diagnose = async (fault: unknown): Promise<Reached> => {
     stopWatching();
     if (controller.signal.aborted) return LATE;
     if (isOverloaded(fault)) return { kind: "overloaded" };
@@ -73,7 +73,7 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
   };
   (mayRepeat(init) ? sendAgain(send) : send()).then(
     (response) => end({ kind: "response", response }),
-    (fault: unknown) => judged(fault).then(end, reject),
+    (fault: unknown) => diagnose(fault).then(end, reject),
   );
   const stopWatching = watch(call, probe, end);
   const cancel = (): void => end(LATE);

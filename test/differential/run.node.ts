@@ -86,17 +86,17 @@ for (const [name, start] of sites === 0 ? [] : chosen) {
 }
 
 // Meridian runs last.
-const [judged, startJudged] = chosen.at(-1) ?? ["Meridian", startMeridian];
-const ofRobots = robots === 0 ? [] : await tryCache(startJudged, seedsFrom(seed, robots).map(robotSiteOf));
-const runs = [...(runsByCache.get(judged) ?? []), ...ofRobots];
+const [tested, startTested] = chosen.at(-1) ?? ["Meridian", startMeridian];
+const ofRobots = robots === 0 ? [] : await tryCache(startTested, seedsFrom(seed, robots).map(robotSiteOf));
+const runs = [...(runsByCache.get(tested) ?? []), ...ofRobots];
 for (let done = 0; done < apps; done += APPS_AT_ONCE) {
   const seeds = seedsFrom(seed + done, Math.min(APPS_AT_ONCE, apps - done));
-  runs.push(...(await tryCache(startJudged, seeds.map(appSiteOf))));
+  runs.push(...(await tryCache(startTested, seeds.map(appSiteOf))));
 }
-if (apis > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, apis).map(apiSiteOf))));
-if (same > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, same).map(vouchedSiteOf))));
-if (downloads > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, downloads).map(downloadSiteOf))));
-const failures = failuresIn(runs, judged.toLowerCase());
-const verdict = `${judged} failed at ${failures.length} of ${runs.length} sites, by its answers or by the origin's load.`;
+if (apis > 0) runs.push(...(await tryCache(startTested, seedsFrom(seed, apis).map(apiSiteOf))));
+if (same > 0) runs.push(...(await tryCache(startTested, seedsFrom(seed, same).map(vouchedSiteOf))));
+if (downloads > 0) runs.push(...(await tryCache(startTested, seedsFrom(seed, downloads).map(downloadSiteOf))));
+const failures = failuresIn(runs, tested.toLowerCase());
+const verdict = `${tested} failed at ${failures.length} of ${runs.length} sites, by its answers or by the origin's load.`;
 console.log(["", ...failures, ...(sites === 0 ? [] : [tableOf(runsByCache)]), verdict].join("\n\n").trimStart());
 process.exitCode = failures.length === 0 ? 0 : 1;

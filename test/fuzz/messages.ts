@@ -23,7 +23,7 @@ import { problemOf } from "../../control-plane/dashboard/model.ts";
 import { answers, messages, queries } from "../../control-plane/hub/messages.ts";
 import { parseCursor } from "../../control-plane/hub/receipts/purge-list.ts";
 import { readList } from "../../control-plane/lists/read-list.ts";
-import { judgeRun, judgeSecret } from "../../control-plane/local/state/state-files.ts";
+import { checkRun, checkSecret } from "../../control-plane/local/state/state-files.ts";
 import { decodePush } from "../../control-plane/meter/push.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { scopeKey } from "../../control-plane/purge/scope.ts";
@@ -281,7 +281,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
             token,
           );
       bearerToken(field);
-      judgeSecret(text);
+      checkSecret(text);
     },
   ),
 
@@ -350,7 +350,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
   ),
 
   target("state-files", bodyOf([RUN], Object.keys(RUN)), (text) =>
-    must(typeof judgeRun(text).kind === "string", "is no answer"),
+    must(typeof checkRun(text).kind === "string", "is no answer"),
   ),
 
   target(

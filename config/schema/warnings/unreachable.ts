@@ -12,7 +12,7 @@ import { layersOf } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 
 /** A redirect or a rewrite on one route. `id` is the same for its copies on other routes. */
-interface JudgedRule {
+interface CheckedRule {
   readonly id: string;
   readonly place: readonly PropertyKey[];
   readonly whyUnreached: string | undefined;
@@ -69,7 +69,7 @@ const takesRequestsOf = ({ match: earlier }: Route, { match }: Route): boolean =
   methodsCovered(earlier.methods, match.methods);
 
 /** `paths`: those of the route's match. `taken`: those of earlier routes, with their names. */
-function* pathRulesOf(actions: Actions, paths: readonly string[], taken: PatternIndex<string>): Iterable<JudgedRule> {
+function* pathRulesOf(actions: Actions, paths: readonly string[], taken: PatternIndex<string>): Iterable<CheckedRule> {
   const own = new PatternIndex<true>();
   for (const path of paths) own.add(path, true);
   const isMatched = (from: string): boolean =>
@@ -104,7 +104,7 @@ function* pathRulesOf(actions: Actions, paths: readonly string[], taken: Pattern
   }
 }
 
-const hostRulesOf = (actions: Actions, { match }: Route): JudgedRule[] =>
+const hostRulesOf = (actions: Actions, { match }: Route): CheckedRule[] =>
   (actions.redirect?.hosts?.from ?? []).map((host, index) => ({
     id: host,
     place: ["redirect", "hosts", "from", index],

@@ -15,7 +15,7 @@ const REPEATED = 3;
 /** Fewer errors say nothing about a host. */
 const MIN_ERRORS = 5;
 /** A URL without requests for this long is not evaluated, unless it is a first page. */
-const JUDGED_MILLIS = 900_000;
+const WINDOW_MILLIS = 900_000;
 /** Scanners that return look for files, such as `/.env` and `/wp-login.php`. */
 const PROBE = /\.(?!html?\??$)/;
 /** They also make up names, which all share one masked row. Within a folder, such a row is rather of products. */
@@ -105,9 +105,9 @@ function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
 function failingMajority(rows: readonly Row[], servedPerListed: number, now: EpochMillis): Row[] {
   const hasPages = rows.some(isWorkingPage);
   // An error page still loads its files, and those would outweigh it.
-  const judged = rows.filter(({ at, content }) => now - at < JUDGED_MILLIS && !(hasPages && content === "file"));
-  const failing = failingForVisitors(judged, hasPages);
-  const served = servedPerListed * sumOf(judged, servedOf);
+  const recent = rows.filter(({ at, content }) => now - at < WINDOW_MILLIS && !(hasPages && content === "file"));
+  const failing = failingForVisitors(recent, hasPages);
+  const served = servedPerListed * sumOf(recent, servedOf);
   if (sumOf(failing, errorsOf) < MIN_ERRORS || sumOf(failing, failedOf) <= served) return [];
   return failing.sort((a, b) => failedOf(b) - failedOf(a));
 }

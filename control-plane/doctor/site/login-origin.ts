@@ -27,7 +27,7 @@ export async function checkForms(urls: readonly ObservedUrl[], get: VisitPorts["
     };
     const hasLibrary = (await loginHostOf(ask, hostAtOrigin(first))) !== undefined;
     const responses = group.flatMap(({ direct }) => direct.flat());
-    results.push(...(hasLibrary ? await askLibrary(first, ask) : judgeResponses(first, responses)));
+    results.push(...(hasLibrary ? await askLibrary(first, ask) : checkResponses(first, responses)));
   }
   return results;
 }
@@ -54,7 +54,7 @@ async function askLibrary(page: ObservedUrl, ask: AskServer): Promise<CheckResul
 }
 
 /** `responses` come from the origin itself. With its own `Host`, it can know the site's name only from its settings. */
-function judgeResponses(page: ObservedUrl, responses: readonly SeenResponse[]): CheckResult[] {
+function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): CheckResult[] {
   const [sent, { origin: site, host, hostname }] = [sentOrigin(page), page.url];
   if (sent === site || hostAtOrigin(page) === host) return [];
   const namesSite = (text: string): boolean => hostsIn(text).includes(host);

@@ -105,7 +105,7 @@ export class Rollout {
   get active(): ActiveVersions | undefined {
     const { versions } = this.#read();
     const own = this.#own.state(versions, this.#context.ledger.membership);
-    void this.#judge();
+    void this.#evaluate();
     const { [this.#context.setup.region]: _decided, ...others } = versions;
     const active = own.version === COMPILED ? others : { ...others, [this.#context.setup.region]: own.version };
     return Object.keys(active).length === 0 ? undefined : active;
@@ -134,7 +134,7 @@ export class Rollout {
   }
 
   state(): RolloutState {
-    void this.#judge();
+    void this.#evaluate();
     const { region } = this.#context.setup;
     const { membership } = this.#context.ledger;
     const { versions, trial, settled } = this.#read();
@@ -229,7 +229,7 @@ export class Rollout {
   }
 
   /** If the own region tries a version, decides whether all regions use it, or none. */
-  async #judge(): Promise<void> {
+  async #evaluate(): Promise<void> {
     const { setup, ports, ledger } = this.#context;
     const { trial, versions } = this.#read();
     if (trial === undefined) return;
@@ -244,7 +244,7 @@ export class Rollout {
     if (problem !== undefined)
       return this.#returnToSettled({ by, reason: `${trial.region} cannot use it: ${problem}` });
     // The first look comes before the shards use the version, so that its errors do not count as usual.
-    const verdict = await this.#watch.judge(trial);
+    const verdict = await this.#watch.evaluate(trial);
     if (verdict === undefined || verdict.kind === "continues") return;
     // Others may have ended the canary while this region did not reach them. That must not bring the version back.
     if (verdict.kind === "passed" && !(await this.#context.isCurrent())) return;
@@ -306,7 +306,7 @@ class TrialWatch {
   }
 
   /** Looks at the meters, at most once a second. Undefined if there is nothing to evaluate yet. */
-  async judge({ dot, region, seconds }: Trial): Promise<TrialVerdict | undefined> {
+  async evaluate({ dot, region, seconds }: Trial): Promise<TrialVerdict | undefined> {
     const { log, now, counts, countsLate = 0 } = this.#ports;
     if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < TRIAL_LOOK_MILLIS) return undefined;
     this.#lookedAt = now();

@@ -110,7 +110,7 @@ export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] 
             p50,
             latestP90: latest.p90,
             ...(earlier.length === 0 ? {} : { usualP50: quantile(earlier, 0.5) }),
-            latest: judge(latest.p50, earlier),
+            latest: classify(latest.p50, earlier),
           },
         ];
       }),
@@ -119,7 +119,7 @@ export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] 
 }
 
 /** `earlier` is sorted. */
-function judge(latest: number, earlier: readonly number[]): LatencyTrend["latest"] {
+function classify(latest: number, earlier: readonly number[]): LatencyTrend["latest"] {
   if (earlier.length < EARLIER_RUNS) return "too-few";
   if (latest > (earlier.at(-1) as number)) return "slower";
   return latest < (earlier[0] as number) ? "faster" : "usual";

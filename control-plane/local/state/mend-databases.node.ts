@@ -47,10 +47,10 @@ export async function mendDatabases(
   onEvent: (event: LaunchEvent) => void,
   others: readonly RegionId[] = [],
 ): Promise<void> {
-  const judged = (await Promise.all(regions.map((region) => judgedOf(region, folder)))).flat();
-  const damaged = judged.filter((database): database is DamagedDatabase => database.detail !== undefined);
+  const checked = (await Promise.all(regions.map((region) => checkDatabases(region, folder)))).flat();
+  const damaged = checked.filter((database): database is DamagedDatabase => database.detail !== undefined);
   if (damaged.length === 0) return;
-  const all = [...judged, ...(await Promise.all(others.map((region) => judgedOf(region, folder)))).flat()];
+  const all = [...checked, ...(await Promise.all(others.map((region) => checkDatabases(region, folder)))).flat()];
   const soundLogs = all.filter(({ holds, detail }) => holds === "hub-log" && detail === undefined).length;
   const plan = planForDatabases(damaged, soundLogs);
   if (plan.kind === "refuse") throw new CannotLaunch(1, ...plan.lines);
@@ -62,7 +62,7 @@ export async function mendDatabases(
   for (const text of plan.notices) onEvent({ kind: "notice", text });
 }
 
-async function judgedOf(region: RegionId, folder: StateFolder): Promise<readonly CheckedDatabase[]> {
+async function checkDatabases(region: RegionId, folder: StateFolder): Promise<readonly CheckedDatabase[]> {
   const root = folder.regionState(region);
   for (const { name, holds } of FOLDERS) {
     const file = join(root, name);

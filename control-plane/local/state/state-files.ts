@@ -72,7 +72,7 @@ const damaged = (detail: string) => ({ kind: "damaged", detail }) as const;
 const SECRET = /^[\w\-.~+/]{16,512}=*$/;
 
 /** The admin token or the cluster key. */
-export function judgeSecret(text: string): CheckedFile<string> {
+export function checkSecret(text: string): CheckedFile<string> {
   const secret = text.trim();
   if (secret === "") return { kind: "empty" };
   if (SECRET.test(secret)) return { kind: "good", value: secret };
@@ -85,7 +85,7 @@ export function judgeSecret(text: string): CheckedFile<string> {
 const RUN_FORMAT: StoredFormat<never> = { name: "the record of a run", migrations: [] };
 
 /** The record of a run. */
-export function judgeRun(json: string): CheckedFile<RunRecord> {
+export function checkRun(json: string): CheckedFile<RunRecord> {
   if (json.replaceAll(/[\s\0]/g, "") === "") return { kind: "empty" };
   const run = parseJson(json);
   if (run === undefined) return damaged("it is not valid JSON");

@@ -12,7 +12,7 @@ import { PROJECT } from "../../package/locations.node.ts";
 import { CannotLaunch } from "./cannot-launch.ts";
 import { describeFileFault, type FileFault } from "./file-faults.ts";
 import { checkFolderFormat, unknownFormat } from "./folder-format.node.ts";
-import { type CheckedFile, judgeRun, judgeSecret, type RunRecord } from "./state-files.ts";
+import { type CheckedFile, checkRun, checkSecret, type RunRecord } from "./state-files.ts";
 
 /** The default state folder of an installation. */
 export const DEFAULT_STATE_FOLDER: string = PROJECT.state;
@@ -84,7 +84,7 @@ export class StateFolder {
 
   /** The record that an earlier run left behind. A damaged one is moved aside. */
   async takeLeftRun(): Promise<RunRecord | undefined> {
-    const found = await this.#read("run.json", judgeRun);
+    const found = await this.#read("run.json", checkRun);
     if (found === undefined || found.kind === "good") return found?.value;
     if (found.kind === "refused") throw unknownFormat(join(this.path, "run.json"), found.detail);
     await this.#setAside("run.json", whatIsWrong(found), "It was the record of an earlier run.");
@@ -93,7 +93,7 @@ export class StateFolder {
 
   /** The admin token; undefined before the first start, and if it is damaged, since the next start replaces it. */
   async readToken(): Promise<string | undefined> {
-    const found = await this.#read("token", judgeSecret);
+    const found = await this.#read("token", checkSecret);
     return found?.kind === "good" ? found.value : undefined;
   }
 
@@ -107,7 +107,7 @@ export class StateFolder {
 
   /** Removes the record if it is this process's, and not another run's in the same folder. */
   async removeOwnRun(): Promise<void> {
-    const found = await this.#read("run.json", judgeRun);
+    const found = await this.#read("run.json", checkRun);
     if (found?.kind === "good" && found.value.launcherPid === process.pid) await this.removeRun();
   }
 
@@ -128,7 +128,7 @@ export class StateFolder {
   }
 
   async #secret(name: keyof typeof COSTS): Promise<string> {
-    const found = await this.#read(name, judgeSecret);
+    const found = await this.#read(name, checkSecret);
     if (found?.kind === "good") return found.value;
     if (found !== undefined) await this.#setAside(name, whatIsWrong(found), `A new one was created. ${COSTS[name]}`);
     const secret = randomBytes(32).toString("base64url");
@@ -171,14 +171,14 @@ export class StateFolder {
     }
   }
 
-  /** A file as `judge` finds it; undefined if there is none. Throws `CannotLaunch` for one that cannot be read. */
+  /** A file as `check` finds it; undefined if there is none. Throws `CannotLaunch` for one that cannot be read. */
   async #read<Value>(
     name: string,
-    judge: (text: string) => CheckedFile<Value>,
+    check: (text: string) => CheckedFile<Value>,
   ): Promise<CheckedFile<Value> | undefined> {
     const path = join(this.path, name);
     try {
-      return judge(readTextLeniently(path));
+      return check(readTextLeniently(path));
     } catch (error) {
       if (codeOf(error) === "ENOENT") return undefined;
       if (codeOf(error) === "EISDIR") return { kind: "damaged", detail: "it is a folder" };

@@ -18,11 +18,11 @@ import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from 
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { Kept, Unkept } from "../fetch/flight.ts";
 import { selectionFacts } from "../fetch/selection.ts";
-import type { Judge, JudgePorts } from "../judge.ts";
 import type { LeaseUse } from "../purges/purge-knowledge.ts";
 import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
+import type { ReuseCheck, ReusePorts } from "../reuse-check.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 
 /** The upstream answer behind a response, and until when it may be served if the shard has no lease. */
@@ -31,19 +31,19 @@ interface From {
   readonly until?: EpochMillis | undefined;
 }
 
-interface ReleasePorts extends JudgePorts {
+interface ReleasePorts extends ReusePorts {
   /** The other shards of the region; absent if there are none. */
   readonly others?: Pick<OtherShards, "ring">;
 }
 
 export class Responder {
   readonly #ports: ReleasePorts;
-  readonly #judge: Judge;
+  readonly #reuseCheck: ReuseCheck;
   readonly #large: LargeObjects;
 
-  constructor(ports: ReleasePorts, judge: Judge, large: LargeObjects) {
+  constructor(ports: ReleasePorts, reuseCheck: ReuseCheck, large: LargeObjects) {
     this.#ports = ports;
-    this.#judge = judge;
+    this.#reuseCheck = reuseCheck;
     this.#large = large;
   }
 
@@ -83,10 +83,10 @@ export class Responder {
     const outcome = withDetails(forwarded(why, answer, detail), shardRequest);
     const releasing = this.releasing(shardRequest, outcome, {
       answer,
-      until: this.#judge.releasableUntil(shardRequest, result),
+      until: this.#reuseCheck.releasableUntil(shardRequest, result),
     });
     const chosen = selectionFacts(this.#ports, shardRequest, result);
-    const seen = this.#judge.stampOfUnkept(shardRequest, result);
+    const seen = this.#reuseCheck.stampOfUnkept(shardRequest, result);
     const facts = factsOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.facts?.bornAt });
     const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : answer.body;
     // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
@@ -118,7 +118,7 @@ export class Responder {
     const own = millis(took - timeSpent(below));
     const timings: Timings = { ...below, [request.context.tier]: own };
     const { vector, drained } = knowledge.isolate;
-    const validFor = this.#judge.validFor(arrivedAt, from?.until, route);
+    const validFor = this.#reuseCheck.validFor(arrivedAt, from?.until, route);
     const ring = others?.ring.weightsUnless(request.context.ring);
     return { outcome, vector, drained, ring, upstream: from?.answer.facts, timings, validFor };
   }
@@ -129,11 +129,11 @@ export class Responder {
     { outcome, body, result }: { readonly outcome: Outcome; readonly body: Body; readonly result?: Kept },
   ): TierResponse {
     const { request } = shardRequest;
-    const from = result && { answer: result.answer, until: this.#judge.releasableUntil(shardRequest, result) };
+    const from = result && { answer: result.answer, until: this.#reuseCheck.releasableUntil(shardRequest, result) };
     const ttl = ttlOf(entry.response.freshness, this.#ports.now());
     const releasing = this.releasing(shardRequest, withDetails(outcome, shardRequest, ttl), from);
     const chosen = selectionFacts(this.#ports, shardRequest, result);
-    const stamped = this.#judge.stamped(request, entry);
+    const stamped = this.#reuseCheck.stamped(request, entry);
     if (!isManifest(entry)) {
       const effective = this.#large.sendsWholeObject(shardRequest, entry, body) ? withoutRange(request) : request;
       return releaseEntry(effective, stamped, body, { ...releasing, chosen });

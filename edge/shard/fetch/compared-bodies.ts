@@ -11,7 +11,7 @@ import { gathered } from "../../body/whole-body.ts";
 import { hasPageLifetime } from "../../http/freshness.ts";
 import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
-import { judgeFill } from "../../sharing/agreement.ts";
+import { evaluateFill } from "../../sharing/agreement.ts";
 import { digesting, digestOf } from "../../sharing/content.ts";
 import { mayBeOneOff } from "../../sharing/one-off.ts";
 import {
@@ -107,7 +107,7 @@ function verdictOn(
   if (isTranslated && hasPageLifetime(page, policy, url)) return "different";
   const isUnproven = expects.follows === "scout" || expects.follows === "doubt";
   const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(answer, { policy, url }) };
-  const byHeader = judgeFill(withContent(fill, answer, undefined), outlines, doubts);
+  const byHeader = evaluateFill(withContent(fill, answer, undefined), outlines, doubts);
   if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
-  return judgeFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines, doubts);
+  return evaluateFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines, doubts);
 }

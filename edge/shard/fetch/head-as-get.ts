@@ -10,9 +10,9 @@ import { presentOf } from "../../sharing/predictor.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
-import type { JudgePorts } from "../judge.ts";
 import type { Found } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
+import type { ReusePorts } from "../reuse-check.ts";
 
 /** The largest body that is fetched for a HEAD. */
 export const HEAD_FILL_BYTES = 1 * MiB;
@@ -32,7 +32,7 @@ export const isSmallEntry = ({ body, segments, part }: Entry): boolean =>
   segments === undefined && part === undefined && (body?.byteLength ?? 0) <= HEAD_FILL_BYTES;
 
 /** Whether a request is a HEAD whose shared fill is a GET. */
-export function fillsAsGet(ports: JudgePorts, asked: ShardRequest, found: Found): boolean {
+export function fillsAsGet(ports: ReusePorts, asked: ShardRequest, found: Found): boolean {
   // mutant: head-as-head
   if (asked.request.method !== "HEAD") return false;
   // Only a transformation shows the length of a rendition, and its result must not be thrown away.

@@ -174,9 +174,9 @@ async function mergeConfirmation(
   // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
   const { knowledge } = ports;
   // mutant: 304-by-unknown-purges
-  const isJudged = coversAll(knowledge.vector, seen) || (await knowledge.consult(seen)).kind !== "behind";
+  const knowsAllPurges = coversAll(knowledge.vector, seen) || (await knowledge.consult(seen)).kind !== "behind";
   // mutant: no-check-after-304
-  const isPurged = !isJudged || knowledge.purges.verdict(confirm.target, confirm.seen) === "hard";
+  const isPurged = !knowsAllPurges || knowledge.purges.verdict(confirm.target, confirm.seen) === "hard";
   const answers = answersFor(confirm.response, answer.fields, fetch.policy.notModified);
   if (isPurged || answer.facts?.overtaken !== undefined) {
     const vector = knowledge.joined(fetch.vector);

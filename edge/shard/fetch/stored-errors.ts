@@ -12,8 +12,8 @@ import { ttlOf } from "../../http/stored-response.ts";
 import { fieldsOfVariant, variantKey } from "../../http/vary.ts";
 import { expectedOf, type Known } from "../../sharing/known.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { JudgePorts } from "../judge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
+import type { ReusePorts } from "../reuse-check.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
 
 /** Two clients' errors confirm each other within this time. */
@@ -21,7 +21,7 @@ const CONFIRMED_WITHIN_MILLIS = 60_000;
 /** The failing cache keys that a shard remembers. One that is forgotten costs a request. */
 const FAILING_KEYS = 1_024;
 
-type Ports = Pick<JudgePorts, "store" | "knowledge" | "now">;
+type Ports = Pick<ReusePorts, "store" | "knowledge" | "now">;
 type Asked = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?: Entry | undefined };
 
 /**

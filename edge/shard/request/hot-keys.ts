@@ -26,7 +26,7 @@ export class HotKeys {
   /** Counts a request at the key's owner. Returns how many other shards should serve the key too, usually 0. */
   count(key: string, now: EpochMillis): number {
     this.#endsAt ??= addMillis(now, millis(SHARD_LIMITS.hotKeyWindowMillis));
-    if (now >= this.#endsAt) this.#judge(now);
+    if (now >= this.#endsAt) this.#evaluate(now);
     this.#requests += 1;
     const isSampled = this.#requests % SHARD_LIMITS.hotKeySampling === 0;
     if (!isSampled && this.#replicas.size === 0) return 0;
@@ -39,7 +39,7 @@ export class HotKeys {
     return this.#replicas.get(hash) ?? 0;
   }
 
-  #judge(now: EpochMillis): void {
+  #evaluate(now: EpochMillis): void {
     const end = this.#endsAt ?? now;
     const seconds = (SHARD_LIMITS.hotKeyWindowMillis + Math.max(0, between(end, now))) / 1_000;
     const isBusy = this.#requests / seconds >= SHARD_LIMITS.busyPerSecond;

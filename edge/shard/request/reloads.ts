@@ -8,7 +8,7 @@ import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { waitFor } from "../../body/in-flight.ts";
 import { insistenceOf } from "../../http/reuse.ts";
-import type { Judge } from "../judge.ts";
+import type { ReuseCheck } from "../reuse-check.ts";
 import { type ShardRequest, timeLeft } from "./shard-request.ts";
 
 /** Reloads revalidate a fresh response at most once in this time. Those in between wait, as pip may for every page. */
@@ -30,13 +30,13 @@ interface Round {
 export type ReloadOf = "fresh" | "stale";
 
 /** What a request reloads; undefined if it is no reload, or if no shared response is stored for it. */
-export function reloadOf(judge: Judge, shardRequest: ShardRequest): ReloadOf | undefined {
+export function reloadOf(reuseCheck: ReuseCheck, shardRequest: ShardRequest): ReloadOf | undefined {
   const insistence = insistenceOf(shardRequest.request.fields, shardRequest.policy);
   if (insistence === "none") return undefined;
-  const { found } = judge.plan(shardRequest);
+  const { found } = reuseCheck.plan(shardRequest);
   if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
   if (found.reuse.reason === "request") return "fresh";
-  if (judge.knownOf(shardRequest).known.unconfirmed?.keepsChanging) return undefined;
+  if (reuseCheck.knownOf(shardRequest).known.unconfirmed?.keepsChanging) return undefined;
   return insistence === "reload" ? "stale" : undefined;
 }
 

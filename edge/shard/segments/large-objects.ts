@@ -11,9 +11,9 @@ import { type Entry, type Manifest, segmentsOfManifest } from "../../store/entry
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ManifestFacts, SegmentAsked } from "../../tier/wire.ts";
-import type { Judge } from "../judge.ts";
 import { detailsOf } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
+import type { ReuseCheck } from "../reuse-check.ts";
 import type { SegmentAnswer } from "./segment-answer.ts";
 import { type OwnerPorts, SegmentOwner } from "./segment-owner.ts";
 import { SegmentStore } from "./segment-store.ts";
@@ -29,14 +29,14 @@ export interface LargePorts extends OwnerPorts {
 export class LargeObjects {
   readonly unsteady: UnsteadyObjects;
   readonly #ports: LargePorts;
-  readonly #judge: Judge;
+  readonly #reuseCheck: ReuseCheck;
   readonly #store: SegmentStore;
   readonly #owner: SegmentOwner;
   readonly #bodies: StreamingBodies;
 
-  constructor(ports: LargePorts, judge: Judge) {
+  constructor(ports: LargePorts, reuseCheck: ReuseCheck) {
     this.#ports = ports;
-    this.#judge = judge;
+    this.#reuseCheck = reuseCheck;
     this.unsteady = new UnsteadyObjects(ports);
     this.#store = new SegmentStore(ports);
     this.#owner = new SegmentOwner(ports, this.#store);
@@ -88,7 +88,7 @@ export class LargeObjects {
     // 1. The manifest is released under a lease, and its first segment is requested.
     // 2. The lease expires, or a purge of this object arrives.
     // 3. The bytes arrive, but the response may no longer begin.
-    const isRefused = this.#judge.trust(await this.#judge.withLease(asked)) === "refuse";
+    const isRefused = this.#reuseCheck.trust(await this.#reuseCheck.withLease(asked)) === "refuse";
     if (!isRefused && this.#ports.knowledge.purges.verdict(wanted.target, headSeen) !== "hard") return answer;
     discard(answer.body);
     return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "replaced" };

@@ -54,7 +54,7 @@ function resultsOf({
   return checkProbes({ kind: "probed", probes, urls: [url], clocks });
 }
 
-const judge = (seen: Seen): string[] => faultsOf(resultsOf(seen));
+const problemsIn = (seen: Seen): string[] => faultsOf(resultsOf(seen));
 
 const tagged = { etag: '"1"', "cache-tag": "a" };
 
@@ -67,7 +67,7 @@ test.each<[string, Seen]>([
   ["a cache that was bypassed", { replies: all({ etag: '"1"', "cf-cache-status": "BYPASS" }) }],
   ["an origin out of this machine's reach, whose fields arrive", { replies: all(tagged), direct: UNREACHED }],
 ])("there is no finding for %s", (_, seen) => {
-  expect(judge(seen)).toEqual([]);
+  expect(problemsIn(seen)).toEqual([]);
 });
 
 test.each<[Seen, string]>([
@@ -123,7 +123,7 @@ test.each<[Seen, string]>([
     "warning host of shop: could not be settled",
   ],
 ])("%j is reported as %s", (seen, finding) => {
-  expect(judge(seen)).toEqual([expect.stringContaining(finding)]);
+  expect(problemsIn(seen)).toEqual([expect.stringContaining(finding)]);
 });
 
 test("a CDN of an earlier release settles nothing, and that is no problem", () => {

@@ -70,7 +70,7 @@ describe("the times from the regions", () => {
   const from = (region: RegionId, ...headMillis: number[]) => ({ region, status: 200, isCached: false, headMillis });
   const steady = (region: RegionId, time: number) => from(region, time, time, time, time);
   const lost = (region: RegionId): RegionTimes => ({ region, fault: "no response in time" });
-  const judged = (regions: RegionTimes[], decidedBy: "place" | "shield" = "place"): string =>
+  const verdictOf = (regions: RegionTimes[], decidedBy: "place" | "shield" = "place"): string =>
     checkShields({ kind: "answer", value: { origins: [{ origin: "site", shield: "wnam", decidedBy, regions }] } })
       .map(({ severity, detail, advice }) => `${severity}: ${detail} -> ${advice}`)
       .join();
@@ -100,11 +100,11 @@ describe("the times from the regions", () => {
     ],
     ["settle nothing if two continents are both next door", [steady("wnam", 4), steady("weur", 5)], UNSETTLED],
   ])("%s", (_, regions, expected) => {
-    expect(judged(regions)).toMatch(expected);
+    expect(verdictOf(regions)).toMatch(expected);
   });
 
   test("give the line for shield if that overrides the place", () => {
-    expect(judged([steady("wnam", 160), steady("weur", 25)], "shield")).toMatch(/ shield: "weur",$/);
+    expect(verdictOf([steady("wnam", 160), steady("weur", 25)], "shield")).toMatch(/ shield: "weur",$/);
   });
 
   test.each([

@@ -7,8 +7,8 @@ import { GAUGE_MILLIS } from "../../../control-plane/meter/ledger.ts";
 import {
   ERROR_SPAN_MILLIS,
   healthOf,
-  JUDGED_ORIGINS,
   OriginHealth,
+  TRACKED_ORIGINS,
 } from "../../../control-plane/meter/origin-health.ts";
 import { breakersOf } from "../../../control-plane/meter/summary.ts";
 
@@ -77,7 +77,7 @@ test("the gauge of breakers shows one that opened at an edge until the origin re
 test("a meter remembers a limited number of origins", () => {
   const origins = new OriginHealth();
   const now = epochMillis(0);
-  for (let index = 0; index <= JUDGED_ORIGINS; index++)
+  for (let index = 0; index <= TRACKED_ORIGINS; index++)
     origins.add({ [`meridian_origin_requests_total|o${index}|2xx`]: 1 }, now);
-  expect(Object.keys(origins.gauges(now))).toHaveLength(JUDGED_ORIGINS);
+  expect(Object.keys(origins.gauges(now))).toHaveLength(TRACKED_ORIGINS);
 });

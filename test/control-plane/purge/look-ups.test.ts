@@ -9,9 +9,9 @@ import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { coversAll, EMPTY_VECTOR, type Vector } from "../../../control-plane/purge/vector.ts";
-import { Judge } from "../../../edge/shard/judge.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { ReuseCheck } from "../../../edge/shard/reuse-check.ts";
 import { ShardStore } from "../../../edge/shard/store/shard-store.ts";
 import { digesterWith } from "../../../edge/sharing/content.worker.ts";
 import { Predictor } from "../../../edge/sharing/predictor.ts";
@@ -90,10 +90,10 @@ function entry(seen: Vector): Entry {
   return { kind: "entry", response, body: undefined, seen, target, ...at };
 }
 
-function judgeOf(purges: PurgeSet): Judge {
+function reuseCheckOf(purges: PurgeSet): ReuseCheck {
   const now = () => epochMillis(0);
   const knowledge = new Knowledge(() => Promise.reject(new Error("nobody asks")), now, new IsolateKnowledge(purges));
-  return new Judge({
+  return new ReuseCheck({
     predictor: new Predictor(),
     digester: digesterWith(() => undefined),
     store: new ShardStore("shard:weur:0", new EntryStore(bytes(1_000)), knowledge),
@@ -114,18 +114,18 @@ describe("a check", () => {
 
   test("costs no look-up if nothing was purged since the entry's last check", () => {
     const set = knowing(100_000);
-    const judge = judgeOf(set);
+    const reuseCheck = reuseCheckOf(set);
     const one = entry(EMPTY_VECTOR);
-    expect(workOf(() => judge.entryVerdict(one)).gets).toBeGreaterThan(TAGS.length);
-    expect(workOf(() => judge.entryVerdict(one))).toEqual({ gets: 0, walks: 0 });
-    expect(judge.entryVerdict(one)).toBe("alive");
+    expect(workOf(() => reuseCheck.entryVerdict(one)).gets).toBeGreaterThan(TAGS.length);
+    expect(workOf(() => reuseCheck.entryVerdict(one))).toEqual({ gets: 0, walks: 0 });
+    expect(reuseCheck.entryVerdict(one)).toBe("alive");
 
     set.apply(purge("oc.later", 1, [{ kind: "tag", tag: "unrelated" }]));
-    expect(workOf(() => judge.entryVerdict(one)).gets).toBeLessThanOrEqual(MAX);
-    expect(workOf(() => judge.entryVerdict(one))).toEqual({ gets: 0, walks: 0 });
+    expect(workOf(() => reuseCheck.entryVerdict(one)).gets).toBeLessThanOrEqual(MAX);
+    expect(workOf(() => reuseCheck.entryVerdict(one))).toEqual({ gets: 0, walks: 0 });
 
     set.apply(purge("oc.later", 2, [{ kind: "tag", tag: "tag-63" }]));
-    expect(judge.entryVerdict(one)).toBe("hard");
+    expect(reuseCheck.entryVerdict(one)).toBe("hard");
   });
 });
 

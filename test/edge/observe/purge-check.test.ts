@@ -28,7 +28,7 @@ test.each([
   "after a %s purge at 5, a %s whose fetch began when %i was known is %s",
   (severity, outcome, known, verdict) => {
     const check = checkOf([purge("weur.igc77eu68t6r.5", severity, SHOES)]);
-    expect(check.judge({ ...response, outcome, seen: { "weur.igc77eu68t6r": known } })).toBe(verdict);
+    expect(check.evaluate({ ...response, outcome, seen: { "weur.igc77eu68t6r": known } })).toBe(verdict);
   },
 );
 
@@ -38,16 +38,19 @@ test("purges of other responses, and purges that are not complete, do not count"
     purge("weur.igc77eu68t6r.6", "hard", { kind: "url", url: "https://h.example/b" }),
     purge("weur.igc77eu68t6r.7", "hard", SHOES, "applied"),
   ];
-  expect(checkOf(others).judge({ ...response, seen: {} })).toBe("current");
+  expect(checkOf(others).evaluate({ ...response, seen: {} })).toBe("current");
   expect(
-    checkOf([...others, purge("weur.igc77eu68t6r.4", "hard", { kind: "everything" })]).judge({ ...response, seen: {} }),
+    checkOf([...others, purge("weur.igc77eu68t6r.4", "hard", { kind: "everything" })]).evaluate({
+      ...response,
+      seen: {},
+    }),
   ).toBe("outdated");
 });
 
 test("only requests that arrive after the hub's report are checked, up to a number", () => {
   const check = checkOf([purge("weur.igc77eu68t6r.5", "hard", SHOES)], 2);
   expect([LEARNED, response.arrivedAt].map((at) => check.isFor(at))).toEqual([false, true]);
-  for (let count = 0; count < 2; count += 1) check.judge({ ...response, seen: { "weur.igc77eu68t6r": 5 } });
+  for (let count = 0; count < 2; count += 1) check.evaluate({ ...response, seen: { "weur.igc77eu68t6r": 5 } });
   expect(check.isFor(response.arrivedAt)).toBe(false);
   expect(checkOf([]).isFor(response.arrivedAt)).toBe(false);
 });

@@ -106,7 +106,7 @@ export class Book {
   }
 
   /** Checks a response against the bounds of its request. Errors contain no page and are counted elsewhere. */
-  judge(seen: Seen, { hard, soft, demanded }: Bounds): void {
+  check(seen: Seen, { hard, soft, demanded }: Bounds): void {
     const { version } = seen;
     if (version === undefined) return;
     this.counts.checked += 1;

@@ -91,7 +91,7 @@ export class Clients implements Load {
       const { status } = answer;
       const isPage = status === 200 || status === 206;
       if (!isPage) this.#count(`status ${status} ${/(?:"code":"|<code>)([\w-]+)/.exec(answer.text)?.[1] ?? ""}`.trim());
-      this.#book.judge(
+      this.#book.check(
         {
           page,
           place: near,

@@ -26,7 +26,7 @@ const topsOf = (cookies: Readonly<Record<string, Counts>>): Tops => ({
   ),
 });
 const route = (settings: object = {}): Route => routeSchema.parse({ name: "all", origin: "site", ...settings });
-const judged = (cookies: Readonly<Record<string, Counts>>, settings?: object) =>
+const costlyAmong = (cookies: Readonly<Record<string, Counts>>, settings?: object) =>
   costlyCookies(topsOf(cookies), [route(settings)]);
 const each = (names: readonly string[], counts: Counts) => Object.fromEntries(names.map((name) => [name, counts]));
 const AGREED = { same: 100 };
@@ -43,17 +43,17 @@ test.each<[Counts, string]>([
   [{ same: 1_000, "bypass-cookie": 1 }, "login"],
   [{ same: 1_000, "login-name": 1_000 }, "login"],
 ])("a cookie with %j is classified as %s", (counts, verdict) => {
-  expect(judged({ a: counts })).toMatchObject([{ verdict }]);
+  expect(costlyAmong({ a: counts })).toMatchObject([{ verdict }]);
 });
 
 test("listed cookies are not named again", () => {
   const settings = { ignoreCookies: ["old_*"], bypassCookies: ["who"], key: { cookies: ["currency"] } };
-  const cookies = judged(each(["old_a", "who", "currency", "b"], AGREED), settings);
+  const cookies = costlyAmong(each(["old_a", "who", "currency", "b"], AGREED), settings);
   expect(cookies.map(({ name }) => name)).toEqual(["b"]);
 });
 
 test("a request that both the edge and the shard have counted is one miss", () => {
-  expect(judged({ a: { different: 28, cookie: 14 } })).toMatchObject([{ misses: 28, notCompared: 0 }]);
+  expect(costlyAmong({ a: { different: 28, cookie: 14 } })).toMatchObject([{ misses: 28, notCompared: 0 }]);
 });
 
 test("a cookie that the origin sets on any route is marked so", () => {
@@ -75,7 +75,7 @@ test("one difference rules out ignoring while it is halved three times, and no l
 });
 
 test("a route that ignores unknown cookies shows only those that still cost hits", () => {
-  const cookies = judged({ a: { different: 50 }, b: { cookie: 5 } }, { unknownCookies: "ignore" });
+  const cookies = costlyAmong({ a: { different: 50 }, b: { cookie: 5 } }, { unknownCookies: "ignore" });
   expect(cookies.map(({ name }) => name)).toEqual(["b"]);
 });
 
@@ -88,11 +88,11 @@ test.each([
   [["site_cart", "site_theme", "site_user"], undefined],
   [["__Host-1", "__Host-2", "__Host-3"], undefined],
 ])("the names %j are shown as %j, or as they are", (names, shown) => {
-  expect(judged(each(names, AGREED)).map(({ name }) => name)).toEqual(shown ?? names);
+  expect(costlyAmong(each(names, AGREED)).map(({ name }) => name)).toEqual(shown ?? names);
 });
 
 test("a pattern has the comparisons of all its names, and one difference among them", () => {
   const names = each(["seen_1", "seen_2", "seen_3"], { same: 4 });
-  expect(judged(names)).toMatchObject([{ name: "seen_*", verdict: "harmless" }]);
-  expect(judged({ ...names, seen_4: { different: 1 } })).toMatchObject([{ verdict: "mixed" }]);
+  expect(costlyAmong(names)).toMatchObject([{ name: "seen_*", verdict: "harmless" }]);
+  expect(costlyAmong({ ...names, seen_4: { different: 1 } })).toMatchObject([{ verdict: "mixed" }]);
 });

@@ -27,7 +27,7 @@ interface Trial {
   readonly after?: number;
 }
 
-const judge = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), after = 60 }: Trial) =>
+const evaluate = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), after = 60 }: Trial) =>
   judgeTrial(
     { region: earlier, others: counted(1000, 0, 1000, 0) },
     { region, others },
@@ -56,7 +56,7 @@ describe("a canary", () => {
     ["waits longer for enough requests", { region: counted(enough - 1, 0) }, "continues"],
     ["ends without them after a while", { region: counted(enough - 1, 0), after: 60 * trialExtensions }, "failed"],
   ])("%s", (_what, trial, verdict) => {
-    expect(judge(trial)).toBe(verdict);
+    expect(evaluate(trial)).toBe(verdict);
   });
 
   test("counts what was counted since it began, by the regions that responded both times", () => {

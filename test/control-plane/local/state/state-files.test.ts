@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { describeFileFault, type FileFault } from "../../../../control-plane/local/state/file-faults.ts";
-import { judgeRun, judgeSecret } from "../../../../control-plane/local/state/state-files.ts";
+import { checkRun, checkSecret } from "../../../../control-plane/local/state/state-files.ts";
 
 const OURS = "dhYiqNqSERQ1jCFTdKReCdMc9hK3ziAs2WXu1DGIRaM";
 const RUN = {
@@ -33,11 +33,11 @@ describe("a secret", () => {
     ["with what no field of HTTP carries", `${OURS}é`, "damaged"],
     ["of more than anybody makes", "a".repeat(513), "damaged"],
   ])("%s is classified", (_, text, kind) => {
-    expect(judgeSecret(text).kind).toBe(kind);
+    expect(checkSecret(text).kind).toBe(kind);
   });
 
   test("is used without the white space around it", () => {
-    expect(judgeSecret(` ${OURS}\r\n`)).toEqual({ kind: "good", value: OURS });
+    expect(checkSecret(` ${OURS}\r\n`)).toEqual({ kind: "good", value: OURS });
   });
 });
 
@@ -64,7 +64,7 @@ describe("a record of a run", () => {
     ["that is a list", "[]", "damaged"],
     ["that is null", "null", "damaged"],
   ])("%s is classified", (_, json, kind) => {
-    expect(judgeRun(json).kind).toBe(kind);
+    expect(checkRun(json).kind).toBe(kind);
   });
 });
 

@@ -7,8 +7,8 @@ import { Cancellation } from "../../../../edge/body/in-flight.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { ABANDONED_AFTER_MILLIS, Flights } from "../../../../edge/shard/fetch/flights.ts";
 import { BURST_SCOUTS, POSTPONED_MILLIS } from "../../../../edge/shard/fetch/spare-fills.ts";
-import { Judge } from "../../../../edge/shard/judge.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
+import { ReuseCheck } from "../../../../edge/shard/reuse-check.ts";
 import { digesterWith } from "../../../../edge/sharing/content.worker.ts";
 import { FillAllowance } from "../../../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../../../edge/sharing/predictor.ts";
@@ -34,7 +34,7 @@ function begin() {
     large: undefined as never,
     hold: () => undefined,
   };
-  const flights = new Flights(ports, new Judge(ports));
+  const flights = new Flights(ports, new ReuseCheck(ports));
   const asked = (path: string, fields: Record<string, string> = {}): ShardRequest => {
     const context = {
       v: 1,

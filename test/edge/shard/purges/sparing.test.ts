@@ -153,5 +153,5 @@ test("the self-check expects a spared file, and no other response from before th
   const purge = { id: "weur.aaaa.1", state: "complete", severity: "hard", scopes: [EVERYTHING], ...SPARING } as const;
   const check = new PurgeCheck([purge], epochMillis(0), { canonicalUrls: absoluteUrls, responses: 2 });
   const page = { arrivedAt: epochMillis(1), url: "http://site.test/a", tags: [], seen: {}, outcome: "hit" } as const;
-  expect([check.judge({ ...page, isImmutable: true }), check.judge(page)]).toEqual(["current", "outdated"]);
+  expect([check.evaluate({ ...page, isImmutable: true }), check.evaluate(page)]).toEqual(["current", "outdated"]);
 });

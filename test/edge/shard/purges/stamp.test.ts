@@ -158,10 +158,10 @@ describe("a raised stamp", () => {
         vectors,
         (history, known, records, seen, asks) => {
           const events = eventsOf(history);
-          const judge = setOf(events.slice(0, known), records);
+          const shieldPurges = setOf(events.slice(0, known), records);
           const exact = setOf(events, 1_000);
           for (const target of targets) {
-            const raised = stampFor({ tier: "shield", vector: asks }, judge, target, seen);
+            const raised = stampFor({ tier: "shield", vector: asks }, shieldPurges, target, seen);
             expect(coversAll(raised, seen)).toBe(true);
             expect(exact.verdict(target, raised)).toBe(exact.verdict(target, seen));
           }
@@ -174,13 +174,13 @@ describe("a raised stamp", () => {
   test("is alive for a tier that knows all purges only as folded, if it is alive for the checking tier", () => {
     fc.assert(
       fc.property(histories, vectors, (history, seen) => {
-        const judge = setOf(eventsOf(history), 1_000);
-        const { vector } = judge;
+        const shieldPurges = setOf(eventsOf(history), 1_000);
+        const { vector } = shieldPurges;
         const asker = new PurgeSet();
         asker.merge({ v: 1, vector, records: [{ scope: { kind: "everything" }, soft: {}, hard: vector }] });
         for (const target of targets) {
-          const raised = stampFor({ tier: "shield", vector }, judge, target, seen);
-          if (judge.verdict(target, seen) === "alive") expect(asker.verdict(target, raised)).toBe("alive");
+          const raised = stampFor({ tier: "shield", vector }, shieldPurges, target, seen);
+          if (shieldPurges.verdict(target, seen) === "alive") expect(asker.verdict(target, raised)).toBe("alive");
           else expect(raised).toEqual(seen);
         }
       }),
@@ -191,13 +191,13 @@ describe("a raised stamp", () => {
   test("covers nothing that the checking tier does not know without gaps", () => {
     fc.assert(
       fc.property(histories, vectors, vectors, (history, seen, asks) => {
-        const judge = setOf(eventsOf(history), 1_000);
+        const shieldPurges = setOf(eventsOf(history), 1_000);
         for (const target of targets) {
-          const raised = stampFor({ tier: "shield", vector: asks }, judge, target, seen);
-          if (beyond(judge, asks)) expect(raised).toEqual(seen);
+          const raised = stampFor({ tier: "shield", vector: asks }, shieldPurges, target, seen);
+          if (beyond(shieldPurges, asks)) expect(raised).toEqual(seen);
           for (const hub of HUBS) {
             const dot = { hub, counter: raised[hub] ?? 0 };
-            expect(covers(seen, dot) || covers(judge.vector, dot)).toBe(true);
+            expect(covers(seen, dot) || covers(shieldPurges.vector, dot)).toBe(true);
           }
         }
       }),

@@ -8,8 +8,8 @@ import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { FetchResult } from "../../../edge/shard/fetch/flight.ts";
-import { Judge } from "../../../edge/shard/judge.ts";
 import { type ShardRequest, shardRequestOf } from "../../../edge/shard/request/shard-request.ts";
+import { ReuseCheck } from "../../../edge/shard/reuse-check.ts";
 import { Predictor } from "../../../edge/sharing/predictor.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
@@ -21,7 +21,12 @@ const URL_A = "http://site.test/a";
 function begin() {
   const world = new ShardWorld();
   const { config, entries, knowledge } = world;
-  const judge = new Judge({ predictor: new Predictor(), store: world.store, knowledge, now: () => world.now });
+  const reuseCheck = new ReuseCheck({
+    predictor: new Predictor(),
+    store: world.store,
+    knowledge,
+    now: () => world.now,
+  });
   const asked = (fields: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
     const context = {
       v: 1,
@@ -79,17 +84,17 @@ function begin() {
     answer: { kind: "answer", status: 200, requestAt: world.now, responseAt: world.now } as UpstreamAnswer,
     ...over,
   });
-  return { world, judge, asked, entry, store, purge, kept };
+  return { world, reuseCheck, asked, entry, store, purge, kept };
 }
 
 describe("a lookup in the store", () => {
   test("finds nothing, a fresh response, or one of another variant", () => {
-    const { world, judge, asked, entry, store } = begin();
-    expect(judge.look(asked())).toEqual({ kind: "miss", reason: "uri-miss" });
+    const { world, reuseCheck, asked, entry, store } = begin();
+    expect(reuseCheck.look(asked())).toEqual({ kind: "miss", reason: "uri-miss" });
     store(entry());
-    expect(judge.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
+    expect(reuseCheck.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
     world.entries.put({ shard: SHARD, key: asked().key, url: URL_A, vary: ["x"], variant: "x:1\n" }, entry());
-    expect(judge.look(asked({ x: "2" }))).toEqual({ kind: "miss", reason: "vary-miss" });
+    expect(reuseCheck.look(asked({ x: "2" }))).toEqual({ kind: "miss", reason: "vary-miss" });
   });
 
   test.each([
@@ -99,58 +104,58 @@ describe("a lookup in the store", () => {
     ["a prefix", { kind: "prefix", prefix: "http://site.test/" }],
     ["everything", { kind: "everything" }],
   ] as const)("evicts what a hard purge of %s has invalidated, and says how often it was used", (_what, scope) => {
-    const { world, judge, asked, entry, store, purge } = begin();
+    const { world, reuseCheck, asked, entry, store, purge } = begin();
     store(entry());
-    judge.look(asked());
+    reuseCheck.look(asked());
     purge(scope);
-    expect(judge.look(asked())).toMatchObject({ kind: "miss", uses: 1 });
+    expect(reuseCheck.look(asked())).toMatchObject({ kind: "miss", uses: 1 });
     expect([...world.entries.of(SHARD)]).toEqual([]);
   });
 
   test("finds a response stale if a soft purge matches it, and unchanged if another purge does", () => {
-    const { judge, asked, entry, store, purge } = begin();
+    const { reuseCheck, asked, entry, store, purge } = begin();
     store(entry());
     purge({ kind: "tag", tag: "sport" });
-    expect(judge.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
+    expect(reuseCheck.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
     purge({ kind: "tag", tag: "news" }, "soft");
-    expect(judge.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
+    expect(reuseCheck.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
   });
 
   test("trusts nothing stored if there is no lease and the route says so", () => {
-    const { judge, asked, entry, store } = begin();
+    const { reuseCheck, asked, entry, store } = begin();
     store(entry());
     const { route } = asked();
     const cutOff = {
       leaseState: { kind: "cut-off", since: undefined },
       route: { ...route, whenCutOff: "revalidate" },
     } as const;
-    expect(judge.look(asked({}, cutOff))).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
+    expect(reuseCheck.look(asked({}, cutOff))).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
   });
 });
 
 describe("the check at release", () => {
   test("releases a fill that no purge matches", () => {
-    const { judge, asked, kept } = begin();
-    expect(judge.mayRelease(asked(), kept())).toBe(true);
+    const { reuseCheck, asked, kept } = begin();
+    expect(reuseCheck.mayRelease(asked(), kept())).toBe(true);
   });
 
   test("refuses one whose tag was purged while it was fetched", () => {
-    const { judge, asked, kept, purge } = begin();
+    const { reuseCheck, asked, kept, purge } = begin();
     const landed = kept();
     purge({ kind: "tag", tag: "news" });
-    expect(judge.mayRelease(asked(), landed)).toBe(false);
-    expect(judge.isOutdated(asked(), landed)).toBe(true);
+    expect(reuseCheck.mayRelease(asked(), landed)).toBe(false);
+    expect(reuseCheck.isOutdated(asked(), landed)).toBe(true);
   });
 
   test("refuses another request's variant, which remains valid for others", () => {
-    const { judge, asked, kept } = begin();
+    const { reuseCheck, asked, kept } = begin();
     const landed = kept({ vary: ["x"], variant: "x:1\n" });
-    expect(judge.mayRelease(asked({ x: "2" }), landed)).toBe(false);
-    expect(judge.isOutdated(asked({ x: "2" }), landed)).toBe(false);
+    expect(reuseCheck.mayRelease(asked({ x: "2" }), landed)).toBe(false);
+    expect(reuseCheck.isOutdated(asked({ x: "2" }), landed)).toBe(false);
   });
 
   test("releases without a lease only responses fetched less than a lease ago", async () => {
-    const { world, judge, asked, kept } = begin();
+    const { world, reuseCheck, asked, kept } = begin();
     const { route } = asked();
     const cutOff = {
       leaseState: { kind: "cut-off", since: undefined },
@@ -158,19 +163,19 @@ describe("the check at release", () => {
     } as const;
     const landed = kept();
     await world.pass(LIMITS.leaseMillis);
-    expect(judge.mayRelease(asked({}, cutOff), landed)).toBe(true);
+    expect(reuseCheck.mayRelease(asked({}, cutOff), landed)).toBe(true);
     await world.pass(1);
-    expect(judge.mayRelease(asked({}, cutOff), landed)).toBe(false);
+    expect(reuseCheck.mayRelease(asked({}, cutOff), landed)).toBe(false);
   });
 });
 
 test("the tier below may release a response for a moment after it was sent, and not after the lease", async () => {
-  const { world, judge } = begin();
-  expect(judge.validFor(world.now)).toBeUndefined();
+  const { world, reuseCheck } = begin();
+  expect(reuseCheck.validFor(world.now)).toBeUndefined();
   const arrivedAt = world.now;
   await world.knowledge.ensure({});
   await world.pass(500);
-  expect(judge.validFor(arrivedAt)).toBe(500 + SHARD_LIMITS.sentValidMillis);
+  expect(reuseCheck.validFor(arrivedAt)).toBe(500 + SHARD_LIMITS.sentValidMillis);
   await world.pass(LIMITS.leaseMillis - 500 - 300);
-  expect(judge.validFor(world.now)).toBe(300);
+  expect(reuseCheck.validFor(world.now)).toBe(300);
 });

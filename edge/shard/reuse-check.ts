@@ -28,7 +28,7 @@ import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 import type { ShardStore } from "./store/shard-store.ts";
 
-export interface JudgePorts {
+export interface ReusePorts {
   readonly store: ShardStore;
   readonly predictor: Predictor;
   readonly knowledge: Knowledge;
@@ -45,10 +45,10 @@ export interface LookupPlan {
   readonly standby?: Found | undefined;
 }
 
-export class Judge {
-  readonly #ports: JudgePorts;
+export class ReuseCheck {
+  readonly #ports: ReusePorts;
 
-  constructor(ports: JudgePorts) {
+  constructor(ports: ReusePorts) {
     this.#ports = ports;
   }
 
