@@ -2,7 +2,7 @@
 // with its records, so sixteen shards that start together would exhaust the memory of their isolate.
 //
 // The other shards get only the purges after the large response. If that has not arrived yet, theirs leaves a gap and
-// so grants no lease. They then sync again (edge/shard/purges/purge-knowledge.ts). Shards before 0.21 do not, so each
+// so grants no lease. They then sync again (edge/shard/purges/purge-state.ts). Shards before 0.21 do not, so each
 // of them gets all records, without the hashes that it would ignore.
 //
 // If many isolates start together, only the first ones get the table. The others get only the records too, so their

@@ -18,7 +18,7 @@ export interface Notified {
 export interface RegionShards {
   readonly ring: Pick<OwnRing, "shards" | "isChanging">;
   /** `refresh` fetches the ring from the hub, unless a lease of any kind has just brought it. */
-  readonly knowledge: { refresh(): Promise<unknown>; readonly newsAge: Millis };
+  readonly purgeState: { refresh(): Promise<unknown>; readonly newsAge: Millis };
   readonly after: After;
   /** Notifies shards by index, the own one included. Never rejects. */
   readonly notify: (shards: readonly number[], change: ShardChange) => Promise<Notified>;
@@ -31,7 +31,7 @@ export type Forgotten = Notified["outcome"] | "still-shielded";
  * Returns when no shard of the region, and no edge, serves a response from before the change any more. Never rejects.
  */
 export async function forgetInRegion(
-  { ring, knowledge, after, notify }: RegionShards,
+  { ring, purgeState, after, notify }: RegionShards,
   change: ShardChange,
 ): Promise<Forgotten> {
   let notified = 0;
@@ -39,12 +39,12 @@ export async function forgetInRegion(
     notified = ring.shards;
     return notify([...new Array(notified).keys()], change);
   };
-  await knowledge.refresh();
+  await purgeState.refresh();
   const rounds = [await notifyAll()];
   // mutant: changes-sent-once
   if (ring.isChanging || rounds.some(wasRead)) rounds.push(await notifyAll());
   // mutant: changes-without-a-hub
-  const isDone = rounds.every(({ outcome }) => outcome === "done") && knowledge.newsAge <= LIMITS.leaseMillis;
+  const isDone = rounds.every(({ outcome }) => outcome === "done") && purgeState.newsAge <= LIMITS.leaseMillis;
   const answers = rounds.flatMap(({ edges }) => edges);
   const wait = waitForEdges(answers);
   if (wait > 0) await new Promise<void>((resolve) => after(wait, resolve));

@@ -77,7 +77,7 @@ export function inspect(
   reuseCheck: ReuseCheck,
   shardRequest: ShardRequest,
 ): Inspection {
-  const { store, knowledge, now, canonicalUrls } = ports;
+  const { store, purgeState, now, canonicalUrls } = ports;
   const { route } = shardRequest;
   const { fields } = shardRequest.request;
   const candidates = store.variantsOf(shardRequest);
@@ -97,7 +97,7 @@ export function inspect(
       ageSeconds: Math.floor(toSeconds(ageAt(now(), freshness.bornAt))),
       freshSeconds: Math.floor(toSeconds(ttlOf(freshness, now()))),
       tags: tagsOf(response.fields),
-      purges: matchingPurges(knowledge.purges, canonicalUrls, target, seen),
+      purges: matchingPurges(purgeState.purges, canonicalUrls, target, seen),
     };
   });
   const own = candidates.find(matches);
@@ -109,7 +109,7 @@ export function inspect(
   return {
     v: 1,
     trust: reuseCheck.trust(shardRequest),
-    drained: knowledge.isolate.drained,
+    drained: purgeState.isolate.drained,
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy: whole?.cause,

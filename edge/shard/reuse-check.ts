@@ -21,7 +21,7 @@ import type { Kept, Unkept } from "./fetch/flight.ts";
 import { answersFromPart } from "./fetch/part-wanted.ts";
 import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
-import type { Knowledge, LeaseUse } from "./purges/purge-knowledge.ts";
+import type { LeaseUse, PurgeState } from "./purges/purge-state.ts";
 import { stampFor } from "./purges/stamp.ts";
 import { takesOvertaken } from "./repetition.ts";
 import type { Found } from "./request/lookup-result.ts";
@@ -31,7 +31,7 @@ import type { ShardStore } from "./store/shard-store.ts";
 export interface ReusePorts {
   readonly store: ShardStore;
   readonly predictor: Predictor;
-  readonly knowledge: Knowledge;
+  readonly purgeState: PurgeState;
   readonly now: () => EpochMillis;
 }
 
@@ -54,16 +54,16 @@ export class ReuseCheck {
 
   /** Renews the lease if it has expired during a fetch: every first byte needs a live lease. */
   async withLease(shardRequest: ShardRequest): Promise<ShardRequest> {
-    const { knowledge } = this.#ports;
+    const { purgeState } = this.#ports;
     const { leaseState, route, request } = shardRequest;
     // mutant: lease-guards-hits-only
-    if (leaseState.kind === "leased" && knowledge.leaseLeftFor(route) > 0) return shardRequest;
-    return { ...shardRequest, leaseState: await knowledge.ensure(request.context.vector, route) };
+    if (leaseState.kind === "leased" && purgeState.leaseLeftFor(route) > 0) return shardRequest;
+    return { ...shardRequest, leaseState: await purgeState.ensure(request.context.vector, route) };
   }
 
   /** Whether the lease under which a request began has ended. */
   hasLostLease({ leaseState, route }: ShardRequest): boolean {
-    return leaseState.kind === "leased" && this.#ports.knowledge.leaseLeftFor(route) === 0;
+    return leaseState.kind === "leased" && this.#ports.purgeState.leaseLeftFor(route) === 0;
   }
 
   /** How far the stored responses can be trusted for this request. */
@@ -156,7 +156,7 @@ export class ReuseCheck {
    */
   mayRelease(shardRequest: ShardRequest, result: Kept): boolean {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
-    // mutant: followers-check-no-tags, with this.#ports.knowledge.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
+    // mutant: followers-check-no-tags, with this.#ports.purgeState.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
     if (this.isOutdated(shardRequest, result)) return false;
     return this.#fits(shardRequest, result);
   }
@@ -195,21 +195,21 @@ export class ReuseCheck {
   releasableUntil(shardRequest: ShardRequest, result: Kept | Unkept): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
     const { answer } = result;
-    const { knowledge, now } = this.#ports;
+    const { purgeState, now } = this.#ports;
     const isNew =
       answer.status !== 304 || (result.kind === "kept" && isProvenByConfirmation(result.entry.response.fields));
     if (!isNew) return epochMillis(0);
     const wasLeasedFor = answer.facts?.validFor ?? LIMITS.leaseMillis;
-    // mutant: news-of-a-hub-that-is-cut-off
-    const newsAt = Math.min(now() - knowledge.newsAge, answer.requestAt + LIMITS.hearingMillis);
+    // mutant: news-of-a-hub-that-is-cut-off, with now() - purgeState.newsAge
+    const newsAt = Math.min(now() - purgeState.newsAge, answer.requestAt + LIMITS.hearingMillis);
     const byNews = answer.facts === undefined ? newsAt + LIMITS.leaseMillis : 0;
     return epochMillis(Math.max(byNews, answer.requestAt + wasLeasedFor));
   }
 
   /** How long the receiver may use a response, counted from its request: until the lease ends, or else `until`. */
   validFor(arrivedAt: EpochMillis, until?: EpochMillis, route?: LeaseUse): Millis | undefined {
-    const { knowledge, now } = this.#ports;
-    const valid = knowledge.send(until, route);
+    const { purgeState, now } = this.#ports;
+    const valid = purgeState.send(until, route);
     return valid === undefined ? undefined : millis(Math.max(0, between(arrivedAt, now()) + valid));
   }
 
@@ -235,18 +235,18 @@ export class ReuseCheck {
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
     if (answer.facts?.overtaken !== undefined || this.#isTooOld(shardRequest, result)) return true;
-    return this.#ports.knowledge.purges.verdict(purgeTargetOf(shardRequest.url, answer), seen) === "hard";
+    return this.#ports.purgeState.purges.verdict(purgeTargetOf(shardRequest.url, answer), seen) === "hard";
   }
 
   /** An entry that may be released, with the stamp for the requesting tier. */
   stamped({ context }: TierRequest, entry: Entry): Entry {
-    const seen = stampFor(context, this.#ports.knowledge.purges, entry.target, entry.seen);
+    const seen = stampFor(context, this.#ports.purgeState.purges, entry.target, entry.seen);
     return seen === entry.seen ? entry : { ...entry, seen };
   }
 
   /** The stamp of an unkept response for the requesting tier. */
   stampOfUnkept({ url, request }: ShardRequest, { answer, seen }: Unkept): Vector {
-    return stampFor(request.context, this.#ports.knowledge.purges, purgeTargetOf(url, answer), seen);
+    return stampFor(request.context, this.#ports.purgeState.purges, purgeTargetOf(url, answer), seen);
   }
 }
 

@@ -25,7 +25,7 @@ import { mayBeStored, readingRoutes } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
-import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
+import { ANY_LEASE, type PurgeState } from "./purges/purge-state.ts";
 
 /** How long edges may use a replaced version: their own time to hold it, a lease with its margin, and hubs' gossip. */
 export const VERSION_LATE_MILLIS = 10_000;
@@ -46,7 +46,7 @@ interface ShardVersionsContext<Parts> {
   /** What outlives the object. */
   readonly storage: { get(name: string): Promise<unknown>; put(name: string, value: unknown): Promise<unknown> };
   readonly known: KnownVersions;
-  readonly knowledge: Knowledge;
+  readonly purgeState: PurgeState;
   now(): EpochMillis;
   /** Gets a version from the region's hub. Undefined if that fails, or if this release cannot use it. Never rejects. */
   fetch(id: VersionId): Promise<WholeVersion | undefined>;
@@ -106,13 +106,13 @@ export class ShardVersions<Parts> {
 
   /** The version for a request; undefined if this shard must not answer it, or lacks the version. */
   async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
-    const { knowledge, region } = this.#context;
-    if (knowledge.leaseLeft === 0) await this.#consult(context.vector);
-    if (this.#adopted !== knowledge.isolate.versions && !(await this.takeOver())) return undefined;
+    const { purgeState, region } = this.#context;
+    if (purgeState.leaseLeft === 0) await this.#consult(context.vector);
+    if (this.#adopted !== purgeState.isolate.versions && !(await this.takeOver())) return undefined;
     const id = context.handledUnder?.version ?? COMPILED;
     const known = this.#made.get(id);
     if (known !== undefined && this.#inUse.has(id)) return known;
-    const present = await this.#config(versionIn(knowledge.isolate.versions, region));
+    const present = await this.#config(versionIn(purgeState.isolate.versions, region));
     if (!this.#inUse.has(id) && (present === undefined || !mayHold(present, region, context.url))) return undefined;
     const config = await this.#config(id);
     return config && this.#partsOf(id, config);
@@ -120,10 +120,10 @@ export class ShardVersions<Parts> {
 
   /** A provisional lease is enough here, because new versions are pushed to every hub. */
   async #consult(vector: Vector): Promise<void> {
-    const { knowledge } = this.#context;
-    await knowledge.consult(vector, ANY_LEASE);
+    const { purgeState } = this.#context;
+    await purgeState.consult(vector, ANY_LEASE);
     // Otherwise a shard that restarts while its hub is down would take its edges back to the compiled version.
-    await knowledge.restoreVersions(async () => (await this.#stored())?.active);
+    await purgeState.restoreVersions(async () => (await this.#stored())?.active);
   }
 
   async #stored(): Promise<TakenOver | undefined> {
@@ -138,14 +138,14 @@ export class ShardVersions<Parts> {
   /** The version that the edge should use, if it is another one than that of its request. */
   newsFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
     if (handledUnder === undefined) return undefined;
-    const version = versionIn(this.#context.knowledge.isolate.versions, handledUnder.region);
+    const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
     return version === handledUnder.version ? undefined : version;
   }
 
   /** Adopts the versions that the hub has named. False if this region's version cannot be fetched now. */
   async takeOver(): Promise<boolean> {
-    const { compiled, region, storage, clear, knowledge, now } = this.#context;
-    const { versions: active } = knowledge.isolate;
+    const { compiled, region, storage, clear, purgeState, now } = this.#context;
+    const { versions: active } = purgeState.isolate;
     if (this.#adopted === active) return true;
     const inUse = versionsInUse(active, compiled);
     const present = await this.#config(versionIn(active, region));
@@ -190,10 +190,10 @@ export class ShardVersions<Parts> {
   /** The version that an edge should use. Undefined if the hub cannot supply it, so that the edge asks another region. */
   async tell({ handledUnder }: VersionAsked): Promise<VersionTold | undefined> {
     await this.#consult({});
-    const version = versionIn(this.#context.knowledge.isolate.versions, handledUnder.region);
+    const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
     if (version === handledUnder.version) return { v: 1, version };
     const whole = await this.#version(version);
-    return whole === undefined && this.#context.knowledge.newsAge > LIMITS.leaseMillis
+    return whole === undefined && this.#context.purgeState.newsAge > LIMITS.leaseMillis
       ? undefined
       : { v: 1, version, content: whole?.content };
   }

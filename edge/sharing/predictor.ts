@@ -48,9 +48,9 @@ export interface Present {
 
 export const presentOf = (node: {
   readonly store: { readonly name: string };
-  readonly knowledge: { readonly purges: PurgeSet };
+  readonly purgeState: { readonly purges: PurgeSet };
   readonly now: () => EpochMillis;
-}): Present => ({ shard: node.store.name, purges: node.knowledge.purges, now: node.now() });
+}): Present => ({ shard: node.store.name, purges: node.purgeState.purges, now: node.now() });
 
 /** The response that an observation comes from. Purging that response also purges what was learned from it. */
 export interface Evidence {

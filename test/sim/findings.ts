@@ -11,7 +11,7 @@ type OfPurges =
   | "overtaken-for-later-request"
   | "overtaken-without-repetition"
   | "soft-revives-hard"
-  | "knowledge-too-old"
+  | "purge-state-too-old"
   | "old-after-change"
   | "missing-at-replica"
   | "applied-too-early"

@@ -17,8 +17,8 @@ import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
 import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
-import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
-import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
+import { IsolatePurgeState } from "../../edge/shard/purges/isolate-purge-state.ts";
+import { PurgeState } from "../../edge/shard/purges/purge-state.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { digesterWith } from "../../edge/sharing/content.worker.ts";
@@ -98,10 +98,10 @@ class LeaseRace implements Case {
       const log = new MemoryLog();
       this.#hubs.set(region, { log, core: this.#hub(region, log) });
     }
-    const knowledge = new Knowledge(
+    const purgeState = new PurgeState(
       (vector, want) => this.#sync(vector, want),
       this.#now,
-      new IsolateKnowledge(this.#purges),
+      new IsolatePurgeState(this.#purges),
     );
     this.#shard = new ShardCore({
       touchStorage: () => undefined,
@@ -109,8 +109,8 @@ class LeaseRace implements Case {
       allowance: new FillAllowance().lift(),
       digester: digesterWith(() => undefined),
       config: CONFIG,
-      store: new ShardStore("shard:enam:0", this.#entries, knowledge),
-      knowledge,
+      store: new ShardStore("shard:enam:0", this.#entries, purgeState),
+      purgeState,
       copyList: new CopyList(),
       upstream: () => this.#askOrigin(),
       now: this.#now,

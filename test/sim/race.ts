@@ -13,8 +13,8 @@ import type { Body } from "../../edge/body/source.ts";
 import { CopyList } from "../../edge/changes/copy-list.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
-import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
-import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
+import { IsolatePurgeState } from "../../edge/shard/purges/isolate-purge-state.ts";
+import { PurgeState } from "../../edge/shard/purges/purge-state.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
@@ -88,7 +88,7 @@ class Race implements Case {
   async begin(): Promise<void> {
     if (this.#plan.stored !== "nothing") await this.#storeFirstVersion();
     this.now = NOW;
-    for (const tier of [this.#shield, this.#shard]) await tier.knowledge.ensure({});
+    for (const tier of [this.#shield, this.#shard]) await tier.purgeState.ensure({});
     this.#answers = Array.from({ length: this.#plan.requests }, () => undefined);
     this.#nextArrival(0);
     this.#nextPurge(0);
@@ -98,7 +98,7 @@ class Race implements Case {
   #nextArrival(index: number): void {
     if (index === this.#plan.requests) return;
     this.pending.add("shard", async () => {
-      const { vector } = this.#shard.knowledge;
+      const { vector } = this.#shard.purgeState;
       void this.#request(index);
       this.#nextArrival(index + 1);
       await settle();
@@ -143,9 +143,9 @@ class Race implements Case {
     const log = new PurgeSet(canonicalUrls(CONFIG.routes));
     log.apply({ ...event, dot, at: NOW });
     const news = log.newsSince({});
-    for (const { name, knowledge } of [this.#shard, this.#shield]) {
+    for (const { name, purgeState } of [this.#shard, this.#shield]) {
       // A merge takes maxima, so the order in which two purges arrive does not matter.
-      this.pending.add(name, () => void knowledge.apply(news), "news");
+      this.pending.add(name, () => void purgeState.apply(news), "news");
     }
   }
 
@@ -241,10 +241,10 @@ class Race implements Case {
     });
   }
 
-  tellShield(news: Parameters<Knowledge["apply"]>[0]): Promise<"applied"> {
+  tellShield(news: Parameters<PurgeState["apply"]>[0]): Promise<"applied"> {
     return new Promise((resolve) => {
       this.pending.add("shield", () => {
-        this.#shield.knowledge.apply(news);
+        this.#shield.purgeState.apply(news);
         this.pending.add("shard", () => resolve("applied"));
       });
     });
@@ -295,7 +295,7 @@ class Race implements Case {
 /** One shard. Events connect it to the other one and to the origin. */
 class Tier {
   readonly name: "shard" | "shield";
-  readonly knowledge: Knowledge;
+  readonly purgeState: PurgeState;
   readonly core: ShardCore;
   readonly #entries = new EntryStore(bytes(MiB));
   readonly #world: Race;
@@ -309,13 +309,13 @@ class Tier {
     // The region's hub knows the purges that have reached the region, and grants leases.
     const ask = async () => ({ ...purges.newsSince(purges.vector), drained: [], leaseMillis: millis(2_000) });
     const now = () => world.now;
-    this.knowledge = new Knowledge(ask, now, new IsolateKnowledge(purges));
+    this.purgeState = new PurgeState(ask, now, new IsolatePurgeState(purges));
     const asker = new ShieldAsker({
       config: CONFIG,
       region,
       shard: 0,
       now,
-      newsSince: (vector) => this.knowledge.purges.newsSince(vector),
+      newsSince: (vector) => this.purgeState.purges.newsSince(vector),
       isAlive: async () => true,
       request: (_to, request) => world.askShield(request),
       apply: (_to, news) => world.tellShield(news),
@@ -327,8 +327,8 @@ class Tier {
       allowance: new FillAllowance().lift(),
       digester: digesterWith(() => undefined),
       config: CONFIG,
-      store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),
-      knowledge: this.knowledge,
+      store: new ShardStore(`shard:${region}:0`, this.#entries, this.purgeState),
+      purgeState: this.purgeState,
       copyList: new CopyList(),
       upstream: async (request) =>
         this.#first ?? (name === "shard" ? world.asks(request.vector, () => asker.ask(request)) : asker.ask(request)),
@@ -345,7 +345,7 @@ class Tier {
     const answer = await this.core.handle(request);
     if (!("status" in answer) || answer.body.kind === "none") return answer;
     if (answer.facts.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return answer;
-    const known = join(this.knowledge.vector, request.context.vector);
+    const known = join(this.purgeState.vector, request.context.vector);
     const check = (piece: Uint8Array): void => {
       const [version, ask] = new TextDecoder().decode(piece).split(" ").map(Number);
       if (version !== undefined && ask !== undefined) this.#world.released(this.name, known, version, ask);

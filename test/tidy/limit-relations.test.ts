@@ -24,7 +24,7 @@ import { SEGMENTS_AHEAD } from "../../edge/segments/assemble.ts";
 import { STORE_SEGMENTS } from "../../edge/segments/near-segments.ts";
 import { SEGMENT_BYTES, WHOLE_BYTES } from "../../edge/segments/segments.ts";
 import { SILENT_INSTANCE_MILLIS } from "../../edge/shard/instances.ts";
-import { LEASE_SHORT_MILLIS } from "../../edge/shard/purges/purge-knowledge.ts";
+import { LEASE_SHORT_MILLIS } from "../../edge/shard/purges/purge-state.ts";
 import { JUST_READ_MILLIS } from "../../edge/shard/shard.ts";
 import { VERSION_LATE_MILLIS } from "../../edge/shard/shard-versions.ts";
 import { STORE_CALLS } from "../../edge/store/cache-api-store.worker.ts";

@@ -15,14 +15,14 @@ import { wholeStatus } from "../../sharing/outline.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { Clearance, CopyGrant } from "../../tier/wire.ts";
-import type { Knowledge } from "../purges/purge-knowledge.ts";
+import type { PurgeState } from "../purges/purge-state.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { isFromEdge } from "./lease-grant.ts";
 
 export interface CopyPorts {
   readonly store: ShardStore;
-  readonly knowledge: Knowledge;
+  readonly purgeState: PurgeState;
   readonly copyList: CopyList;
   readonly now: () => EpochMillis;
 }
@@ -34,12 +34,12 @@ export const fitsEdge = (entry: Entry): boolean =>
 
 /** What the request's edge must know to keep a fresh entry; undefined if it may not. */
 export function grantCopy(
-  { store, knowledge, copyList, now }: CopyPorts,
+  { store, purgeState, copyList, now }: CopyPorts,
   { request, leaseState, key }: ShardRequest,
   entry: Entry,
   cleared: Clearance | undefined,
 ): CopyGrant | undefined {
-  const { changes, vector } = knowledge.isolate;
+  const { changes, vector } = purgeState.isolate;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
   if (!fitsEdge(entry) || !copyList.grant(entry, now())) return undefined;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).

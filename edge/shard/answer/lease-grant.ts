@@ -1,5 +1,5 @@
 // The lease that a shard sends to an edge with every response: permission to serve all its copies from this region. It
-// expires together with that response, so it adds no delay to purges (purges/isolate-knowledge.ts). It includes the
+// expires together with that response, so it adds no delay to purges (purges/isolate-purge-state.ts). It includes the
 // purges and changes that the edge lacks. Long leases are tracked by the hub
 // (control-plane/hub/leases/long-leases.ts).
 
@@ -9,7 +9,7 @@ import { includesChanges } from "../../../control-plane/purge/changes.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import type { LeaseAsked, LeaseGrant, RequestContext } from "../../tier/wire.ts";
-import { ANY_LEASE, type Knowledge } from "../purges/purge-knowledge.ts";
+import { ANY_LEASE, type PurgeState } from "../purges/purge-state.ts";
 
 /** Whether a request comes directly from an edge that keeps copies, and was not forwarded to a shield or old owner. */
 export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseAsked } =>
@@ -17,30 +17,30 @@ export const isFromEdge = (context: RequestContext): context is RequestContext &
 
 interface LeasePorts {
   readonly config: Config;
-  readonly knowledge: Knowledge;
+  readonly purgeState: PurgeState;
   readonly now: () => EpochMillis;
 }
 
 /** The lease for a request that arrived at `arrivedAt`. Without one of its own, the shard grants none. */
 export function grantLease(
-  { config, knowledge, now }: LeasePorts,
+  { config, purgeState, now }: LeasePorts,
   { known }: LeaseAsked,
   arrivedAt: EpochMillis,
 ): LeaseGrant | undefined {
-  const { vector, changes } = knowledge.isolate;
-  const valid = changes && knowledge.send(undefined, ANY_LEASE);
+  const { vector, changes } = purgeState.isolate;
+  const valid = changes && purgeState.send(undefined, ANY_LEASE);
   if (changes === undefined || valid === undefined) return undefined;
   // mutant: provisional-for-every-copy
-  const isProvisional = knowledge.leaseLeftFor(ANY_LEASE) > knowledge.leaseLeft;
+  const isProvisional = purgeState.leaseLeftFor(ANY_LEASE) > purgeState.leaseLeft;
   // The edge counts the lease from when it sent its request. So add the time spent here, less a margin for clock drift.
   // mutant: slow-answers-without-drift, with between(arrivedAt, now())
   const waited = Math.floor(between(arrivedAt, now()) * (1 - PURGE_LIMITS.driftMargin));
   return {
     provisional: isProvisional || undefined,
     validFor: millis(Math.max(0, waited + valid)),
-    longFor: knowledge.longLease,
+    longFor: purgeState.longLease,
     requires: { vector, changes: { hub: changes.hub, count: changes.count } },
-    purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.isolate.recentUnder(config),
+    purges: known !== undefined && coversAll(known.vector, vector) ? undefined : purgeState.isolate.recentUnder(config),
     changes: known !== undefined && includesChanges(known.changes, changes) ? undefined : changes,
   };
 }

@@ -18,7 +18,7 @@ import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from 
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { Kept, Unkept } from "../fetch/flight.ts";
 import { selectionFacts } from "../fetch/selection.ts";
-import type { LeaseUse } from "../purges/purge-knowledge.ts";
+import type { LeaseUse } from "../purges/purge-state.ts";
 import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
@@ -112,12 +112,12 @@ export class Responder {
 
   /** What every response reports about the shard at the moment of release. */
   releasing({ request, arrivedAt, route }: ShardArrival, outcome: Outcome, from?: From): ReleaseFacts {
-    const { knowledge, now, others } = this.#ports;
+    const { purgeState, now, others } = this.#ports;
     const took = millis(Math.max(0, between(arrivedAt, now())));
     const below = lastOf(from?.answer.timings ?? {}, took);
     const own = millis(took - timeSpent(below));
     const timings: Timings = { ...below, [request.context.tier]: own };
-    const { vector, drained } = knowledge.isolate;
+    const { vector, drained } = purgeState.isolate;
     const validFor = this.#reuseCheck.validFor(arrivedAt, from?.until, route);
     const ring = others?.ring.weightsUnless(request.context.ring);
     return { outcome, vector, drained, ring, upstream: from?.answer.facts, timings, validFor };

@@ -17,12 +17,12 @@ import { mayAnswer } from "../../sharing/recipient.ts";
 import type { VisitorFacts } from "../../sharing/visitor.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
-import type { Knowledge } from "../purges/purge-knowledge.ts";
+import type { PurgeState } from "../purges/purge-state.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 
 export interface SiblingPorts {
   readonly store: ShardStore;
-  readonly knowledge: Pick<Knowledge, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
+  readonly purgeState: Pick<PurgeState, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
   readonly now: () => EpochMillis;
   /** Encodes a body. A short, complete one is returned as bytes. Undefined while all encoders are busy. */
   readonly encode: (plain: Body, encoding: Encoding) => Body | undefined;
@@ -44,7 +44,7 @@ export interface EncodingRequest extends CacheKey {
 /** The response made from a stored response of the same key in any encoding; undefined if none is usable. */
 export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest): UpstreamAnswer | undefined {
   // Without a lease this tier asks the origin because it must not trust its store.
-  const validFor = ports.knowledge.leaseLeftFor(wanted.route);
+  const validFor = ports.purgeState.leaseLeftFor(wanted.route);
   // mutant: the-store-as-an-origin
   const sibling = validFor > 0 ? siblingOf(ports, wanted) : undefined;
   if (sibling === undefined) return undefined;
@@ -109,10 +109,10 @@ export function inForm<Sent extends Pick<UpstreamRequest, "fields">>(request: Se
 export function siblingOf(
   {
     store,
-    knowledge,
+    purgeState,
     now,
   }: Pick<SiblingPorts, "store" | "now"> & {
-    readonly knowledge: Pick<Knowledge, "purges">;
+    readonly purgeState: Pick<PurgeState, "purges">;
   },
   wanted: Pick<EncodingRequest, "policy" | "key" | "encoding" | "visitor"> & {
     readonly request: Pick<UpstreamRequest, "method" | "fields">;
@@ -127,7 +127,7 @@ export function siblingOf(
     if (item?.kind !== "entry" || isManifest(item) || item.part !== undefined) continue;
     if (!plainFacts(item.response.fields)?.shared) continue;
     if (mayAnswer(item.response, visitor, "same-variant") !== "yes") continue;
-    const verdict = knowledge.purges.verdict(item.target, item.seen);
+    const verdict = purgeState.purges.verdict(item.target, item.seen);
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });
     if (reuse.kind === "fresh") usable.push(item);
   }

@@ -58,9 +58,9 @@ export async function fromDroppedFile(
   fetch: Fetch,
   missing: UpstreamAnswer,
 ): Promise<FetchResult | undefined> {
-  const { knowledge, store, now } = ports;
+  const { purgeState, store, now } = ports;
   const { key, url, policy, route, request } = fetch;
-  if (knowledge.leaseLeftFor(route) === 0) await knowledge.ensure({}, route);
+  if (purgeState.leaseLeftFor(route) === 0) await purgeState.ensure({}, route);
   const files = keptFiles(ports, fetch, missing);
   const fitting = files.filter((file) => fits(ports, fetch, file));
   const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
@@ -71,13 +71,13 @@ export async function fromDroppedFile(
   const found = store.lookUp({ key, url, policy, request: { fields: fieldsOfVariant(variant) } });
   if (chosen === undefined || found.kind === "miss") return undefined;
   discard(missing.body);
-  const validFor = knowledge.leaseLeftFor(route);
+  const validFor = purgeState.leaseLeftFor(route);
   if (validFor === 0) return { kind: "failed", failure: FAILURES.cutOff };
 
   const entry = asDropped(found.entry, now());
   const { response, body } = entry;
   // No purge that is known here applies to it (purges/stamp.ts).
-  const seen = join(entry.seen, knowledge.purges.vector);
+  const seen = join(entry.seen, purgeState.purges.vector);
   const { timings } = missing;
   const answered = { outcome: "hit", by: request.context.tier } as const;
   const facts = {

@@ -14,7 +14,7 @@ import { isSmallByHeader } from "./head-as-get.ts";
 import type { FetchPorts } from "./keep.ts";
 import { cacheable, evidenceOf, isFromOrigin, shareabilityOfAnswer } from "./observations.ts";
 
-type Ports = Pick<FetchPorts, "predictor" | "store" | "knowledge" | "now">;
+type Ports = Pick<FetchPorts, "predictor" | "store" | "purgeState" | "now">;
 
 /** HEADs have a record of their own. Its URL has no query, so that it does not affect the path's (sharing/paths.ts). */
 const ofHeads = (asked: ShardRequest): Predicted => ({

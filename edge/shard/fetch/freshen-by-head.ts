@@ -19,17 +19,17 @@ import type { FetchPorts } from "./keep.ts";
 
 /** Applies an answer to HEAD, if it is for all clients, to the stored response of its variant. */
 export function applyHead(
-  ports: Pick<FetchPorts, "store" | "knowledge" | "now">,
+  ports: Pick<FetchPorts, "store" | "purgeState" | "now">,
   shardRequest: ShardRequest,
   { answer, seen, vary }: Unkept,
 ): void {
-  const { store, knowledge, now } = ports;
+  const { store, purgeState, now } = ports;
   const names = store.varyOf(shardRequest.key);
   // An answer for this client alone says nothing about what others get.
   if (names === undefined || shardRequest.personal || vary !== undefined) return;
   const variant = variantKey(names, shardRequest.request.fields);
   const entry = store.inMemory(shardRequest.key, variant);
-  if (entry?.kind !== "entry" || knowledge.purges.verdict(entry.target, entry.seen) === "hard") return;
+  if (entry?.kind !== "entry" || purgeState.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfAnswer(answer);
   // A response fetched by a GET since then is newer than this.
   if (bornAt < entry.response.freshness.bornAt) return;
@@ -42,8 +42,8 @@ export function applyHead(
       return;
     case "same": {
       // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
-      if (!coversAll(knowledge.vector, seen)) return;
-      if (isSettling(knowledge, entry.target, answer.fields, answer)) return;
+      if (!coversAll(purgeState.vector, seen)) return;
+      if (isSettling(purgeState, entry.target, answer.fields, answer)) return;
       const fields = mergeNotModified(response, answer);
       const renewed = { status: response.status, fields, bornAt, receivedAt: answer.responseAt };
       const decision = decideStore(

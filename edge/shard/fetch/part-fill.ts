@@ -212,7 +212,7 @@ async function combine(
 ): Promise<FetchResult | AskAgain> {
   const { part, body: own, response: stored } = held;
   const isSame = equalsStrongly(stored.fields.get("etag") ?? "", answer.fields.get("etag") ?? "");
-  const isPurged = ports.knowledge.purges.verdict(held.target, held.seen) === "hard";
+  const isPurged = ports.purgeState.purges.verdict(held.target, held.seen) === "hard";
   // The joined body gets the stored part's stamp. That is safe only if the new part has seen all of those purges.
   const isYounger = coversAll(seen, held.seen);
   if (part === undefined || own === undefined || answer.body.kind !== "stream" || where.total !== part.total) {

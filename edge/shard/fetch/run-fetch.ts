@@ -102,7 +102,7 @@ function withExpectation({ request, expects }: Fetch): TierRequest {
 function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): FetchResult | Promise<FetchResult> {
   const { request, confirm, vector } = fetch;
   const ownBy = ownByVary(fetch, answer);
-  // mutant: store-time-stamps, with ports.knowledge.vector
+  // mutant: store-time-stamps, with ports.purgeState.vector
   const seen = answer.facts?.seen ?? vector;
   const fetched = { answer, seen };
   // The shield's own error, such as an overload, says nothing about the URL. All waiting requests share it.
@@ -172,14 +172,14 @@ async function mergeConfirmation(
   { answer, seen }: Fetched,
 ): Promise<FetchResult> {
   // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
-  const { knowledge } = ports;
+  const { purgeState } = ports;
   // mutant: 304-by-unknown-purges
-  const knowsAllPurges = coversAll(knowledge.vector, seen) || (await knowledge.consult(seen)).kind !== "behind";
+  const knowsAllPurges = coversAll(purgeState.vector, seen) || (await purgeState.consult(seen)).kind !== "behind";
   // mutant: no-check-after-304
-  const isPurged = !knowsAllPurges || knowledge.purges.verdict(confirm.target, confirm.seen) === "hard";
+  const isPurged = !knowsAllPurges || purgeState.purges.verdict(confirm.target, confirm.seen) === "hard";
   const answers = answersFor(confirm.response, answer.fields, fetch.policy.notModified);
   if (isPurged || answer.facts?.overtaken !== undefined) {
-    const vector = knowledge.joined(fetch.vector);
+    const vector = purgeState.joined(fetch.vector);
     if (ports.mayRepeat?.(vector) === false) return SUPERSEDED;
     return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });
   }

@@ -21,7 +21,7 @@ const CONFIRMED_WITHIN_MILLIS = 60_000;
 /** The failing cache keys that a shard remembers. One that is forgotten costs a request. */
 const FAILING_KEYS = 1_024;
 
-type Ports = Pick<ReusePorts, "store" | "knowledge" | "now">;
+type Ports = Pick<ReusePorts, "store" | "purgeState" | "now">;
 type Asked = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?: Entry | undefined };
 
 /**
@@ -61,12 +61,12 @@ function hasSameContent({ vary, variant }: HeldVariant, request: Fields): boolea
 }
 
 /** The entries of `variants` and the one being revalidated, unless they are errors or purged. */
-const goodEntries = ({ knowledge }: Ports, asked: Asked, variants: readonly HeldVariant[]): Entry[] =>
+const goodEntries = ({ purgeState }: Ports, asked: Asked, variants: readonly HeldVariant[]): Entry[] =>
   [asked.confirm ?? [], variants.map(({ entry }) => entry)]
     .flat()
     .filter(
       ({ response, target, seen }) =>
-        !isOriginError(response.status) && knowledge.purges.verdict(target, seen) !== "hard",
+        !isOriginError(response.status) && purgeState.purges.verdict(target, seen) !== "hard",
     );
 
 /** Whether a status shows only that the origin is in trouble, and nothing about the URL. */

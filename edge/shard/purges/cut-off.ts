@@ -8,7 +8,7 @@ import type { Route } from "../../../config/schema/schema.ts";
 import type { Fields } from "../../http/fields.ts";
 import { isStrong } from "../../sharing/outline.ts";
 import type { Tier } from "../../tier/wire.ts";
-import type { LeaseState } from "./purge-knowledge.ts";
+import type { LeaseState } from "./purge-state.ts";
 
 /**
  * `full`: there is a lease. `serve`: stored responses may be served without one. `ask`: they must be revalidated. A

@@ -12,7 +12,7 @@ import type { Wait } from "../../sharing/decide.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
 import { asFill, type VisitorFacts, visitorOf } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest } from "../../tier/tier.ts";
-import type { LeaseState } from "../purges/purge-knowledge.ts";
+import type { LeaseState } from "../purges/purge-state.ts";
 
 export interface ShardRequest extends CacheKey {
   /** The request as the store and shared fills see it: without credentials, unless it is `personal`. */

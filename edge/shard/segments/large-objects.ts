@@ -89,7 +89,7 @@ export class LargeObjects {
     // 2. The lease expires, or a purge of this object arrives.
     // 3. The bytes arrive, but the response may no longer begin.
     const isRefused = this.#reuseCheck.trust(await this.#reuseCheck.withLease(asked)) === "refuse";
-    if (!isRefused && this.#ports.knowledge.purges.verdict(wanted.target, headSeen) !== "hard") return answer;
+    if (!isRefused && this.#ports.purgeState.purges.verdict(wanted.target, headSeen) !== "hard") return answer;
     discard(answer.body);
     return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "replaced" };
   }

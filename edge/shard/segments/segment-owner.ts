@@ -61,7 +61,7 @@ export class SegmentOwner {
     this.#inFlight = new InFlight(
       SHARD_LIMITS.flights,
       ({ buffer, wanted, vector }) =>
-        buffer.joinable && ports.knowledge.purges.verdict(wanted.target, vector) === "alive",
+        buffer.joinable && ports.purgeState.purges.verdict(wanted.target, vector) === "alive",
     );
   }
 
@@ -96,7 +96,7 @@ export class SegmentOwner {
   /** Starts a fetch; undefined if too many are in progress. */
   #begin(wanted: WantedSegment): SegmentFlight | undefined {
     if (this.#inFlight.isFull) return undefined;
-    const vector = this.#ports.knowledge.joined(wanted.request.context.vector);
+    const vector = this.#ports.purgeState.joined(wanted.request.context.vector);
     const buffer = new BodyBuffer("whole", this.#ports.hold);
     const head = this.#fetch(wanted, vector, buffer, () => this.#inFlight.end(flight));
     const flight: SegmentFlight = { head, wanted, vector, buffer };

@@ -30,9 +30,9 @@ export class SegmentStore {
 
   /** Stores a segment, unless a purge has invalidated it since its fetch began. */
   put(wanted: WantedSegment, stamp: Stamp, body: Uint8Array): void {
-    const { store, knowledge, mayStore, now } = this.#ports;
+    const { store, purgeState, mayStore, now } = this.#ports;
     const { url, tier } = wanted.request.context;
-    if (mayStore?.(url) === false || knowledge.purges.verdict(wanted.target, stamp.seen) === "hard") return;
+    if (mayStore?.(url) === false || purgeState.purges.verdict(wanted.target, stamp.seen) === "hard") return;
     const lookup = this.#lookupOf(wanted);
     store.put(
       rowKeyOfSegment(lookup),

@@ -136,7 +136,7 @@ export class StreamingBodies {
 
   /** The object's bodies that no purge has invalidated. Later responses must not contain older bytes. */
   #current({ setId, target }: WantedSegment): readonly StampedBody[] {
-    const { purges } = this.#ports.knowledge;
+    const { purges } = this.#ports.purgeState;
     const own = [...this.#bodies].filter(([, id]) => id === setId).map(([stamped]) => stamped);
     return own.filter(({ stamp }) => purges.verdict(target, stamp.seen) !== "hard");
   }
@@ -193,7 +193,7 @@ export class StreamingBodies {
       fields.set("range", `bytes=${from}-`);
       fields.set("if-range", etag);
     } else if (!isEncoded) fields.delete("accept-encoding");
-    const vector = this.#ports.knowledge.joined(context.vector);
+    const vector = this.#ports.purgeState.joined(context.vector);
     return { method: "GET", fields, context, keyed: wanted, vector, selecting };
   }
 }

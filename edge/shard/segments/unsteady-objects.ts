@@ -27,10 +27,10 @@ interface Replacement {
 }
 
 export class UnsteadyObjects {
-  readonly #ports: Pick<SegmentPorts, "now" | "knowledge">;
+  readonly #ports: Pick<SegmentPorts, "now" | "purgeState">;
   readonly #replacements = new Map<number, Replacement>();
 
-  constructor(ports: Pick<SegmentPorts, "now" | "knowledge">) {
+  constructor(ports: Pick<SegmentPorts, "now" | "purgeState">) {
     this.#ports = ports;
   }
 
@@ -49,17 +49,17 @@ export class UnsteadyObjects {
   noteReplaced(url: string, { etag, total }: ObjectVersion): void {
     const known = this.#current(url);
     if (known?.total === total && known.next !== hash32(etag)) return;
-    const { now, knowledge } = this.#ports;
+    const { now, purgeState } = this.#ports;
     const until = addMillis(now(), millis(UNSTEADY_MILLIS));
-    const replacement = { total, until, seen: knowledge.vector, isRepeated: known?.total === total };
+    const replacement = { total, until, seen: purgeState.vector, isRepeated: known?.total === total };
     setLatest(this.#replacements, hash32(url), replacement, REPLACED_OBJECTS);
   }
 
   #current(url: string): Replacement | undefined {
     if (this.#replacements.size === 0) return undefined;
-    const { now, knowledge } = this.#ports;
+    const { now, purgeState } = this.#ports;
     const known = this.#replacements.get(hash32(url));
     if (known === undefined || known.until <= now()) return undefined;
-    return knowledge.purges.verdict(purgeTarget(url, []), known.seen) === "alive" ? known : undefined;
+    return purgeState.purges.verdict(purgeTarget(url, []), known.seen) === "alive" ? known : undefined;
   }
 }

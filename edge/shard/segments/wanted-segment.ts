@@ -14,14 +14,14 @@ import { mayAnswerOthers } from "../../sharing/recipient.ts";
 import type { VisitorFacts } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import type { SegmentAsked } from "../../tier/wire.ts";
-import type { Knowledge } from "../purges/purge-knowledge.ts";
+import type { PurgeState } from "../purges/purge-state.ts";
 import { impersonal, type ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 
 export interface SegmentPorts {
   readonly config: Config;
   readonly store: ShardStore;
-  readonly knowledge: Knowledge;
+  readonly purgeState: PurgeState;
   readonly upstream: Upstream;
   readonly now: () => EpochMillis;
   readonly after: After;

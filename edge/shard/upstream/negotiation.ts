@@ -126,7 +126,7 @@ export class Negotiation {
   }
 
   async #negotiate(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
-    const { origin, knowledge, isReported } = this.#ports;
+    const { origin, purgeState, isReported } = this.#ports;
     // A private response is never compressed: its length could reveal a secret next to an attacker's text (BREACH).
     if (route.compress === "off" || route.mode !== "cache" || request.isOwn) return origin(request, route);
     // A part cannot be encoded, and only the origin knows which representation it belongs to.
@@ -137,7 +137,7 @@ export class Negotiation {
       request.method === "GET" && !wanted.personal && !request.isAlone && isReported(request.context.url);
     // mutant: a-fill-for-each-encoding
     if (!mayShare || hasPassed) return this.#alone(wanted);
-    if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
+    if (purgeState.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await purgeState.ensure({}, route);
     return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
   }
 
@@ -265,7 +265,7 @@ export class Negotiation {
 
   /** Checked against all purges known now; the tags are known once the response has arrived. */
   #mayJoin({ url, tags, vector, invalidated }: EncodingInFlight): boolean {
-    return !invalidated && this.#ports.knowledge.purges.verdict(purgeTarget(url, tags), vector) === "alive";
+    return !invalidated && this.#ports.purgeState.purges.verdict(purgeTarget(url, tags), vector) === "alive";
   }
 
   /**
@@ -273,8 +273,8 @@ export class Negotiation {
    * joined stay: a quiet shard's lease expires during every slow fetch, and is renewed before the response is sent.
    */
   #isTooOld({ requestedAt }: EncodingInFlight): boolean {
-    const { knowledge, now } = this.#ports;
-    return knowledge.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis;
+    const { purgeState, now } = this.#ports;
+    return purgeState.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis;
   }
 
   /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */

@@ -8,8 +8,8 @@ import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
-import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
-import { type AskHub, Knowledge, LEASE_RETRY_MILLIS } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { IsolatePurgeState } from "../../../edge/shard/purges/isolate-purge-state.ts";
+import { type AskHub, LEASE_RETRY_MILLIS, PurgeState } from "../../../edge/shard/purges/purge-state.ts";
 import { Network } from "./network.ts";
 
 const TRANSFER_MILLIS = 450;
@@ -27,7 +27,7 @@ async function imported(count: number, lost = 0) {
   );
   const verdictOn = (tag: string, purges: PurgeSet) => purges.verdict(purgeTarget("https://a.test/", [tag]), seen);
   await network.purge("weur", { scopes });
-  const isolates = { a: new IsolateKnowledge(new PurgeSet()), b: new IsolateKnowledge(new PurgeSet()) };
+  const isolates = { a: new IsolatePurgeState(new PurgeSet()), b: new IsolatePurgeState(new PurgeSet()) };
   const tablesTo: number[] = [];
 
   /** Starts a shard. Returns its verdict on a purged response, or why it has no lease. */
@@ -38,9 +38,9 @@ async function imported(count: number, lost = 0) {
       if (tablesTo.push(shard) <= lost) throw new Error("no answer");
       return new Promise((resolve) => network.at(TRANSFER_MILLIS, () => resolve(news)));
     };
-    const knowledge = new Knowledge(ask, () => epochMillis(network.now), isolates[isolate]);
-    const { kind } = await knowledge.ensure({});
-    return kind === "leased" ? verdictOn("p-7", knowledge.purges) : kind;
+    const purgeState = new PurgeState(ask, () => epochMillis(network.now), isolates[isolate]);
+    const { kind } = await purgeState.ensure({});
+    return kind === "leased" ? verdictOn("p-7", purgeState.purges) : kind;
   }
   return { network, tablesTo, start, verdictOn };
 }

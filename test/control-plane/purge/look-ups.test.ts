@@ -9,8 +9,8 @@ import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { coversAll, EMPTY_VECTOR, type Vector } from "../../../control-plane/purge/vector.ts";
-import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
-import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { IsolatePurgeState } from "../../../edge/shard/purges/isolate-purge-state.ts";
+import { PurgeState } from "../../../edge/shard/purges/purge-state.ts";
 import { ReuseCheck } from "../../../edge/shard/reuse-check.ts";
 import { ShardStore } from "../../../edge/shard/store/shard-store.ts";
 import { digesterWith } from "../../../edge/sharing/content.worker.ts";
@@ -92,12 +92,12 @@ function entry(seen: Vector): Entry {
 
 function reuseCheckOf(purges: PurgeSet): ReuseCheck {
   const now = () => epochMillis(0);
-  const knowledge = new Knowledge(() => Promise.reject(new Error("nobody asks")), now, new IsolateKnowledge(purges));
+  const purgeState = new PurgeState(() => Promise.reject(new Error("nobody asks")), now, new IsolatePurgeState(purges));
   return new ReuseCheck({
     predictor: new Predictor(),
     digester: digesterWith(() => undefined),
-    store: new ShardStore("shard:weur:0", new EntryStore(bytes(1_000)), knowledge),
-    knowledge,
+    store: new ShardStore("shard:weur:0", new EntryStore(bytes(1_000)), purgeState),
+    purgeState,
     now,
   });
 }

@@ -20,7 +20,7 @@ async function notified(
   const result = await forgetInRegion(
     {
       ring,
-      knowledge: { refresh: async () => undefined, newsAge: millis(newsAge) },
+      purgeState: { refresh: async () => undefined, newsAge: millis(newsAge) },
       after: () => () => undefined,
       notify: async (shards): Promise<Notified> => {
         rounds.push(shards);
@@ -66,7 +66,7 @@ test.each([
 ])("a change of unshielded URLs says whether %s", async (_, known, expected) => {
   const region = {
     ring: { shards: 2, isChanging: false },
-    knowledge: { refresh: async () => undefined, newsAge: millis(0) },
+    purgeState: { refresh: async () => undefined, newsAge: millis(0) },
     notify: async () => ({ outcome: "done", edges: known.map((isUnshielded) => ({ ...NO_EDGES, isUnshielded })) }),
   };
   expect(await forgetInRegion(region, { ...CHANGE, isUnshielded: true })).toBe(expected);

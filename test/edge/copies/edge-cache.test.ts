@@ -149,7 +149,7 @@ describe("a copy", () => {
     await world.copied({ "cache-tag": "shoes" });
     world.purge({ kind: "tag", tag: "shoes" });
     world.push();
-    expect(world.knowledge.appliesIn).toBe(LEASE);
+    expect(world.purgeState.appliesIn).toBe(LEASE);
     await world.pass(LEASE / 2);
     expect(await world.visit()).toBe("edge 200 old");
     expect(await world.fetched()).toBe("origin 200 new");

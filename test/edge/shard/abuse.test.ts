@@ -193,7 +193,7 @@ describe("validators", () => {
       v: 1,
       answered: { outcome: "miss", by: "origin" },
       cacheStatus: [],
-      seen: world.knowledge.vector,
+      seen: world.purgeState.vector,
       timings: {},
     } as const;
     confirming.answer(304, { ...FRESH, etag: '"same"' }, "", { facts });

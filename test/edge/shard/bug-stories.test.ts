@@ -31,10 +31,10 @@ class TwoTiers {
       config: shard.config,
       region: "weur",
       now: () => shard.now,
-      newsSince: (vector) => shard.knowledge.purges.newsSince(vector),
+      newsSince: (vector) => shard.purgeState.purges.newsSince(vector),
       isAlive: async () => true,
       request: (_to, request) => this.#askShield(request),
-      apply: async (_to, news) => (shield.knowledge.apply(news) === "whole" ? "applied" : "failed"),
+      apply: async (_to, news) => (shield.purgeState.apply(news) === "whole" ? "applied" : "failed"),
       origin: () => Promise.reject(new Error("only the shield asks the origin")),
     });
     shard.upstream = (request) => asker.ask(request);

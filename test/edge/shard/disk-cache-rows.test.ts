@@ -18,7 +18,7 @@ import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const URL = "http://site.test/a";
 const VARY = ["accept-language"];
-const KNOWLEDGE = { purges: new PurgeSet() };
+const PURGE_STATE = { purges: new PurgeSet() };
 const [route] = new ShardWorld().config.routes;
 if (route === undefined) throw new Error("no route");
 const POLICY = policyOf(route, 60);
@@ -81,7 +81,7 @@ class World {
   /** The index of the response that a request gets. */
   find(key: string, language: string): number | undefined {
     const lookup = { key, url: URL, fields: fieldsOf(language), policy: POLICY };
-    return this.#diskCache.find(lookup, KNOWLEDGE)?.entry.body?.[0];
+    return this.#diskCache.find(lookup, PURGE_STATE)?.entry.body?.[0];
   }
 }
 

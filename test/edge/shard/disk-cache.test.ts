@@ -134,7 +134,7 @@ describe("after a restart", () => {
     world.purge({ kind: "url", url: "http://site.test/b" });
     const again = restarted(world);
     expect(await stored(again, "/a")).toBe("one");
-    expect([...again.entries.of("shard:weur:0")].map(({ seen }) => seen)).toEqual([again.knowledge.vector]);
+    expect([...again.entries.of("shard:weur:0")].map(({ seen }) => seen)).toEqual([again.purgeState.vector]);
   });
 
   test("what an unsafe request has changed is gone", async () => {
@@ -223,7 +223,7 @@ describe("after a restart", () => {
     if (route === undefined) throw new Error("no route");
     const url = "http://site.test/a";
     const segment = { key: "a", url, target: purgeTarget(url, []), fields: new Fields(), policy: policyOf(route, 60) };
-    expect(again.diskCache.has(segment, again.knowledge)).toBe(false);
+    expect(again.diskCache.has(segment, again.purgeState)).toBe(false);
     expect(again.diskCache.variantsOf(segment)).toEqual([]);
   });
 });

@@ -42,7 +42,7 @@ class Shard {
       hold: () => undefined,
       frequencies: new Frequencies(),
       evictionPolicy: eviction === "lru" ? new ByRecency() : undefined,
-      knowledge: this,
+      purgeState: this,
     });
     this.store = new ShardStore("shard", new EntryStore(KiB, undefined, eviction), this, this.disk);
   }

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { LEASE_SHORT_MILLIS } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { LEASE_SHORT_MILLIS } from "../../../edge/shard/purges/purge-state.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 /** A shard that holds a page, with this much of its lease left. */
@@ -34,9 +34,9 @@ test("a lease that cannot be renewed is used until it expires", async () => {
 
 test("a clock that was set back ends a lease, because its age is unknown", async () => {
   const world = await holding(LIMITS.leaseMillis);
-  expect(world.knowledge.leaseLeft).toBe(LIMITS.leaseMillis);
+  expect(world.purgeState.leaseLeft).toBe(LIMITS.leaseMillis);
   world.now = epochMillis(world.now - 1);
-  expect(world.knowledge.leaseLeft).toBe(0);
+  expect(world.purgeState.leaseLeft).toBe(0);
 });
 
 // Found by the simulator: a body that arrived while the shard waited for its next lease was discarded. If it was stale

@@ -20,11 +20,11 @@ const URL_A = "http://site.test/a";
 
 function begin() {
   const world = new ShardWorld();
-  const { config, entries, knowledge } = world;
+  const { config, entries, purgeState } = world;
   const reuseCheck = new ReuseCheck({
     predictor: new Predictor(),
     store: world.store,
-    knowledge,
+    purgeState,
     now: () => world.now,
   });
   const asked = (fields: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
@@ -61,7 +61,7 @@ function begin() {
       },
     },
     body: new Uint8Array(1),
-    seen: knowledge.vector,
+    seen: purgeState.vector,
     target: purgeTarget(URL_A, ["news"]),
     storedAt: world.now,
     checkedVersion: -1,
@@ -173,7 +173,7 @@ test("the tier below may release a response for a moment after it was sent, and 
   const { world, reuseCheck } = begin();
   expect(reuseCheck.validFor(world.now)).toBeUndefined();
   const arrivedAt = world.now;
-  await world.knowledge.ensure({});
+  await world.purgeState.ensure({});
   await world.pass(500);
   expect(reuseCheck.validFor(arrivedAt)).toBe(500 + SHARD_LIMITS.sentValidMillis);
   await world.pass(LIMITS.leaseMillis - 500 - 300);

@@ -11,8 +11,8 @@ import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
-import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
-import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { IsolatePurgeState } from "../../../edge/shard/purges/isolate-purge-state.ts";
+import { PurgeState } from "../../../edge/shard/purges/purge-state.ts";
 import { ShardVersions, VERSION_LATE_MILLIS, type VersionRules } from "../../../edge/shard/shard-versions.ts";
 import type { TierRequest } from "../../../edge/tier/tier.ts";
 import { KnownVersions } from "../../../edge/version/known-versions.ts";
@@ -50,7 +50,7 @@ class ShardOfVersions {
       const news = { v: 1, vector: {}, records: [], drained: [] } as const;
       return { ...news, versions: this.active, leaseMillis: millis(2_000) };
     };
-    const knowledge = new Knowledge(sync, () => epochMillis(this.#now), new IsolateKnowledge(this.purges));
+    const purgeState = new PurgeState(sync, () => epochMillis(this.#now), new IsolatePurgeState(this.purges));
     this.versions = new ShardVersions({
       compiled: compiled.config,
       region: "enam",
@@ -68,7 +68,7 @@ class ShardOfVersions {
         return read.kind === "valid" ? { config: read.config, content } : undefined;
       },
       known: this.known,
-      knowledge,
+      purgeState,
       make: (config, rules) => {
         const routes = config.routes.map(({ name }) => name).join();
         this.made.push(routes);

@@ -71,7 +71,7 @@ class Site extends ShardWorld {
 
   restarted(): ReplicaLag {
     const disk = { get: (key: string) => this.disk.get(key), put: (key: string, at: number) => this.disk.set(key, at) };
-    return new ReplicaLag({ disk, knowledge: this.knowledge, now: () => this.now });
+    return new ReplicaLag({ disk, purgeState: this.purgeState, now: () => this.now });
   }
 
   get answer(): UpstreamAnswer {

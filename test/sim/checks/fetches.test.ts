@@ -20,8 +20,8 @@ function findingsAfter(answers: number): readonly Check[] {
   const findings = new Findings(time, false);
   const origin = new Origin({ objects: ["tagged"], lag: 0, broken: 0 }, new Chance(1), time);
   const checks = new FetchChecks(findings, time, origin, new PurgeChecks(findings, time, () => origin.versions()));
-  const knowledge = { vector: {}, leaseLeft: 1, purges: new PurgeSet() };
-  const shard = { life: new Life("weur", "shard"), lag: 0, unleasedAt: 0, knowledge } as ObservedShard;
+  const purgeState = { vector: {}, leaseLeft: 1, purges: new PurgeSet() };
+  const shard = { life: new Life("weur", "shard"), lag: 0, unleasedAt: 0, purgeState } as ObservedShard;
   const waits = [checks.waits(shard, 0, "second"), checks.waits(shard, 0, "second")];
   for (const leave of waits.slice(0, answers)) leave();
   checks.unshared(shard, 0);

@@ -55,7 +55,9 @@ export class HubChecks {
   applied(dots: readonly Dot[], shards: readonly { readonly present: ObservedShard | undefined }[]): void {
     for (const { present } of shards) {
       if (!present?.hasLease) continue;
-      const lacked = dots.find((dot) => this.#purges.find(dot) !== undefined && !covers(present.knowledge.vector, dot));
+      const lacked = dots.find(
+        (dot) => this.#purges.find(dot) !== undefined && !covers(present.purgeState.vector, dot),
+      );
       if (lacked === undefined) continue;
       this.#findings.report("applied-too-early", `${present.life.name} holds a lease without ${formatDot(lacked)}`);
     }
@@ -110,8 +112,8 @@ export class HubChecks {
     this.#condemns(`the disk of ${site.region}`, purges, objects);
   }
 
-  #shardAtRest({ knowledge, life }: ObservedShard, objects: number): void {
-    const { purges } = knowledge;
+  #shardAtRest({ purgeState, life }: ObservedShard, objects: number): void {
+    const { purges } = purgeState;
     // The set may contain purges from a lost disk that were never accepted, because the hub had notified it before
     // other hubs.
     if (!coversAll(this.#purges.issued, purges.vector)) {

@@ -138,7 +138,7 @@ export class PurgeChecks {
    * `severity` is given. Once the shard has purged more than was named, every event counts: purges are widened
    * (docs/reference/limits.md#purges), and new hubs purge everything (docs/reference/consistency.md#why-it-holds).
    */
-  countSince(vector: Vector, { knowledge: { purges } }: ObservedShard, object: number, severity?: Severity): number {
+  countSince(vector: Vector, { purgeState: { purges } }: ObservedShard, object: number, severity?: Severity): number {
     const { heard } = purges;
     if (purges.verdict(ELSEWHERE, vector) !== "alive") {
       return Object.entries(heard).reduce((sum, [hub, last]) => sum + Math.max(0, last - (vector[hub] ?? 0)), 0);

@@ -41,7 +41,7 @@ function findingsOf(knewBefore: Vector, knewAtRelease: Vector): readonly Check[]
   const { pieces } = origin.read(origin.begin("client", { url: urlOf(0), fields }, "fill"), fields);
   time.now = 100;
   purges.logged("weur", [PURGE]);
-  const shard = { life: new Life("weur", "shard"), knewBefore, knowledge: { vector: WITH_PURGE } } as ObservedShard;
+  const shard = { life: new Life("weur", "shard"), knewBefore, purgeState: { vector: WITH_PURGE } } as ObservedShard;
   const request = { context: { tier: "shard", url: urlOf(0), vector: {} } } as TierRequest;
   const facts = { cacheStatus: [], answered: { outcome: "hit", by: "shard" }, vector: knewAtRelease };
   const hit = { status: 200, fields, facts, body: { kind: "bytes", bytes: pieces[0] } } as unknown as TierResponse;

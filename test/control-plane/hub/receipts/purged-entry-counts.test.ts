@@ -31,9 +31,9 @@ describe("a shard", () => {
     await world.settle();
     const count = () =>
       countPurged(
-        addedBy(world.hub.newsSince(world.knowledge.vector), canonicalUrls(world.config.routes)),
+        addedBy(world.hub.newsSince(world.purgeState.vector), canonicalUrls(world.config.routes)),
         world.entries.of("shard:weur:0"),
-        world.knowledge.purges,
+        world.purgeState.purges,
       );
     expect(count()).toBe(0);
     world.purge({ kind: "url", url: "http://site.test/a" });

@@ -26,7 +26,7 @@ function begin() {
     predictor: new Predictor(),
     allowance: new FillAllowance().lift(),
     digester: digesterWith(() => undefined),
-    knowledge: world.knowledge,
+    purgeState: world.purgeState,
     upstream: (request) => world.upstream(request),
     now: () => world.now,
     after: (delay, act) => world.after(delay, act),

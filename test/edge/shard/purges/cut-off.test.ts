@@ -163,7 +163,7 @@ test("a purge known behind a gap does not invalidate later fetches", async () =>
   world.purge({ kind: "tag", tag: "before" });
   const since = world.hub.vector;
   world.purge({ kind: "everything" });
-  expect(world.knowledge.apply(world.hub.newsSince(since))).toBe("gap");
+  expect(world.purgeState.apply(world.hub.newsSince(since))).toBe("gap");
   const answer = world.send("/page");
   (await world.only()).answer(200, { "cache-control": "max-age=60" }, "new");
   expect(await textOf(await answer)).toBe("new");
@@ -173,14 +173,14 @@ test("purges missing behind a gap are given up once a hub that grants leases has
   const world = new ShardWorld(CONFIG);
   const lost = { hub: "weur.lost", counter: 3 };
   const news = { v: 1, since: { [lost.hub]: 2 }, vector: { [lost.hub]: lost.counter }, records: [] } as const;
-  expect(world.knowledge.apply(news)).toBe("gap");
-  await world.knowledge.ensure({});
-  expect(world.knowledge.vector[lost.hub]).toBeUndefined();
+  expect(world.purgeState.apply(news)).toBe("gap");
+  await world.purgeState.ensure({});
+  expect(world.purgeState.vector[lost.hub]).toBeUndefined();
   await world.pass(LIMITS.hearingMillis + LIMITS.leaseMillis + 1);
   const answer = world.send("/page");
   const asked = await world.only();
   expect(asked.request.vector[lost.hub]).toBe(lost.counter);
-  expect(world.knowledge.vector[lost.hub]).toBe(lost.counter);
+  expect(world.purgeState.vector[lost.hub]).toBe(lost.counter);
   asked.answer(200, { "cache-control": "max-age=60" }, "page");
   expect(await textOf(await answer)).toBe("page");
 });

@@ -45,7 +45,7 @@ describe("under a provisional lease", () => {
     heard();
     await world.settle();
     expect(world.hubCalls - before).toBe(2);
-    expect(world.knowledge.leaseLeft).toBe(LIMITS.leaseMillis);
+    expect(world.purgeState.leaseLeft).toBe(LIMITS.leaseMillis);
   });
 });
 

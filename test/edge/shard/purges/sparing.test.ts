@@ -140,12 +140,12 @@ test("receipts and dry runs count what is purged and what is spared", async () =
   const world = new ShardWorld();
   await stored(world, "/file", FILE);
   for (const path of ["/a", "/b"]) await stored(world, path, { "cache-control": "max-age=60" });
-  const among = () => [world.entries.of("shard:weur:0"), world.knowledge.purges, absoluteUrls] as const;
+  const among = () => [world.entries.of("shard:weur:0"), world.purgeState.purges, absoluteUrls] as const;
   expect(dryRun({ scopes: [EVERYTHING], ...SPARING }, ...among())).toEqual({ v: 1, entries: 2, bytes: 8, spared: 1 });
   expect(dryRun({ scopes: [EVERYTHING] }, ...among())).toEqual({ v: 1, entries: 3, bytes: 12 });
   world.purge(EVERYTHING, "hard", SPARING);
   const counted = (count: typeof countPurged): number =>
-    count(addedBy(world.hub, absoluteUrls), world.entries.of("shard:weur:0"), world.knowledge.purges);
+    count(addedBy(world.hub, absoluteUrls), world.entries.of("shard:weur:0"), world.purgeState.purges);
   expect([counted(countPurged), counted(countSpared)]).toEqual([2, 1]);
 });
 

@@ -16,7 +16,7 @@ async function holdingTwo() {
     await response;
   }
   const count = () =>
-    dryRun({ scopes: [PAGE] }, world.entries.of("shard:weur:0"), world.knowledge.purges, (url) => [url]);
+    dryRun({ scopes: [PAGE] }, world.entries.of("shard:weur:0"), world.purgeState.purges, (url) => [url]);
   return { world, count };
 }
 

@@ -32,7 +32,7 @@ class World extends ShardWorld {
     this.negotiation = new Negotiation({
       config: this.config,
       store: this.store,
-      knowledge: this.knowledge,
+      purgeState: this.purgeState,
       origin: this.asking,
       now: () => this.now,
       after: (delay, act) => this.after(delay, act),

@@ -2,7 +2,7 @@
 // permission to serve for two seconds, counted from the shard's request. A shard that misses a purge thus notices
 // within that time. It requests a lease when needed, and renews it in the background at half its life. Pushed purges do
 // not extend it. A shard that gets none is cut off (cut-off.ts). Shards in one isolate share both
-// (isolate-knowledge.ts).
+// (isolate-purge-state.ts).
 //
 // After an idle period, the hub must contact other hubs before it grants a lease. It answers "pending", and the shard
 // asks again in the background. Meanwhile fetches may start, and routes that serve while cut off may get a provisional
@@ -19,7 +19,7 @@ import { scopeHash } from "../../../control-plane/purge/recent-purges.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { ApplyRequest, SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import type { IsolateKnowledge } from "./isolate-knowledge.ts";
+import type { IsolatePurgeState } from "./isolate-purge-state.ts";
 
 /** A lease with less time left is renewed before use, because the response still has to reach a distant edge. */
 export const LEASE_SHORT_MILLIS = 250;
@@ -54,8 +54,8 @@ export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 /** A use for which a provisional lease is enough. */
 export const ANY_LEASE: LeaseUse = { whenCutOff: "serve" };
 
-export class Knowledge {
-  readonly isolate: IsolateKnowledge;
+export class PurgeState {
+  readonly isolate: IsolatePurgeState;
   #asking: Promise<void> | undefined;
   /** The background request for a lease that is pending. */
   #pending: Promise<void> | undefined;
@@ -66,7 +66,7 @@ export class Knowledge {
   readonly #ask: AskHub;
   readonly #now: () => EpochMillis;
 
-  constructor(ask: AskHub, now: () => EpochMillis, isolate: IsolateKnowledge) {
+  constructor(ask: AskHub, now: () => EpochMillis, isolate: IsolatePurgeState) {
     this.#ask = ask;
     this.#now = now;
     this.#changedAt = now();

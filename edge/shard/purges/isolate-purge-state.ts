@@ -22,7 +22,7 @@ type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
 /** A hub that loses its log gets a new id. Old messages may still arrive, so the changes of several ids are kept. */
 const HUB_LOGS = 4;
 
-export class IsolateKnowledge {
+export class IsolatePurgeState {
   readonly purges: PurgeSet;
   /** Regions that take no clients, by the hub's last answer. */
   drained: readonly RegionId[] = [];

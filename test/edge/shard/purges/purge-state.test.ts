@@ -6,20 +6,20 @@ import { type EpochMillis, epochMillis, millis } from "../../../../config/runtim
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../../control-plane/purge/vector.ts";
 import type { SyncResponse } from "../../../../control-plane/purge/wire.ts";
-import { IsolateKnowledge } from "../../../../edge/shard/purges/isolate-knowledge.ts";
+import { IsolatePurgeState } from "../../../../edge/shard/purges/isolate-purge-state.ts";
 import {
   EXPIRED_LEASES,
-  Knowledge,
   LEASE_RETRY_MILLIS,
   LEASE_SHORT_MILLIS,
-} from "../../../../edge/shard/purges/purge-knowledge.ts";
+  PurgeState,
+} from "../../../../edge/shard/purges/purge-state.ts";
 
 /** A hub that responds when the test says so. */
 class World {
   now: EpochMillis = epochMillis(1_000_000);
   readonly wants: (Vector | undefined)[] = [];
   readonly questions: { readonly grant: (lease?: boolean) => void; readonly refuse: (cause?: Error) => void }[] = [];
-  readonly knowledge = new Knowledge(
+  readonly purgeState = new PurgeState(
     (_, want) =>
       new Promise<SyncResponse>((resolve, reject) => {
         this.wants.push(want);
@@ -30,7 +30,7 @@ class World {
         });
       }),
     () => this.now,
-    new IsolateKnowledge(new PurgeSet()),
+    new IsolatePurgeState(new PurgeSet()),
   );
   readonly hub = new PurgeSet();
 
@@ -40,7 +40,7 @@ class World {
 
   /** A lease that was granted at once. */
   async leased(): Promise<void> {
-    const ensured = this.knowledge.ensure({});
+    const ensured = this.purgeState.ensure({});
     this.questions.pop()?.grant();
     expect(await ensured).toEqual({ kind: "leased" });
   }
@@ -49,15 +49,15 @@ class World {
 describe("a hub that refuses", () => {
   const asksAfter = async (cause: Error | undefined): Promise<number> => {
     const world = new World();
-    const first = world.knowledge.ensure({});
+    const first = world.purgeState.ensure({});
     world.questions.pop()?.refuse(cause);
     expect(await first).toMatchObject({ kind: "cut-off" });
     world.pass(LEASE_RETRY_MILLIS - 1);
     for (let count = 0; count < 3; count += 1)
-      expect(await world.knowledge.ensure({})).toMatchObject({ kind: "cut-off" });
+      expect(await world.purgeState.ensure({})).toMatchObject({ kind: "cut-off" });
     const during = world.questions.length;
     world.pass(1);
-    void world.knowledge.ensure({});
+    void world.purgeState.ensure({});
     expect(world.questions).toHaveLength(1);
     return during;
   };
@@ -71,11 +71,11 @@ describe("a hub that refuses", () => {
 describe("a lease", () => {
   test("counts from before the hub was called, not from its response", async () => {
     const world = new World();
-    const ensured = world.knowledge.ensure({});
+    const ensured = world.purgeState.ensure({});
     world.pass(500);
     world.questions.pop()?.grant();
     await ensured;
-    expect(world.knowledge.leaseLeft).toBe(LIMITS.leaseMillis - 500);
+    expect(world.purgeState.leaseLeft).toBe(LIMITS.leaseMillis - 500);
   });
 
   test.each([
@@ -83,7 +83,7 @@ describe("a lease", () => {
     [EXPIRED_LEASES, "cut-off"],
   ])("that expires on its way is requested again: after %i such leases, the shard is %s", async (expired, kind) => {
     const world = new World();
-    const ensured = world.knowledge.ensure({});
+    const ensured = world.purgeState.ensure({});
     for (let answer = 0; answer <= expired; answer += 1) {
       if (answer < expired) world.pass(LIMITS.leaseMillis);
       world.questions.pop()?.grant();
@@ -96,10 +96,10 @@ describe("a lease", () => {
     const world = new World();
     await world.leased();
     world.pass(LIMITS.leaseMillis / 2 - 1);
-    await world.knowledge.ensure({});
+    await world.purgeState.ensure({});
     expect(world.questions).toHaveLength(0);
     world.pass(2);
-    expect(await world.knowledge.ensure({})).toEqual({ kind: "leased" });
+    expect(await world.purgeState.ensure({})).toEqual({ kind: "leased" });
     expect(world.questions).toHaveLength(1);
   });
 
@@ -107,15 +107,15 @@ describe("a lease", () => {
     const world = new World();
     await world.leased();
     world.pass(LIMITS.leaseMillis - LEASE_SHORT_MILLIS);
-    const ensured = world.knowledge.ensure({});
+    const ensured = world.purgeState.ensure({});
     world.questions.pop()?.grant();
     await ensured;
-    expect(world.knowledge.leaseLeft).toBe(LIMITS.leaseMillis);
+    expect(world.purgeState.leaseLeft).toBe(LIMITS.leaseMillis);
   });
 
   test("is requested once for all waiting requests", async () => {
     const world = new World();
-    const all = [world.knowledge.ensure({}), world.knowledge.ensure({}), world.knowledge.ensure({})];
+    const all = [world.purgeState.ensure({}), world.purgeState.ensure({}), world.purgeState.ensure({})];
     await Promise.resolve();
     expect(world.questions).toHaveLength(1);
     world.questions.pop()?.grant();
@@ -126,15 +126,15 @@ describe("a lease", () => {
     const world = new World();
     await world.leased();
     world.pass(-1);
-    expect(world.knowledge.leaseLeft).toBe(0);
+    expect(world.purgeState.leaseLeft).toBe(0);
   });
 });
 
 test("however many purges clients demand that do not exist, the hub is called twice for all of them", async () => {
   const world = new World();
   await world.leased();
-  const first = world.knowledge.ensure({ "weur.made-up": 1 });
-  const others = Array.from({ length: 100 }, (_, index) => world.knowledge.ensure({ "weur.made-up": index + 2 }));
+  const first = world.purgeState.ensure({ "weur.made-up": 1 });
+  const others = Array.from({ length: 100 }, (_, index) => world.purgeState.ensure({ "weur.made-up": index + 2 }));
   world.questions.pop()?.grant();
   expect(await first).toEqual({ kind: "behind" });
   await vi.waitFor(() => expect(world.questions).toHaveLength(1));
@@ -149,7 +149,7 @@ describe("without a lease", () => {
     ["the hub grants none", "grant"],
   ] as const)("a shard is cut off when %s", async (_case, how) => {
     const world = new World();
-    const ensured = world.knowledge.ensure({});
+    const ensured = world.purgeState.ensure({});
     if (how === "refuse") world.questions.pop()?.refuse();
     else world.questions.pop()?.grant(false);
     expect(await ensured).toEqual({ kind: "cut-off", since: undefined });
@@ -157,17 +157,17 @@ describe("without a lease", () => {
 
   test("requests do not each wait for a hub that has just refused", async () => {
     const world = new World();
-    const first = world.knowledge.ensure({});
+    const first = world.purgeState.ensure({});
     world.questions.pop()?.refuse();
     await first;
     // The hub does not respond, but the result is available at once.
-    expect((await world.knowledge.ensure({})).kind).toBe("cut-off");
+    expect((await world.purgeState.ensure({})).kind).toBe("cut-off");
     expect(world.questions).toHaveLength(1);
   });
 
   test("a request that demands unknown purges is behind, unless the hub knows them", async () => {
     const world = new World();
-    const unknown = world.knowledge.ensure({ "weur.a": 1 });
+    const unknown = world.purgeState.ensure({ "weur.a": 1 });
     world.questions.pop()?.grant();
     expect(await unknown).toEqual({ kind: "behind" });
     world.hub.apply({
@@ -180,14 +180,14 @@ describe("without a lease", () => {
       by: "test",
       requestDigest: "",
     });
-    const known = world.knowledge.ensure({ "weur.a": 1 });
+    const known = world.purgeState.ensure({ "weur.a": 1 });
     world.questions.pop()?.grant();
     expect(await known).toEqual({ kind: "leased" });
   });
 });
 
 test("a new fill is stamped with all known purges, including those of its request", () => {
-  const { knowledge } = new World();
-  knowledge.apply({ v: 1, vector: { "weur.a": 2 }, records: [] });
-  expect(knowledge.joined({ "enam.b": 1 })).toEqual({ "weur.a": 2, "enam.b": 1 });
+  const { purgeState } = new World();
+  purgeState.apply({ v: 1, vector: { "weur.a": 2 }, records: [] });
+  expect(purgeState.joined({ "enam.b": 1 })).toEqual({ "weur.a": 2, "enam.b": 1 });
 });
