@@ -2,8 +2,8 @@
 // the client's state. One table, so that no new kind of failure is forgotten: the compiler requires its label.
 
 import { type ReadableFields, signOfCache } from "../config/runtime/http/sign-of-cache.ts";
+import type { Counters } from "../config/runtime/metrics/counters.ts";
 import { BREAKER_STATES, type LABEL_VALUES } from "../config/runtime/metrics/metric-catalogue.ts";
-import type { Tally } from "../config/runtime/metrics/tally.ts";
 import type { Millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
 import type { OriginState } from "./origin.ts";
@@ -46,32 +46,37 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
  * `bodyBytes` is 0 without a body, as after a HEAD, and undefined if the length is unknown.
  */
 export function countReply(
-  tally: Tally,
+  counters: Counters,
   origin: string,
   { status, fields }: { readonly status: number; readonly fields: ReadableFields },
   bodyBytes: number | undefined,
 ): void {
-  tally.count("meridian_origin_requests_total", { origin, status: `${Math.floor(status / 100)}xx` as "2xx" });
-  if (bodyBytes === undefined) tally.count("meridian_origin_unsized_responses_total", { origin });
-  else if (bodyBytes > 0) tally.count("meridian_origin_bytes_total", { origin }, bodyBytes);
-  if (signOfCache(fields) !== undefined) tally.count("meridian_origin_answers_from_a_cache_total", { origin });
+  counters.count("meridian_origin_requests_total", { origin, status: `${Math.floor(status / 100)}xx` as "2xx" });
+  if (bodyBytes === undefined) counters.count("meridian_origin_unsized_responses_total", { origin });
+  else if (bodyBytes > 0) counters.count("meridian_origin_bytes_total", { origin }, bodyBytes);
+  if (signOfCache(fields) !== undefined) counters.count("meridian_origin_answers_from_a_cache_total", { origin });
 }
 
 /** Counts a request that got no answer. */
-export function countFailure(tally: Tally, origin: string, error: OriginError): void {
+export function countFailure(counters: Counters, origin: string, error: OriginError): void {
   const failure = LABELS[error];
-  if (failure !== undefined) tally.count("meridian_origin_failures_total", { origin, failure });
+  if (failure !== undefined) counters.count("meridian_origin_failures_total", { origin, failure });
 }
 
 /** Nobody minds a shorter wait at the limiter. */
 const HELD_MILLIS = 1_000;
 
 /** Counts a request that the limiter has held back. */
-export function countWait(tally: Tally, origin: string, wait: Millis, wants: OriginRequest<unknown>["wants"]): void {
+export function countWait(
+  counters: Counters,
+  origin: string,
+  wait: Millis,
+  wants: OriginRequest<unknown>["wants"],
+): void {
   if (wait < HELD_MILLIS) return;
   const labels = { origin, crawler: wants === "crawl" ? "yes" : "no" } as const;
-  tally.count("meridian_origin_held_requests_total", labels);
-  tally.count("meridian_origin_held_seconds_total", labels, wait / 1_000);
+  counters.count("meridian_origin_held_requests_total", labels);
+  counters.count("meridian_origin_held_seconds_total", labels, wait / 1_000);
 }
 
 const TRANSITIONS: Readonly<Record<BreakerTransition, (typeof BREAKER_STATES)[number]>> = {
@@ -81,20 +86,20 @@ const TRANSITIONS: Readonly<Record<BreakerTransition, (typeof BREAKER_STATES)[nu
 };
 
 /** Counts a breaker's transition. Other events of an origin client are counted by their outcome. */
-export function countTransition(tally: Tally, origin: string, metric: OriginMetric): void {
+export function countTransition(counters: Counters, origin: string, metric: OriginMetric): void {
   if (!Object.hasOwn(TRANSITIONS, metric)) return;
   const to = TRANSITIONS[metric as BreakerTransition];
-  tally.count("meridian_origin_breaker_transitions_total", { origin, to });
+  counters.count("meridian_origin_breaker_transitions_total", { origin, to });
 }
 
 /** Records the current state of one shard's breaker and concurrency limit. `max` is the origin's `maxConcurrent`. */
 export function showOrigin(
-  tally: Tally,
+  counters: Counters,
   origin: string,
   shard: number,
   { breaker, limit, max }: Pick<OriginState, "breaker" | "limit"> & { readonly max: number },
 ): void {
   const labels = { origin, shard: `${shard}` };
-  tally.set("meridian_origin_breaker_state", labels, BREAKER_STATES.indexOf(breaker));
-  tally.set("meridian_origin_concurrency_ratio", labels, limit / max);
+  counters.set("meridian_origin_breaker_state", labels, BREAKER_STATES.indexOf(breaker));
+  counters.set("meridian_origin_concurrency_ratio", labels, limit / max);
 }

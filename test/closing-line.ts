@@ -6,25 +6,25 @@ import { appendFileSync } from "node:fs";
 import type { Reporter, TestModule, TestState } from "vitest/node";
 
 /** Tests by how they ended. */
-export interface Tally {
+export interface TestCounts {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
 }
 
 /** `12 passed, 0 failed, 1 skipped`, alone on a line. */
-export const closingLine = ({ passed, failed, skipped }: Tally): string =>
+export const closingLine = ({ passed, failed, skipped }: TestCounts): string =>
   `${passed} passed, ${failed} failed, ${skipped} skipped`;
 
 /** The counts on such a line; undefined for any other line. */
-export function tallyOf(line: string): Tally | undefined {
+export function countsOf(line: string): TestCounts | undefined {
   const [, passed, failed, skipped] = /^(\d+) passed, (\d+) failed, (\d+) skipped$/.exec(line) ?? [];
   if (passed === undefined) return undefined;
   return { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) };
 }
 
 /** The exit code, beyond vitest's own for failed tests: a run without tests proves nothing. */
-export const verdict = ({ passed, failed }: Tally): "ran" | "ran-nothing" =>
+export const verdict = ({ passed, failed }: TestCounts): "ran" | "ran-nothing" =>
   passed + failed === 0 ? "ran-nothing" : "ran";
 
 function statesIn(modules: readonly TestModule[]): Record<TestState, number> {

@@ -4,7 +4,7 @@
 
 import { LIMITS } from "../limits.ts";
 import { log } from "../runtime/log.worker.ts";
-import type { MeterAcknowledgement, Recipient, Tally } from "../runtime/metrics/tally.ts";
+import type { Counters, MeterAcknowledgement, Recipient } from "../runtime/metrics/counters.ts";
 import { sleep } from "../runtime/time/timers.worker.ts";
 import type { Node } from "./ports.worker.ts";
 
@@ -15,26 +15,30 @@ import type { Node } from "./ports.worker.ts";
 export type Pushed = "nothing" | "pushed" | "refused" | "unreachable";
 
 /** When each set of counters was last pushed, and whether the next push is scheduled. */
-const throttleState = new WeakMap<Tally, { pushedAt: number; isSetUp: boolean }>();
+const throttleState = new WeakMap<Counters, { pushedAt: number; isSetUp: boolean }>();
 
 /**
  * Pushes at once if there was no push within the last second; otherwise when that second is over, with all counts until
  * then. `waitUntil` keeps the isolate alive for it.
  */
-export function pushThrottled(tally: Tally, meter: () => Node, waitUntil: (work: Promise<unknown>) => void): void {
-  const before = throttleState.get(tally);
+export function pushThrottled(
+  counters: Counters,
+  meter: () => Node,
+  waitUntil: (work: Promise<unknown>) => void,
+): void {
+  const before = throttleState.get(counters);
   const now = Date.now();
   const rest = before === undefined ? 0 : before.pushedAt + LIMITS.meterPushMillis - now;
   // A push scheduled by a request that was cancelled never runs: then the next one goes at once.
   if (rest <= 0 || rest > LIMITS.meterPushMillis) {
-    throttleState.set(tally, { pushedAt: now, isSetUp: false });
-    waitUntil(pushTally(tally, meter()));
+    throttleState.set(counters, { pushedAt: now, isSetUp: false });
+    waitUntil(pushCounters(counters, meter()));
   } else if (before?.isSetUp === false) {
     before.isSetUp = true;
     waitUntil(
       sleep(rest).then(() => {
-        throttleState.set(tally, { pushedAt: Date.now(), isSetUp: false });
-        return pushTally(tally, meter());
+        throttleState.set(counters, { pushedAt: Date.now(), isSetUp: false });
+        return pushCounters(counters, meter());
       }),
     );
   }
@@ -45,8 +49,8 @@ export function pushThrottled(tally: Tally, meter: () => Node, waitUntil: (work:
  * reaches; the meter unless given. `shard`: the shard that sends it, from which the meter collects from now on.
  * `acknowledged` is called with the response.
  */
-export async function pushTally(
-  tally: Tally,
+export async function pushCounters(
+  counters: Counters,
   node: Node,
   {
     to,
@@ -58,7 +62,7 @@ export async function pushTally(
     readonly acknowledged?: (answer: MeterAcknowledgement) => void;
   } = {},
 ): Promise<Pushed> {
-  const push = tally.takeDeltas(to);
+  const push = counters.takeDeltas(to);
   if (push === undefined) return "nothing";
   try {
     const response = await node.fetch("https://node/add", {
@@ -67,13 +71,13 @@ export async function pushTally(
     });
     if (response.ok) {
       const answer = (await response.json()) as MeterAcknowledgement;
-      tally.acknowledge(answer.sequence);
+      counters.acknowledge(answer.sequence);
       acknowledged?.(answer);
       return "pushed";
     }
     await response.body?.cancel();
     if (response.status !== 400 && response.status !== 413) return "unreachable";
-    tally.acknowledge(push.sequence);
+    counters.acknowledge(push.sequence);
     log("warn", "a meter refused counts", { status: response.status });
     return "refused";
   } catch (problem) {

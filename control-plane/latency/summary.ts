@@ -40,7 +40,7 @@ export interface ProbeFailure {
   readonly limit?: PlanLimit;
 }
 
-interface LatencyTally {
+interface LatencyCounters {
   errors: number;
   /** In milliseconds, in the order of the responses. */
   readonly times: Millis[];
@@ -56,7 +56,7 @@ interface LatencyTally {
 /** Collects a run's results. Results of round 0 are not counted. */
 export class Collector {
   readonly #places: readonly ProbePlace[];
-  readonly #tallies = new Map<string, LatencyTally>();
+  readonly #counters = new Map<string, LatencyCounters>();
 
   constructor(places: readonly ProbePlace[]) {
     this.#places = places;
@@ -64,25 +64,25 @@ export class Collector {
 
   add(probe: Probe, result: ProbeResult): void {
     if (probe.round === 0) return;
-    const tally = this.#tally(probe.place, probe.kind);
+    const counters = this.#countersOf(probe.place, probe.kind);
     if (result.kind === "failed") {
-      tally.errors++;
-      increment(tally.errorKinds, result.reason);
+      counters.errors++;
+      increment(counters.errorKinds, result.reason);
       return;
     }
     const { observation } = result;
-    tally.times.push(rounded(result.timeToFirstByte));
-    if (result.timeToLastByte !== undefined) tally.lastByte.push(rounded(result.timeToLastByte));
-    increment(tally.outcomes, outcomeName(observation.outcome));
+    counters.times.push(rounded(result.timeToFirstByte));
+    if (result.timeToLastByte !== undefined) counters.lastByte.push(rounded(result.timeToLastByte));
+    increment(counters.outcomes, outcomeName(observation.outcome));
     const { outcome } = observation;
     if (outcome.kind === "hit") {
-      tally.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
-      tally.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
+      counters.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
+      counters.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
     }
-    increment(tally.statuses, String(observation.status));
-    if (observation.region !== undefined) increment(tally.regions, observation.region);
+    increment(counters.statuses, String(observation.status));
+    if (observation.region !== undefined) increment(counters.regions, observation.region);
     for (const [tier, milliseconds] of Object.entries(observation.timings)) {
-      const times = remembered(tally.timings, tier, () => []);
+      const times = remembered(counters.timings, tier, () => []);
       times.push(millis(milliseconds));
     }
   }
@@ -90,7 +90,7 @@ export class Collector {
   /** Whether any edge had a copy of the warm URL. */
   get hasCopies(): boolean {
     return this.#places.some((_place, index) => {
-      const { edge = 0, confirmed = 0 } = this.#tallies.get(`${index} warm`)?.hitsFrom ?? {};
+      const { edge = 0, confirmed = 0 } = this.#counters.get(`${index} warm`)?.hitsFrom ?? {};
       return edge + confirmed > 0;
     });
   }
@@ -101,19 +101,19 @@ export class Collector {
       const series: Partial<Record<ProbeKind, Series>> = {};
       const regions = new Map<string, number>();
       for (const kind of PROBE_KINDS) {
-        const tally = this.#tallies.get(`${index} ${kind}`);
-        if (!tally) continue;
-        series[kind] = seriesOf(tally);
-        if (kind !== "direct") for (const [region, count] of tally.regions) increment(regions, region, count);
+        const counters = this.#counters.get(`${index} ${kind}`);
+        if (!counters) continue;
+        series[kind] = seriesOf(counters);
+        if (kind !== "direct") for (const [region, count] of counters.regions) increment(regions, region, count);
       }
       const region = ranked(regions)[0]?.[0];
       return { ...place, region, series };
     });
   }
 
-  #tally(place: number, kind: ProbeKind): LatencyTally {
+  #countersOf(place: number, kind: ProbeKind): LatencyCounters {
     const key = `${place} ${kind}`;
-    return remembered(this.#tallies, key, () => ({
+    return remembered(this.#counters, key, () => ({
       errors: 0,
       times: [],
       lastByte: [],
@@ -126,21 +126,21 @@ export class Collector {
   }
 }
 
-function seriesOf({ times, lastByte, ...tally }: LatencyTally): Series {
+function seriesOf({ times, lastByte, ...counters }: LatencyCounters): Series {
   return {
     count: times.length,
-    errors: tally.errors,
-    errorKinds: Object.fromEntries(ranked(tally.errorKinds).slice(0, 5)),
+    errors: counters.errors,
+    errorKinds: Object.fromEntries(ranked(counters.errorKinds).slice(0, 5)),
     ...(times.length === 0 ? {} : { timeToFirstByte: distribution(times) }),
     ...(lastByte.length === 0 ? {} : { timeToLastByteP50: medianOf(lastByte) }),
     times,
-    outcomes: Object.fromEntries(ranked(tally.outcomes)),
-    ...(tally.hitsFrom && { hitsFrom: { ...tally.hitsFrom } }),
-    regions: Object.fromEntries(ranked(tally.regions)),
-    statuses: Object.fromEntries(ranked(tally.statuses)),
+    outcomes: Object.fromEntries(ranked(counters.outcomes)),
+    ...(counters.hitsFrom && { hitsFrom: { ...counters.hitsFrom } }),
+    regions: Object.fromEntries(ranked(counters.regions)),
+    statuses: Object.fromEntries(ranked(counters.statuses)),
     serverTimingP50: {
-      ...(tally.timings.has("edge") && { shard: millis(0) }),
-      ...Object.fromEntries([...tally.timings].map(([tier, values]) => [tier, medianOf(values)])),
+      ...(counters.timings.has("edge") && { shard: millis(0) }),
+      ...Object.fromEntries([...counters.timings].map(([tier, values]) => [tier, medianOf(values)])),
     },
   };
 }

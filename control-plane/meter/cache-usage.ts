@@ -9,7 +9,7 @@ import {
   parseSeriesKey,
   type SeriesKey,
   seriesKey,
-} from "../../config/runtime/metrics/tally.ts";
+} from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 const SPAN_MILLIS = 300_000;

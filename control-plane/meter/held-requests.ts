@@ -2,7 +2,7 @@
 // That needs no usual time, and so covers any kind of request, and an origin that was overloaded from the start. Each
 // meter keeps the last minute, and all regions are evaluated together.
 
-import { type HeldSpan, type Measurements, parseSeriesKey, seriesKey } from "../../config/runtime/metrics/tally.ts";
+import { type HeldSpan, type Measurements, parseSeriesKey, seriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 const SPAN_MILLIS = 10_000;

@@ -9,7 +9,7 @@ import { configOf, deploymentName, nodesOf } from "../../config/rpc/nodes.worker
 import { post } from "../../config/rpc/telemetry-post.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
+import type { MeterTotals } from "../../config/runtime/metrics/counters.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
 import { OTLP } from "../../config/runtime/telemetry/otlp.ts";
 import type { After } from "../../config/runtime/time/timers.ts";

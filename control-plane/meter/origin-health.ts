@@ -3,8 +3,8 @@
 // `meridian_origin_health`. It only reports: breakers and failover decide for themselves. A push is a batch, so the
 // order of its requests is unknown.
 
+import { type Measurements, parseSeriesKey, type SeriesKey, seriesKey } from "../../config/runtime/metrics/counters.ts";
 import { ANY_BREAKER, BREAKER_STATES, ORIGIN_HEALTH } from "../../config/runtime/metrics/metric-catalogue.ts";
-import { type Measurements, parseSeriesKey, type SeriesKey, seriesKey } from "../../config/runtime/metrics/tally.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { GAUGE_MILLIS } from "./ledger.ts";

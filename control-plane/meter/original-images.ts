@@ -3,7 +3,7 @@
 // attempt stands for any number of visitors.
 
 import { isImageFault } from "../../config/runtime/explain/image-reasons.ts";
-import { type ImageSpan, type Measurements, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
+import { type ImageSpan, type Measurements, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 const SPAN_MILLIS = 60_000;

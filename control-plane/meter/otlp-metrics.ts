@@ -3,8 +3,8 @@
 // own series: a collector would take every turn between two writers of one series for a reset.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { METRICS, type MetricName, metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
-import { type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { attributesOf, inNanoseconds } from "../../config/runtime/telemetry/otlp.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ScrapedMetrics } from "./hub-metrics.ts";

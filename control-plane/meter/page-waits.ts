@@ -8,7 +8,7 @@ import {
   type Measurements,
   type PageWaits,
   parseSeriesKey,
-} from "../../config/runtime/metrics/tally.ts";
+} from "../../config/runtime/metrics/counters.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { quantileOf } from "./summary.ts";
 import { addDistributions, isDistribution } from "./totals.ts";

@@ -4,6 +4,13 @@
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
 import {
+  type Distribution,
+  type Measurements,
+  parseSeriesKey,
+  type SeriesKey,
+  seriesKey,
+} from "../../config/runtime/metrics/counters.ts";
+import {
   LABEL_VALUES,
   type Label,
   METRICS,
@@ -12,13 +19,6 @@ import {
   type ScrapedName,
   TIME_BUCKETS,
 } from "../../config/runtime/metrics/metric-catalogue.ts";
-import {
-  type Distribution,
-  type Measurements,
-  parseSeriesKey,
-  type SeriesKey,
-  seriesKey,
-} from "../../config/runtime/metrics/tally.ts";
 
 /** Media type of the exposition. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";

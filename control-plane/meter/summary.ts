@@ -2,6 +2,13 @@
 // or stale) or shared with another request's fill. Bypassed and refused requests are not cacheable.
 // Quantiles are estimates: exact to the bucket, linear within it.
 
+import {
+  type Distribution,
+  type Measurements,
+  type MeterSample,
+  parseSeriesKey,
+  seriesKey,
+} from "../../config/runtime/metrics/counters.ts";
 import { addEndings, type EndingCounts, endingOf } from "../../config/runtime/metrics/endings.ts";
 import {
   ANY_BREAKER,
@@ -10,13 +17,6 @@ import {
   type MetricName,
   TIME_BUCKETS,
 } from "../../config/runtime/metrics/metric-catalogue.ts";
-import {
-  type Distribution,
-  type Measurements,
-  type MeterSample,
-  parseSeriesKey,
-  seriesKey,
-} from "../../config/runtime/metrics/tally.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { addDistributions } from "./totals.ts";
 

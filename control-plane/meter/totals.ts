@@ -1,14 +1,14 @@
 // Merges measurements: counters and distributions are summed, a gauge takes the later value. For counters the order
 // does not matter. The number of series is bounded; dropped updates are counted, so that missing series can be noticed.
 
-import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 import {
   type Distribution,
   type Measurements,
   parseSeriesKey,
   type SeriesKey,
   seriesKey,
-} from "../../config/runtime/metrics/tally.ts";
+} from "../../config/runtime/metrics/counters.ts";
+import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 
 /** Series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
 export const METER_SERIES = 4_096;

@@ -2,7 +2,7 @@
 // (control-plane/purge/README.md). Each meter keeps the instant at which a shard last reported that. All regions get the
 // same purges, so the latest instant stands for all of them.
 
-import { type Measurements, type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
+import { type Measurements, type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 /** A site just beyond the capacity folds about every quarter of an hour, and its warning must not come and go. */

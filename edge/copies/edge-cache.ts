@@ -6,7 +6,7 @@
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
 import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
-import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { bytes, type EpochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -46,7 +46,7 @@ export interface FoundCopy {
 type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segmentsName">;
 
 /** The counters that an edge uses for a region. */
-export type TallyOf = (region: RegionId) => Tally;
+export type CountersOf = (region: RegionId) => Counters;
 
 export class EdgeCache {
   readonly leases: Leases;
@@ -60,19 +60,19 @@ export class EdgeCache {
   /** By the same hash, when a request through this isolate has last changed it. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
-  constructor(now: () => EpochMillis, eviction: Config["eviction"], tallyOf?: TallyOf) {
+  constructor(now: () => EpochMillis, eviction: Config["eviction"], countersOf?: CountersOf) {
     // Copies are listed under their region.
     this.#copies = new EntryStore<Copy>(
       bytes(EDGE_LIMITS.copiesBytes),
       undefined,
       eviction,
-      tallyOf && {
+      countersOf && {
         evicted: (region, copy) => {
           if (this.leases.of(region as RegionId).isInvalidated(copy)) return;
           const freshness = ttlOf(copy.response.freshness, now()) > 0 ? "fresh" : "expired";
-          tallyOf(region as RegionId).count(CACHE_METRICS.edge.evictions, { freshness });
+          countersOf(region as RegionId).count(CACHE_METRICS.edge.evictions, { freshness });
         },
-        refused: (region) => tallyOf(region as RegionId).count(CACHE_METRICS.edge.refusals, {}),
+        refused: (region) => countersOf(region as RegionId).count(CACHE_METRICS.edge.refusals, {}),
       },
     );
     this.leases = new Leases(now);

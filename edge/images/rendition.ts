@@ -4,7 +4,7 @@
 // If there can be none, a *note* is stored in its place, so that a private or broken image is not tried for each visitor.
 
 import { shortHash } from "../../config/runtime/hash.ts";
-import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, toSeconds } from "../../config/runtime/units.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";
@@ -31,7 +31,7 @@ import type { Transform, Transformer, Untransformed } from "./transformer.ts";
 /** What a shard provides. */
 export interface RenditionPorts {
   readonly config: Config;
-  readonly tally: Tally;
+  readonly counters: Counters;
   readonly now: () => EpochMillis;
   readonly transformer: Transformer;
   /** What this shard knows of an original. */
@@ -59,10 +59,10 @@ export async function renditionFor(
   });
 }
 
-function withoutOriginal({ tally, now }: RenditionPorts, reason: "private" | typeof NEEDS_SCOUT): UpstreamAnswer {
+function withoutOriginal({ counters, now }: RenditionPorts, reason: "private" | typeof NEEDS_SCOUT): UpstreamAnswer {
   const fields = noteFields(reason, new Fields());
   if (reason === NEEDS_SCOUT) fields.set("cache-control", "no-store");
-  else tally.count("meridian_images_total", { image: reason });
+  else counters.count("meridian_images_total", { image: reason });
   const times = { requestAt: now(), responseAt: now(), timings: {} };
   return { kind: "answer", madeOf: "image", status: NOTE_STATUS, fields, body: NO_BODY, ...times };
 }
@@ -70,7 +70,7 @@ function withoutOriginal({ tally, now }: RenditionPorts, reason: "private" | typ
 /** Undefined if there is no memory for the original yet. */
 async function madeFrom(
   original: UpstreamAnswer,
-  { config, tally, now, transform }: RenditionPorts & { readonly transform: Transform },
+  { config, counters, now, transform }: RenditionPorts & { readonly transform: Transform },
   request: UpstreamRequest,
   route: Route,
 ): Promise<UpstreamAnswer | undefined> {
@@ -80,7 +80,7 @@ async function madeFrom(
     return { ...original, madeOf: "image", status, fields, body, facts, responseAt: now() };
   };
   const note = (reason: Objection | Untransformed): UpstreamAnswer => {
-    if (reason !== "not-asked") tally.count("meridian_images_total", { image: reason });
+    if (reason !== "not-asked") counters.count("meridian_images_total", { image: reason });
     return answer(NOTE_STATUS, noteFields(reason, original.fields), NO_BODY, { seen: request.vector, bornAt: now() });
   };
   const policy = policyOf(route, config.maxRetentionSeconds);
@@ -97,7 +97,7 @@ async function madeFrom(
   const fields = inheritedFields(original, { rendition, type }, policy);
   if (fields.has("etag") && request.fields.get("if-none-match") === fields.get("etag")) {
     leaveUnread(original);
-    tally.count("meridian_images_total", { image: "unchanged" });
+    counters.count("meridian_images_total", { image: "unchanged" });
     return answer(304, fields, NO_BODY);
   }
   const job = { body: original.body, type, rendition, rank: rankOf(request) };
@@ -108,7 +108,7 @@ async function madeFrom(
   });
   if (result === undefined) return undefined;
   if (typeof result === "string") return note(result);
-  tally.count("meridian_images_total", { image: result.outcome });
+  counters.count("meridian_images_total", { image: result.outcome });
   fields.set(IMAGE_FIELD, result.outcome);
   fields.set("content-type", result.type);
   fields.set("content-length", `${result.bytes.byteLength}`);

@@ -15,8 +15,8 @@ import { after, sleep, within } from "../../config/runtime/time/timers.worker.ts
 import type { RequestLogSettings, TracesSettings } from "../../config/schema/telemetry-schema.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
 import { BatchBuffer, type LineBatch } from "./batch-buffer.ts";
+import { edgeCounters } from "./counters.worker.ts";
 import { exportRequest } from "./spans.ts";
-import { edgeTally } from "./tally.worker.ts";
 
 /**
  * How long lines wait for others: a request to the receiver every five seconds for each isolate, and little to lose
@@ -114,7 +114,7 @@ export class Exporter<Settings> {
   }
 
   #count(region: RegionId, delivery: "sent" | "dropped", lines: number): void {
-    if (lines > 0) edgeTally(region).count(this.#kind.metric, { delivery }, lines);
+    if (lines > 0) edgeCounters(region).count(this.#kind.metric, { delivery }, lines);
   }
 }
 

@@ -13,9 +13,9 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { cacheKey, canonicalUrls } from "../request/cache-key.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 import type { Background } from "./background.worker.ts";
+import { edgeCounters } from "./counters.worker.ts";
 import { PurgeCheck, type ReportedPurge } from "./purge-check.ts";
 import type { RequestRecord } from "./record.ts";
-import { edgeTally } from "./tally.worker.ts";
 
 /** Timeout for the hub's response, for which no client waits. */
 const SELF_CHECK_TIMEOUT_MILLIS = 5_000;
@@ -50,10 +50,10 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
     const [tags, isFile] = [purgeTagsOf(url, whole), isImmutable(whole) || undefined];
     const checked = { url, tags, isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
     const verdict = check.purges.evaluate(checked);
-    edgeTally(region).count("meridian_self_checks_total", { verdict });
+    edgeCounters(region).count("meridian_self_checks_total", { verdict });
     if (verdict === "outdated") {
       const counts = { requests: 1, causes: { "purge-ignored": 1 }, before: 0 };
-      addTop(edgeTally(region).tops, "outdated", url, counts, EDGE_LIMITS.topNames);
+      addTop(edgeCounters(region).tops, "outdated", url, counts, EDGE_LIMITS.topNames);
       log("error", "a response ignored a complete purge", { requestId, region, url });
     }
   }

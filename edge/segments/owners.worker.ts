@@ -8,7 +8,7 @@ import type { Node } from "../../config/rpc/ports.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { after, now, within } from "../../config/runtime/time/timers.worker.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { edgeTally, pushWhenQuiet } from "../observe/tally.worker.ts";
+import { edgeCounters, pushWhenQuiet } from "../observe/counters.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { SEGMENT_FAILURES } from "../tier/failures.ts";
@@ -28,14 +28,17 @@ export function segmentPorts(
   waitUntil: ((work: Promise<unknown>) => void) | undefined,
 ): EdgeSegmentPorts {
   const { key } = keyOfAdmitted(admitted, fields);
-  const tally = edgeTally(region);
+  const counters = edgeCounters(region);
   const ownerOf = (segment: SegmentAsked | undefined): number =>
     knownNodes.rings.of(admitted.config, region).owner(ownedKey(key, segment));
   return {
     now,
     after,
     async segment(request) {
-      const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, { tally, after });
+      const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, {
+        counters,
+        after,
+      });
       if (reply.kind === "lost" && reply.storage) return SEGMENT_FAILURES.noStorage;
       if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
       knownNodes.rings.learn(region, reply.answer.facts?.ring);
@@ -54,7 +57,7 @@ export function segmentPorts(
       waitUntil?.(
         served.then((share) => {
           for (const source of ["stored", "fetched"] as const)
-            tally.count("meridian_body_bytes_total", { route: admitted.route.name, source }, share[source]);
+            counters.count("meridian_body_bytes_total", { route: admitted.route.name, source }, share[source]);
           pushWhenQuiet(now(), { region, env, waitUntil });
         }),
       ),

@@ -3,7 +3,7 @@
 // limiter has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import { after, bodyTimers, now } from "../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
@@ -37,7 +37,7 @@ export function clientFor(
   clients: DirectClients,
   name: string,
   origin: Origin | undefined,
-  tally: Tally,
+  counters: Counters,
 ): WorkerOriginClient {
   if (origin === undefined) throw new Error(`origin ${name} is not configured`);
   const known = clients.get(name);
@@ -52,7 +52,7 @@ export function clientFor(
     after,
     // Without a queue, an upload may begin at once: no other request waits for its client.
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
-    count: (metric) => noteTransition(tally, name, metric),
+    count: (metric) => noteTransition(counters, name, metric),
     // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/time/timers.ts).
     send: (request) => originSender(env, name, origin, bodyTimers(millis(DIRECT_TICK_MILLIS)))(request),
   });

@@ -8,7 +8,7 @@ import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { Crowds } from "../coalescing/crowds.ts";
-import { EdgeCache, type TallyOf } from "../copies/edge-cache.ts";
+import { type CountersOf, EdgeCache } from "../copies/edge-cache.ts";
 import type { LeaseKey } from "../copies/leases.ts";
 import { KnownRegions, type RegionMemory } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
@@ -25,7 +25,7 @@ export interface CommonMemory extends RegionMemory {
   readonly version?: EdgeVersion;
   readonly handshakes?: Handshakes;
   /** Counts evictions of copies. Without it, they are not counted. */
-  readonly tallyOf?: TallyOf;
+  readonly countersOf?: CountersOf;
 }
 
 export class EdgeIsolate {
@@ -36,13 +36,13 @@ export class EdgeIsolate {
   readonly crowds: Crowds;
   readonly logins = new KnownLogins();
   readonly privateRequests = new PrivateRequests();
-  readonly #tallyOf: TallyOf | undefined;
+  readonly #countersOf: CountersOf | undefined;
   /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache } | undefined;
 
   constructor(now: () => EpochMillis, common: CommonMemory = {}) {
     this.now = now;
-    this.#tallyOf = common.tallyOf;
+    this.#countersOf = common.countersOf;
     this.regions = new KnownRegions(now, common);
     this.version = common.version ?? new EdgeVersion(now);
     this.handshakes = common.handshakes ?? new Handshakes();
@@ -56,7 +56,7 @@ export class EdgeIsolate {
   copiesUnder({ handledUnder, eviction }: Config): EdgeCache {
     const version = handledUnder?.version;
     if (this.#copies === undefined || version !== this.#copies.version) {
-      this.#copies = { version, cache: new EdgeCache(this.now, eviction, this.#tallyOf) };
+      this.#copies = { version, cache: new EdgeCache(this.now, eviction, this.#countersOf) };
     }
     return this.#copies.cache;
   }

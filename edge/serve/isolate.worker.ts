@@ -6,7 +6,7 @@ import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { TokenChecker } from "../../config/runtime/http/json-web-token.worker.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { RateTable } from "../action/rate-limit.ts";
-import { edgeTally } from "../observe/tally.worker.ts";
+import { edgeCounters } from "../observe/counters.worker.ts";
 import { Handshakes } from "../request/handshakes.ts";
 import { knownNodes } from "../upstream/known-nodes.worker.ts";
 import { EdgeVersion } from "../version/edge-version.ts";
@@ -19,7 +19,7 @@ const common = {
   drained: { regions: new Set<RegionId>() },
   version: new EdgeVersion(now),
   handshakes: new Handshakes(),
-  tallyOf: edgeTally,
+  countersOf: edgeCounters,
   rates: new RateTable(),
   tokens: new TokenChecker(),
   sample: new OriginSample(Math.random),

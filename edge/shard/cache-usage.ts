@@ -3,7 +3,7 @@
 // share its memory, and one shard's response evicts another's. So each report covers the neighbours too.
 
 import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
-import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import type { Bytes, EpochMillis } from "../../config/runtime/units.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { type EvictionCounts, noEvictions } from "../store/eviction-counts.ts";
@@ -46,31 +46,31 @@ export class ShardUsage {
   }
 
   /** Adds the shard's counts to the tally, and sets the gauges that this isolate can vouch for. */
-  report(tally: Tally, store: EntryStore, now: EpochMillis): void {
+  report(counters: Counters, store: EntryStore, now: EpochMillis): void {
     const labels = { shard: this.#shard };
     const { isRequested, disk } = this;
     if (isRequested) this.#requestedAt = now;
     const held = store.heldBy(this.#name);
     const hasChanged = held.entries !== this.#reportedHeld.entries || held.bytes !== this.#reportedHeld.bytes;
     if (isRequested || hasChanged) {
-      tally.set("meridian_shard_entries", labels, held.entries);
-      tally.set("meridian_shard_bytes", labels, held.bytes);
+      counters.set("meridian_shard_entries", labels, held.entries);
+      counters.set("meridian_shard_bytes", labels, held.bytes);
     }
     if (this.#isSampled && (hasChanged || now - this.#requestedAt <= NEIGHBOUR_MILLIS)) {
-      tally.set(CACHE_METRICS.memory.used, labels, store.held.bytes);
-      tally.set(CACHE_METRICS.memory.capacity, labels, store.capacity);
+      counters.set(CACHE_METRICS.memory.used, labels, store.held.bytes);
+      counters.set(CACHE_METRICS.memory.capacity, labels, store.capacity);
     }
     const hasDiskChanged = disk.written > 0 || Object.values(disk.evictions).some((count) => count > 0);
     if (disk.size !== undefined && (isRequested || hasDiskChanged)) {
-      tally.set(CACHE_METRICS.disk.used, labels, disk.size.used);
-      if (this.#isSampled) tally.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
+      counters.set(CACHE_METRICS.disk.used, labels, disk.size.used);
+      if (this.#isSampled) counters.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
     }
-    tally.count("meridian_shelf_rows_total", { change: "written" }, disk.written);
+    counters.count("meridian_shelf_rows_total", { change: "written" }, disk.written);
     // This metric shows billed rows, so it includes the purged ones that were deleted for room.
     const { fresh, expired, purged } = disk.evictions;
-    tally.count("meridian_shelf_rows_total", { change: "evicted" }, fresh + expired + purged);
-    this.#count(tally, "memory", this.memory);
-    this.#count(tally, "disk", disk.evictions);
+    counters.count("meridian_shelf_rows_total", { change: "evicted" }, fresh + expired + purged);
+    this.#count(counters, "memory", this.memory);
+    this.#count(counters, "disk", disk.evictions);
     this.isRequested = false;
     this.#reportedHeld = held;
     this.memory = noEvictions();
@@ -78,13 +78,13 @@ export class ShardUsage {
     disk.evictions = noEvictions();
   }
 
-  #count(tally: Tally, cache: "memory" | "disk", { fresh, expired, refused }: EvictionCounts): void {
+  #count(counters: Counters, cache: "memory" | "disk", { fresh, expired, refused }: EvictionCounts): void {
     if (!this.#isSampled) return;
     const { evictions, refusals } = CACHE_METRICS[cache];
     const shard = this.#shard;
-    tally.count(evictions, { shard, freshness: "fresh" }, fresh);
-    tally.count(evictions, { shard, freshness: "expired" }, expired);
-    tally.count(refusals, { shard }, refused);
+    counters.count(evictions, { shard, freshness: "fresh" }, fresh);
+    counters.count(evictions, { shard, freshness: "expired" }, expired);
+    counters.count(refusals, { shard }, refused);
   }
 }
 
@@ -92,13 +92,18 @@ export class ShardUsage {
  * Reports one region's shards, unless the push would be empty otherwise. If the tally runs out of room, the remaining
  * shards go first next time: `shards` is kept in that order.
  */
-export function reportUsage(shards: Map<string, ShardUsage>, tally: Tally, store: EntryStore, now: EpochMillis): void {
-  if (!tally.dirty && ![...shards.values()].some(({ isRequested }) => isRequested)) return;
+export function reportUsage(
+  shards: Map<string, ShardUsage>,
+  counters: Counters,
+  store: EntryStore,
+  now: EpochMillis,
+): void {
+  if (!counters.dirty && ![...shards.values()].some(({ isRequested }) => isRequested)) return;
   // What is lent may have grown since the last request.
   store.evict();
   for (const [name, usage] of [...shards]) {
-    if (tally.room < SERIES_OF_SHARD) return;
-    usage.report(tally, store, now);
+    if (counters.room < SERIES_OF_SHARD) return;
+    usage.report(counters, store, now);
     shards.delete(name);
     shards.set(name, usage);
   }

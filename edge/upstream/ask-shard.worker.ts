@@ -4,13 +4,13 @@
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
-import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/platform/storage-fault.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { sendAlong } from "../observe/tally.worker.ts";
+import { sendAlong } from "../observe/counters.worker.ts";
 import { underOwnKeyRules } from "../request/key-agreement.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import { markedExact } from "../tier/earlier-releases.ts";
@@ -23,7 +23,7 @@ import { type NodeRequest, reach } from "./reach.worker.ts";
 /** How a request is sent. */
 export interface ShardCall extends Pick<NodeRequest, "usesSlowProbe" | "onSilent" | "signal" | "after"> {
   /** Counts refusals because of overload. */
-  readonly tally: Tally;
+  readonly counters: Counters;
   /** Many clients wait for this one request, so refusing it would spare the shard next to nothing. */
   readonly isForAll?: boolean | undefined;
 }
@@ -33,7 +33,7 @@ export async function askShard(
   env: Environment,
   shardId: ShardId,
   request: TierRequest,
-  { tally, isForAll, ...waiting }: ShardCall,
+  { counters, isForAll, ...waiting }: ShardCall,
 ): Promise<ShardReply> {
   const { region, shard } = shardId;
   const { budgetMillis, segment, demand } = request.context;
@@ -41,7 +41,7 @@ export async function askShard(
   const load = knownNodes.shedding.of(`${region}:${shard}`);
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
-  if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);
+  if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, counters);
   const { init, arrived } = sendAlong(shardId, toNodeInit(markedExact(request)));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, isAnswering, ...waiting };
@@ -50,7 +50,7 @@ export async function askShard(
     case "late":
       return reached;
     case "overloaded":
-      return overloaded(request, tally);
+      return overloaded(request, counters);
     case "unreachable":
       // A shard whose database cannot be opened does not start: its region is reachable, but the shard does not
       // respond.
@@ -91,7 +91,7 @@ export async function reportSharing(
   if (reached.kind === "response") await reached.response.body?.cancel();
 }
 
-function overloaded({ context }: TierRequest, tally: Tally): ShardReply {
-  tally.count("meridian_overloads_total", { node: context.tier === "shield" ? "shield" : "shard" });
+function overloaded({ context }: TierRequest, counters: Counters): ShardReply {
+  counters.count("meridian_overloads_total", { node: context.tier === "shield" ? "shield" : "shard" });
   return { kind: "overloaded" };
 }

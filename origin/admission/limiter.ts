@@ -61,7 +61,7 @@ interface Waiting {
 }
 
 /** How many requests hold each share. Unused names are removed. */
-class LimiterTally {
+class ShareCounts {
   readonly #held = new Map<string, number>();
 
   of(share: Share): number {
@@ -83,8 +83,8 @@ export class Limiter {
   readonly #running = new Map<number, readonly Share[]>();
   /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
-  readonly #turnsHeld = new LimiterTally();
-  readonly #waitingByShare = new LimiterTally();
+  readonly #turnsHeld = new ShareCounts();
+  readonly #waitingByShare = new ShareCounts();
   /** Consecutive slots that were decided by rank. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);

@@ -5,7 +5,7 @@
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { EXPECTED_FAILURES } from "./expected-failures.ts";
-import { failuresOf, KINDS, type Kind, type Outcome, type Score, scoreOf, surprisesOf, type Tally } from "./score.ts";
+import { type Counts, failuresOf, KINDS, type Kind, type Outcome, type Score, scoreOf, surprisesOf } from "./score.ts";
 import { runSuite } from "./suite.node.ts";
 
 const HELP = `Usage: npm run conformance -- [options]
@@ -24,7 +24,7 @@ const { values } = parseArgs({
   },
 });
 
-const text = ({ passed, all }: Tally): string => (all === 0 ? "" : `${passed}/${all}`);
+const text = ({ passed, all }: Counts): string => (all === 0 ? "" : `${passed}/${all}`);
 
 function drawn({ groups, kinds }: Score): string {
   const table = new Table({
@@ -32,9 +32,9 @@ function drawn({ groups, kinds }: Score): string {
     colAligns: ["left", "right", "right", "right"],
     style: { head: [], border: [] },
   });
-  const row = (name: string, tallies: Readonly<Record<Kind, Tally>>) => [
+  const row = (name: string, counts: Readonly<Record<Kind, Counts>>) => [
     name,
-    ...KINDS.map((kind) => text(tallies[kind])),
+    ...KINDS.map((kind) => text(counts[kind])),
   ];
   for (const group of groups) table.push(row(group.group, group.kinds));
   table.push(row("all", kinds));
@@ -57,11 +57,11 @@ async function main(): Promise<number> {
   const score = scoreOf(released);
   // These depend on released tests, so all results are needed to evaluate them.
   const failures = failuresOf(outcomes);
-  const tally = (these: readonly Outcome[]): Tally => ({
+  const countsOf = (these: readonly Outcome[]): Counts => ({
     passed: these.filter(({ id }) => !failures.has(id)).length,
     all: these.length,
   });
-  const own = { corrected: tally(corrected), targeted: tally(targeted) };
+  const own = { corrected: countsOf(corrected), targeted: countsOf(targeted) };
   const surprises = surprisesOf(outcomes, EXPECTED_FAILURES);
   if (values.json) console.log(JSON.stringify({ score, ...own, surprises, outcomes }, null, 2));
   else {

@@ -22,15 +22,15 @@ export interface Expected {
   readonly section: string;
 }
 
-export interface Tally {
+export interface Counts {
   readonly passed: number;
   readonly all: number;
 }
 
 export interface Score {
-  readonly kinds: Readonly<Record<Kind, Tally>>;
+  readonly kinds: Readonly<Record<Kind, Counts>>;
   /** In the suite's order. */
-  readonly groups: readonly { readonly group: string; readonly kinds: Readonly<Record<Kind, Tally>> }[];
+  readonly groups: readonly { readonly group: string; readonly kinds: Readonly<Record<Kind, Counts>> }[];
 }
 
 /** The tests that do not count as passed, each with the reason. */
@@ -54,12 +54,12 @@ export function failuresOf(outcomes: readonly Outcome[]): Map<string, string> {
 /** Counts passed tests by kind, in total and for each group. */
 export function scoreOf(outcomes: readonly Outcome[]): Score {
   const failures = failuresOf(outcomes);
-  const count = (these: readonly Outcome[]): Record<Kind, Tally> => {
-    const tally = (kind: Kind): Tally => {
+  const count = (these: readonly Outcome[]): Record<Kind, Counts> => {
+    const countsOf = (kind: Kind): Counts => {
       const ofKind = these.filter((outcome) => outcome.kind === kind);
       return { passed: ofKind.filter(({ id }) => !failures.has(id)).length, all: ofKind.length };
     };
-    return { required: tally("required"), optimal: tally("optimal"), check: tally("check") };
+    return { required: countsOf("required"), optimal: countsOf("optimal"), check: countsOf("check") };
   };
   const names = [...new Set(outcomes.map(({ group }) => group))];
   return {

@@ -3,7 +3,7 @@
 
 import { beforeAll, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
+import type { MeterTotals } from "../../config/runtime/metrics/counters.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
 import { Run } from "./run.node.ts";
 

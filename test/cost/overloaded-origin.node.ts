@@ -1,7 +1,7 @@
 // An origin that loses some of its eight workers under a stream of new URLs, behind the deployed script on virtual time.
 // Its workers share their time among all requests, and lose some with each request beyond their number.
 
-import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
+import type { MeterTotals } from "../../config/runtime/metrics/counters.ts";
 import { Chance } from "../sim/chance.ts";
 import type { StartIsolate } from "./isolate.node.ts";
 import { SlowSite, type Visited } from "./slow-site.node.ts";

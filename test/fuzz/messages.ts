@@ -4,7 +4,7 @@ import fc from "fast-check";
 import bundled from "../../config/example.config.ts";
 import { LIMITS } from "../../config/limits.ts";
 import { readAddressRecord } from "../../config/runtime/geo/address-record.ts";
-import { parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
+import { parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { readShape } from "../../config/runtime/text/read-shape.ts";
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import { validate } from "../../config/schema/validate.ts";

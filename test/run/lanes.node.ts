@@ -4,7 +4,7 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { closingLine, type Tally, tallyOf } from "../closing-line.ts";
+import { closingLine, countsOf, type TestCounts } from "../closing-line.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { STOPS_AT_FAILURE } from "./gates.ts";
 import { type Kind, kindOf } from "./kinds.ts";
@@ -32,18 +32,19 @@ export const filesByLane = (files: readonly string[]): (Lane & { readonly files:
 export async function runInLanes(files: readonly string[]): Promise<number> {
   const running = filesByLane(files).map((lane) => startVitest(lane.prefix ?? [], lane.files));
   const failedCodes: number[] = [];
-  const tallies = await Promise.all(
+  const laneCounts = await Promise.all(
     running.map(async (vitest) => {
       const closed = once(vitest, "close") as Promise<[code: number | null]>;
-      const tally = await printUntilEnd(vitest);
+      const counts = await printUntilEnd(vitest);
       const [code] = await closed;
-      if (code === 0) return tally;
+      if (code === 0) return counts;
       failedCodes.push(code ?? 1);
       if (STOPS_AT_FAILURE) endDescendants();
-      return tally;
+      return counts;
     }),
   );
-  const sum = (state: keyof Tally): number => tallies.reduce((total, tally) => total + (tally?.[state] ?? 0), 0);
+  const sum = (state: keyof TestCounts): number =>
+    laneCounts.reduce((total, counts) => total + (counts?.[state] ?? 0), 0);
   // A lane that crashed has counted no failure.
   const failed = Math.max(sum("failed"), Math.min(1, failedCodes.length));
   console.log(closingLine({ passed: sum("passed"), failed, skipped: sum("skipped") }));
@@ -60,15 +61,15 @@ function startVitest(prefix: readonly string[], files: readonly string[]): Child
 }
 
 /** Prints a lane's output line by line, except for its closing line. Returns that line's counts, if any. */
-async function printUntilEnd({ stdout }: ChildProcess): Promise<Tally | undefined> {
-  let tally: Tally | undefined;
-  if (stdout === null) return tally;
+async function printUntilEnd({ stdout }: ChildProcess): Promise<TestCounts | undefined> {
+  let counts: TestCounts | undefined;
+  if (stdout === null) return counts;
   for await (const line of createInterface({ input: stdout })) {
-    const counted = tallyOf(line);
+    const counted = countsOf(line);
     if (counted === undefined) console.log(line);
-    else tally = counted;
+    else counts = counted;
   }
-  return tally;
+  return counts;
 }
 
 /** Ends all processes below this one. A signal to vitest alone would leave the servers of its tests behind. */

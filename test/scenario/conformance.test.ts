@@ -5,14 +5,14 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import type { Score, Surprises, Tally } from "../conformance/score.ts";
+import type { Counts, Score, Surprises } from "../conformance/score.ts";
 
 const COMMAND = fileURLToPath(new URL("../conformance/run.node.ts", import.meta.url));
 
 interface Report {
   readonly score: Score;
-  readonly corrected: Tally;
-  readonly targeted: Tally;
+  readonly corrected: Counts;
+  readonly targeted: Counts;
   readonly surprises: Surprises;
 }
 

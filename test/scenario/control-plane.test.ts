@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Tally } from "../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../config/runtime/metrics/counters.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
 import { receiptSigner } from "../../control-plane/api/purges/receipt-signer.worker.ts";
@@ -55,8 +55,8 @@ const ask = (path: string, init: { method?: string; body?: string; headers?: Rec
 // biome-ignore lint/suspicious/noExplicitAny: answers are checked against their schemas in the API's own tests.
 const json = async (path: string, init?: Parameters<typeof ask>[1]): Promise<any> => (await ask(path, init)).json();
 const purge = (body: object) => json("/v1/purges", { method: "POST", body: JSON.stringify(body) });
-const push = async (tally: Tally) => {
-  const body = JSON.stringify(tally.takeDeltas());
+const push = async (counters: Counters) => {
+  const body = JSON.stringify(counters.takeDeltas());
   return (await ask("/test/meter/add", { method: "POST", body })).json();
 };
 const HIT = { tier: "edge", outcome: "hit", status: "2xx", route: "all" } as const;
@@ -137,10 +137,10 @@ describe("the control API in workerd", () => {
 });
 
 test("a meter counts each push once, and keeps its counts after its process ends", async () => {
-  const tally = new Tally("isolate-of-the-test", "weur");
-  tally.count("meridian_requests_total", HIT, 5);
-  expect(await push(tally)).toEqual({ v: 1, sequence: 1 });
-  expect(await push(tally)).toEqual({ v: 1, sequence: 1 });
+  const counters = new Counters("isolate-of-the-test", "weur");
+  counters.count("meridian_requests_total", HIT, 5);
+  expect(await push(counters)).toEqual({ v: 1, sequence: 1 });
+  expect(await push(counters)).toEqual({ v: 1, sequence: 1 });
   const line = /^meridian_requests_total\{.*\} (\d+)$/m;
   const shown = async () => line.exec(await (await ask("/metrics")).text())?.[1];
   expect(await shown()).toBe("5");
@@ -148,10 +148,10 @@ test("a meter counts each push once, and keeps its counts after its process ends
   await miniflare.dispose();
   miniflare = start();
   expect(await shown()).toBe("5");
-  expect(await push(tally)).toEqual({ v: 1, sequence: 1 });
-  tally.acknowledge(1);
-  tally.count("meridian_requests_total", HIT, 2);
-  await push(tally);
+  expect(await push(counters)).toEqual({ v: 1, sequence: 1 });
+  counters.acknowledge(1);
+  counters.count("meridian_requests_total", HIT, 2);
+  await push(counters);
   expect(await shown()).toBe("7");
   expect((await json("/v1/stats")).regions[0]).toMatchObject({ requests: 7, hitRatio: 1 });
   expect(await (await ask("/metrics")).text()).toMatch(

@@ -1,6 +1,6 @@
 // The most requested URLs that a cache may share, with what a refill needs to know of each. The lists of tops.ts do not
 // suffice for that: they are short, cut long URLs, have no tags, and include private pages, which must never be fetched
-// without their visitor. Both travel the same way, from edges through shards to meters (tally.ts).
+// without their visitor. Both travel the same way, from edges through shards to meters (counters.ts).
 // A URL has an entry for each country, route and variant that visitors have used, so that each ages by itself.
 // Invariant: a table stays within its limits. A full one drops its least requested URLs, of equal ones the oldest.
 

@@ -1,8 +1,8 @@
 // Arranges a meter's series by shard and cache, for `GET /v1/stats`.
 
 import { CACHE_METRICS, isCacheSeries } from "../../../config/runtime/metrics/cache-metrics.ts";
+import { type MeterTotals, parseSeriesKey, seriesKey } from "../../../config/runtime/metrics/counters.ts";
 import type { MetricName } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import { type MeterTotals, parseSeriesKey, seriesKey } from "../../../config/runtime/metrics/tally.ts";
 import type { Evictions, RegionCaches, ShardCache } from "./caches-schema.ts";
 
 type CacheName = keyof typeof CACHE_METRICS;

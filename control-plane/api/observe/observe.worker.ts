@@ -4,8 +4,8 @@
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/counters.ts";
 import { maskedUrl } from "../../../config/runtime/metrics/masked-url.ts";
-import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";

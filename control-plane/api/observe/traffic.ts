@@ -6,10 +6,10 @@
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { MeterSample } from "../../../config/runtime/metrics/counters.ts";
 import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
 import { excludedIn, excludedMember, type HitCounts } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
 import { hitsOf, mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis, instant } from "../../../config/runtime/units.ts";
 import { pathStart } from "../../../config/runtime/url/normal-url.ts";

@@ -3,7 +3,7 @@
 
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
+import type { MeterTotals } from "../../../config/runtime/metrics/counters.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
 import { instant, KiB, MiB, seconds } from "../../../config/runtime/units.ts";
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";

@@ -6,7 +6,7 @@ import { askNode } from "../../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
+import type { MeterTotals } from "../../../config/runtime/metrics/counters.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";

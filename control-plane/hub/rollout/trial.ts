@@ -3,7 +3,7 @@
 // because the region that tries the version reaches most origins through a shield elsewhere.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { parseSeriesKey } from "../../../config/runtime/metrics/tally.ts";
+import { parseSeriesKey } from "../../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, type Millis, type Seconds, toMillis } from "../../../config/runtime/units.ts";
 import type { VersionId } from "../../../config/runtime/version.ts";
 import type { Dot } from "../../purge/vector.ts";

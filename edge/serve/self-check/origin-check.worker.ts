@@ -6,8 +6,8 @@ import { addTop } from "../../../config/runtime/metrics/tops.ts";
 import { now } from "../../../config/runtime/time/timers.worker.ts";
 import { discard } from "../../body/source.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
+import { edgeCounters } from "../../observe/counters.worker.ts";
 import { keyedUrl } from "../../observe/record.ts";
-import { edgeTally } from "../../observe/tally.worker.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { newRequestId } from "../../request/request-id.worker.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
@@ -42,13 +42,13 @@ async function compare(
   // With the client's id, `meridian explain` would report this request instead of the client's.
   const own = { ...confirming(serving), requestId: newRequestId(), arrivedAt: now() };
   const present = await askAsMeridian(edge, ports, own, region);
-  const tally = edgeTally(region);
-  if (present.kind === "refused") return tally.count("meridian_origin_checks_total", { compared: "failed" });
+  const counters = edgeCounters(region);
+  if (present.kind === "refused") return counters.count("meridian_origin_checks_total", { compared: "failed" });
   const { status, fields, facts, body } = present.answer;
   discard(body);
   const compared = facts ? compareVersions(stored, { status, fields, answered: facts.answered }) : "failed";
-  tally.count("meridian_origin_checks_total", { compared });
+  counters.count("meridian_origin_checks_total", { compared });
   if (compared !== "different") return;
   const counts = { requests: responses, causes: { "changed-at-origin": responses }, before: 0 };
-  addTop(tally.tops, "outdated", keyedUrl(serving.admitted), counts, EDGE_LIMITS.topNames);
+  addTop(counters.tops, "outdated", keyedUrl(serving.admitted), counts, EDGE_LIMITS.topNames);
 }

@@ -5,7 +5,7 @@
 // outlasts the batch, so an idle shard has everything on disk and is not billed.
 
 import { log } from "../../../config/runtime/log.worker.ts";
-import type { Tally } from "../../../config/runtime/metrics/tally.ts";
+import type { Counters } from "../../../config/runtime/metrics/counters.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { type EvictionCounts, noEvictions } from "../../store/eviction-counts.ts";
@@ -103,11 +103,11 @@ export class DiskCacheShell {
   }
 
   /** Adds what has happened since the last call. */
-  count(tally: Tally): void {
+  count(counters: Counters): void {
     const { hits, misses } = this.diskCache.counts;
     const before = this.#countedLookups;
-    tally.count("meridian_shelf_lookups_total", { found: "yes" }, hits - before.hits);
-    tally.count("meridian_shelf_lookups_total", { found: "no" }, misses - before.misses);
+    counters.count("meridian_shelf_lookups_total", { found: "yes" }, hits - before.hits);
+    counters.count("meridian_shelf_lookups_total", { found: "no" }, misses - before.misses);
     this.#countedLookups = { hits, misses };
     if (!this.#isMeasured) this.#measure();
   }

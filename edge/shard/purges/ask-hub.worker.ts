@@ -22,7 +22,7 @@ import type {
   UnshieldResponse,
 } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import { shardTally } from "../../observe/tally.worker.ts";
+import { shardCounters } from "../../observe/counters.worker.ts";
 
 interface AskingOfHub {
   readonly env: Environment;
@@ -63,7 +63,7 @@ export async function askHub(
     const asked = { path: "/sync", message, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
     return await askNode<SyncResponse>(nodesOf(env).hub(region), asked);
   } catch (cause) {
-    if (isOverloaded(cause)) shardTally(region).count("meridian_overloads_total", { node: "hub" });
+    if (isOverloaded(cause)) shardCounters(region).count("meridian_overloads_total", { node: "hub" });
     throw cause;
   }
 }

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { CACHE_METRICS } from "../../../config/runtime/metrics/cache-metrics.ts";
-import { type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters, type MeterPush } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, MiB } from "../../../config/runtime/units.ts";
 import { cacheAdvice, cacheRowsOf } from "../../../control-plane/api/observe/cache-sizes.ts";
 import { cachesOf } from "../../../control-plane/api/observe/caches.ts";
@@ -17,18 +17,18 @@ type Caches = Partial<Record<"memory" | "disk", Counts>>;
 
 /** Two shards whose caches have 4 MiB. The second is the fuller one, and has the counts. */
 function pushOf(caches: Caches): MeterPush {
-  const tally = new Tally("isolate-a", "weur");
+  const counters = new Counters("isolate-a", "weur");
   for (const [cache, [fresh, expired, refused]] of Object.entries(caches)) {
     const { used, capacity, evictions, refusals } = CACHE_METRICS[cache as keyof Caches];
     for (const shard of ["0", "1"]) {
-      tally.set(used, { shard }, shard === "0" ? MiB : 3 * MiB);
-      tally.set(capacity, { shard }, 4 * MiB);
+      counters.set(used, { shard }, shard === "0" ? MiB : 3 * MiB);
+      counters.set(capacity, { shard }, 4 * MiB);
     }
-    tally.count(evictions, { shard: "1", freshness: "fresh" }, fresh);
-    tally.count(evictions, { shard: "1", freshness: "expired" }, expired);
-    tally.count(refusals, { shard: "1" }, refused);
+    counters.count(evictions, { shard: "1", freshness: "fresh" }, fresh);
+    counters.count(evictions, { shard: "1", freshness: "expired" }, expired);
+    counters.count(refusals, { shard: "1" }, refused);
   }
-  const decoded = decodePush(JSON.stringify(tally.takeDeltas()));
+  const decoded = decodePush(JSON.stringify(counters.takeDeltas()));
   if (decoded.kind === "invalid") throw new Error(decoded.detail);
   return decoded.push;
 }

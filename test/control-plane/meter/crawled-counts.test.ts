@@ -2,14 +2,14 @@
 // holds: from edges through a shard to the meter's quarters, and to the API's response.
 
 import { expect, test } from "vitest";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../../control-plane/access/access.ts";
 import { trafficAnswer } from "../../../control-plane/api/observe/traffic.ts";
 import { isOver, type Quarter, quarterToStore, sumTraffic } from "../../../control-plane/meter/history.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { RequestSums } from "../../../edge/observe/count.ts";
-import { SERIES_SENT_ALONG } from "../../../edge/observe/tally.worker.ts";
+import { SERIES_SENT_ALONG } from "../../../edge/observe/counters.worker.ts";
 import { given, recorded } from "../../edge/observe/recorded.ts";
 import { Chances } from "../../sim/chance.ts";
 
@@ -20,11 +20,11 @@ const READER = { name: "reader", scopes: ["read"] } as unknown as TokenRecord;
 
 test.each([1, 2, 3])("the most requested pages are counted within a tenth, with seed %i", (seed) => {
   const chance = new Chances(seed).of("requests");
-  const edges = Array.from({ length: seed }, (_, index) => new Tally(`edge ${index}`, "weur")).map((tally) => ({
-    tally,
-    sums: new RequestSums(tally),
+  const edges = Array.from({ length: seed }, (_, index) => new Counters(`edge ${index}`, "weur")).map((counters) => ({
+    counters,
+    sums: new RequestSums(counters),
   }));
-  const shard = new Tally("shard", "weur");
+  const shard = new Counters("shard", "weur");
   const ledger = new MeterLedger(undefined, epochMillis(START), "meter");
   const quarters: Quarter[] = [];
   const visits = new Map<string, number>();
@@ -36,7 +36,7 @@ test.each([1, 2, 3])("the most requested pages are counted within a tenth, with 
       recorded({ url: `https://shop.example${path}`, arrivedAt: now }, response),
     );
   };
-  const send = (from: Tally, max: number | undefined, to: "shard" | "meter"): void => {
+  const send = (from: Counters, max: number | undefined, to: "shard" | "meter"): void => {
     const push = from.takeDeltas("meter", max);
     if (push === undefined) return;
     from.acknowledge(push.sequence);
@@ -54,13 +54,14 @@ test.each([1, 2, 3])("the most requested pages are counted within a tenth, with 
       visits.set(`https://shop.example/page/${page}`, (visits.get(`https://shop.example/page/${page}`) ?? 0) + 1);
       request(`/page/${page}`, 200, 5);
     }
-    for (const { tally, sums } of edges) {
+    for (const { counters, sums } of edges) {
       sums.flush();
-      send(tally, SERIES_SENT_ALONG, "shard");
+      send(counters, SERIES_SENT_ALONG, "shard");
     }
     if (second % 5 === 4) send(shard, undefined, "meter");
   }
-  for (const tally of [shard, ...edges.map((edge) => edge.tally)]) while (tally.dirty) send(tally, undefined, "meter");
+  for (const counters of [shard, ...edges.map((edge) => edge.counters)])
+    while (counters.dirty) send(counters, undefined, "meter");
 
   const traffic = sumTraffic([sumTraffic([...quarters, ledger.stored().quarter as Quarter], now)], now);
   const { urls, total } = trafficAnswer(

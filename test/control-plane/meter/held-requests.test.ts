@@ -1,7 +1,7 @@
 // When an origin's requests count as held back, from a limiter's waits to the API's response.
 
 import { expect, test } from "vitest";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { statsAnswer } from "../../../control-plane/api/observe/stats.ts";
 import { HELD_SPANS } from "../../../control-plane/meter/held-requests.ts";
@@ -14,10 +14,10 @@ const at = (second: number) => epochMillis(1_800_000_000_000 + second * 1_000);
 function meter(seconds: number[], { requests = 5, wait = 4_000, isCrawler = false, origins = ["api"] } = {}) {
   const ledger = new MeterLedger(undefined, at(0), "isolate");
   for (const second of seconds) {
-    const tally = new Tally(`shard ${second}`, "weur");
+    const counters = new Counters(`shard ${second}`, "weur");
     for (const origin of origins)
-      for (let n = 0; n < requests; n += 1) countWait(tally, origin, millis(wait), isCrawler ? "crawl" : "data");
-    const push = tally.takeDeltas();
+      for (let n = 0; n < requests; n += 1) countWait(counters, origin, millis(wait), isCrawler ? "crawl" : "data");
+    const push = counters.takeDeltas();
     if (push) ledger.add(push, at(second));
   }
   return ledger;

@@ -1,7 +1,7 @@
 // When the screens say that visitors get originals, from a shield's attempts to the API's response.
 
 import { expect, test } from "vitest";
-import { seriesKey } from "../../../config/runtime/metrics/tally.ts";
+import { seriesKey } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { statsAnswer } from "../../../control-plane/api/observe/stats.ts";
 import { checkImages } from "../../../control-plane/doctor/cdn-checks.ts";

@@ -1,8 +1,8 @@
 // What a collector of OpenTelemetry learns from a meter, also over restarts.
 
 import { expect, test } from "vitest";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
 import { metricRequests, otlpName } from "../../../control-plane/meter/otlp-metrics.ts";
@@ -14,11 +14,11 @@ const hit = { tier: "shard", outcome: "hit", status: "2xx", route: "pages" } as 
 
 /** What `requests` hits count, as a push of an isolate. */
 function pushOf(requests: number, source = "an isolate") {
-  const tally = new Tally(source, "weur");
-  tally.count("meridian_requests_total", hit, requests);
-  tally.observe("meridian_time_to_first_byte_seconds", { tier: "shard" }, 0.004);
-  tally.set("meridian_origin_concurrency_ratio", { origin: "shop", shard: "0" }, 0.5);
-  const push = tally.takeDeltas();
+  const counters = new Counters(source, "weur");
+  counters.count("meridian_requests_total", hit, requests);
+  counters.observe("meridian_time_to_first_byte_seconds", { tier: "shard" }, 0.004);
+  counters.set("meridian_origin_concurrency_ratio", { origin: "shop", shard: "0" }, 0.5);
+  const push = counters.takeDeltas();
   if (push === undefined) throw new Error("nothing was counted");
   return push;
 }

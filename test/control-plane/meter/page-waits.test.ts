@@ -1,7 +1,7 @@
 // When an origin counts as slow.
 
 import { expect, test } from "vitest";
-import { type PageWaits, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters, type PageWaits } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { addPageWaits, slowOriginsOf, TIMED_ORIGINS } from "../../../control-plane/meter/page-waits.ts";
 
@@ -9,9 +9,9 @@ const at = (minute: number) => epochMillis(1_800_000_000_000 + minute * 60_000);
 const pages = (count: number, seconds: number): number[] => Array(count).fill(seconds);
 
 function add(before: readonly PageWaits[], times: number[], minute: number, origin = "shop"): readonly PageWaits[] {
-  const tally = new Tally("test", "weur");
-  for (const seconds of times) tally.observe("meridian_origin_page_wait_seconds", { origin }, seconds);
-  return addPageWaits(before, tally.takeDeltas()?.deltas ?? { distributions: {} }, at(minute));
+  const counters = new Counters("test", "weur");
+  for (const seconds of times) counters.observe("meridian_origin_page_wait_seconds", { origin }, seconds);
+  return addPageWaits(before, counters.takeDeltas()?.deltas ?? { distributions: {} }, at(minute));
 }
 const USUAL = add([], pages(20, 0.5), 0);
 const SLOW = [{ origin: "shop", pageMillis: 17_000, usualPageMillis: 500 }];

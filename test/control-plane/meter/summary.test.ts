@@ -2,9 +2,9 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { bucketOf, type Distribution } from "../../../config/runtime/metrics/counters.ts";
 import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
 import { TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import { bucketOf, type Distribution } from "../../../config/runtime/metrics/tally.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { addSample, emptySample, quantileOf, ratio, summarise } from "../../../control-plane/meter/summary.ts";
 

@@ -1,7 +1,7 @@
 // When the screens say that purges were widened, from a shard's counter to the API's response.
 
 import { expect, test } from "vitest";
-import { seriesKey } from "../../../config/runtime/metrics/tally.ts";
+import { seriesKey } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, instant } from "../../../config/runtime/units.ts";
 import { statsAnswer } from "../../../control-plane/api/observe/stats.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";

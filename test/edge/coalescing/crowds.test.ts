@@ -61,7 +61,7 @@ async function arrive(world: EdgeWorld, count: number, fieldsOf: (index: number)
 }
 
 /** What the clients have got, with the number of each. */
-async function tally(clients: readonly Client[]): Promise<Record<string, number>> {
+async function countOutcomes(clients: readonly Client[]): Promise<Record<string, number>> {
   const counts: Record<string, number> = {};
   for (const got of await Promise.all(clients.map((client) => client.got()))) counts[got] = (counts[got] ?? 0) + 1;
   return counts;
@@ -88,7 +88,7 @@ describe("a crowd on a cold page", () => {
     clients.push(...(await arrive(world, 99)));
     await world.pass(400);
     await answer(world, "page");
-    expect([world.came, await tally(clients)]).toEqual([1, { "200 page": 100 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([1, { "200 page": 100 }]);
     const [first, second] = clients.map(({ answer }) => answer);
     expect(first?.facts?.answered.outcome).toBe("miss");
     expect(second?.facts?.answered).toEqual({ outcome: "collapsed", by: "origin" });
@@ -103,7 +103,7 @@ describe("a crowd on a cold page", () => {
     await answer(world, "scout's");
     await answer(world, "page");
     await pass(world, 10_000 / CALLED_TOGETHER + 1, 1);
-    expect([world.came, await tally(clients)]).toEqual([2, { "200 scout's": 1, "200 page": 9_999 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([2, { "200 scout's": 1, "200 page": 9_999 }]);
     expect(flightMemory.held).toBe(held);
   });
 
@@ -114,7 +114,7 @@ describe("a crowd on a cold page", () => {
       const clients = await arrive(world, 200);
       await world.pass(100);
       await answer(world, "page");
-      expect([world.came, await tally(clients)]).toEqual([EDGE_LIMITS.leadersOfHits, { "200 page": 200 }]);
+      expect([world.came, await countOutcomes(clients)]).toEqual([EDGE_LIMITS.leadersOfHits, { "200 page": 200 }]);
     },
   );
 
@@ -129,7 +129,7 @@ describe("a crowd on a cold page", () => {
     expect(world.asked).toHaveLength(2);
     for (const asked of world.asked.splice(0)) asked.answer(200, varies, asked.request.fields.get("accept-language"));
     await world.settle();
-    expect([world.came, await tally(clients)]).toEqual([3, { "200 en": 21, "200 de": 20 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([3, { "200 en": 21, "200 de": 20 }]);
   });
 
   test("shares a 304 and a range only among requests with the same conditions", async () => {
@@ -137,7 +137,7 @@ describe("a crowd on a cold page", () => {
     const kinds: Fields[] = [{}, { "if-none-match": '"1"' }, { "if-none-match": '"0"' }, { range: "bytes=1-2" }];
     const clients = await arrive(world, 40, (index) => kinds[index % 4] ?? {});
     await answer(world, "page", { ...FRESH, etag: '"1"' });
-    expect([world.came, await tally(clients)]).toEqual([4, { "200 page": 20, "304": 10, "206 ag": 10 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([4, { "200 page": 20, "304": 10, "206 ag": 10 }]);
   });
 
   test("shares an error that the shard gives to all who wait", async () => {
@@ -147,7 +147,7 @@ describe("a crowd on a cold page", () => {
     const later = await arrive(world, 50);
     (await world.only()).fail();
     await world.settle();
-    expect([world.came, await tally(clients)]).toEqual([2, { "502 down": 50 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([2, { "502 down": 50 }]);
     expect(new Set(later.map(({ answer }) => answer.facts?.answered.outcome))).toEqual(new Set(["error"]));
   });
 
@@ -156,14 +156,14 @@ describe("a crowd on a cold page", () => {
     world.isShedding = true;
     const clients = await arrive(world, 50);
     await answer(world, "page");
-    expect(await tally(clients)).toEqual({ "200 page": 50 });
+    expect(await countOutcomes(clients)).toEqual({ "200 page": 50 });
   });
 
   test("is refused as excess load while it is small, as that of every popular page in an overload is", async () => {
     const world = new EdgeWorld();
     world.isShedding = true;
     const clients = await arrive(world, UNREFUSED_FOLLOWERS);
-    expect(await tally(clients)).toEqual({ "region-overloaded": UNREFUSED_FOLLOWERS });
+    expect(await countOutcomes(clients)).toEqual({ "region-overloaded": UNREFUSED_FOLLOWERS });
   });
 
   test("is served, with its leader, although the leader's responses were late twice", async () => {
@@ -184,7 +184,7 @@ describe("a crowd on a cold page", () => {
     await answer(world, "page", { "cache-control": "max-age=600" });
     await stall();
     await stall();
-    expect(await tally(clients)).toEqual({ "200 page": 20 });
+    expect(await countOutcomes(clients)).toEqual({ "200 page": 20 });
   });
 });
 
@@ -197,11 +197,11 @@ describe("a follower does not take", () => {
       for (const asked of world.asked.splice(0)) asked.answer(200, varies, asked.request.fields.get("x-mode"));
       await world.settle();
     }
-    expect(await tally(clients)).toEqual({ "200 0": 1, "200 1": 1 });
+    expect(await countOutcomes(clients)).toEqual({ "200 0": 1, "200 1": 1 });
     // A new isolate does not know what the page varies by.
     world.newIsolate();
     world.dataCentre.records.clear();
-    expect(await tally(await arrive(world, 2, (index) => ({ "x-mode": `${index}` })))).toEqual({
+    expect(await countOutcomes(await arrive(world, 2, (index) => ({ "x-mode": `${index}` })))).toEqual({
       "200 0": 1,
       "200 1": 1,
     });
@@ -228,7 +228,7 @@ describe("a follower does not take", () => {
     await world.settle();
     await world.pass(100);
     await answer(world, "for all", away, 302);
-    expect(await tally(clients)).toEqual({ "302 for all": 1, referred: 1 });
+    expect(await countOutcomes(clients)).toEqual({ "302 for all": 1, referred: 1 });
   });
 
   test("a response from before a purge that it demands", async () => {
@@ -250,7 +250,7 @@ describe("a follower does not take", () => {
     world.purge({ kind: "url", url: PAGE });
     await world.pass(LIMITS.leaseMillis + 1);
     await answer(world, "new");
-    expect(await tally(clients)).toEqual({ "200 old": CALLED_TOGETHER + 1, "200 new": 10 });
+    expect(await countOutcomes(clients)).toEqual({ "200 old": CALLED_TOGETHER + 1, "200 new": 10 });
   });
 
   test("a response whose lease ends before the runtime lets the follower continue", async () => {
@@ -289,7 +289,7 @@ describe("requests that gain nothing from waiting", () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, 20, browser);
     for (const body of ["mine", "yours"]) await answer(world, body, { "cache-control": "private" });
-    expect(await tally(clients)).toEqual({ "200 mine": 1, "200 yours": 1, referred: 18 });
+    expect(await countOutcomes(clients)).toEqual({ "200 mine": 1, "200 yours": 1, referred: 18 });
     world.slow = new Promise(() => undefined);
     await arrive(world, 20, browser);
     expect(world.came).toBe(40);
@@ -309,7 +309,7 @@ describe("requests that gain nothing from waiting", () => {
   test("never wait, nor call a shard: pages with a session cookie", async () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, 5, (index) => withCookie(browser(index), "sessionid=1"));
-    expect([world.came, await tally(clients)]).toEqual([0, { referred: 5 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([0, { referred: 5 }]);
   });
 
   test("go to the shard together if its hits are not copied", async () => {
@@ -325,7 +325,7 @@ describe("requests that gain nothing from waiting", () => {
   test("each find out at once that the regions are lost", async () => {
     const world = new EdgeWorld();
     world.isLost = true;
-    expect(await tally(await arrive(world, 20))).toEqual({ referred: 20 });
+    expect(await countOutcomes(await arrive(world, 20))).toEqual({ referred: 20 });
   });
 });
 
@@ -338,7 +338,7 @@ describe("a body", () => {
     pipe.write("x".repeat(300_000));
     pipe.end();
     await world.settle();
-    expect([world.came, await tally(clients)]).toEqual([1, { [`200 ${"x".repeat(300_000)}`]: 10 }]);
+    expect([world.came, await countOutcomes(clients)]).toEqual([1, { [`200 ${"x".repeat(300_000)}`]: 10 }]);
   });
 
   test("that is slow streams from the shard to a limited number, and the others get it once it is stored", async () => {
@@ -353,7 +353,7 @@ describe("a body", () => {
     pipe.end();
     await world.settle();
     await world.pass(STREAM_KEEPS_SLOT_MILLIS);
-    expect(await tally(clients)).toEqual({ "200 head foot": clients.length });
+    expect(await countOutcomes(clients)).toEqual({ "200 head foot": clients.length });
   });
 
   test("is not waited for until the response's lease has ended", async () => {
@@ -390,7 +390,7 @@ describe("requests that end", () => {
     leader?.signal.abort();
     await pass(world, 5_000);
     await answer(world, "page");
-    expect([world.came, await tally(followers)]).toEqual([1, { "200 page": 4 }]);
+    expect([world.came, await countOutcomes(followers)]).toEqual([1, { "200 page": 4 }]);
   });
 
   test("the fill is cancelled after the last client has left", async () => {
@@ -423,7 +423,7 @@ describe("requests that end", () => {
     await answer(world, "page");
     world.slow = undefined;
     await pass(world, SLOT_LAPSES_MILLIS + 2_000);
-    expect(await tally(clients.slice(8))).toEqual({ "200 page": 2 });
+    expect(await countOutcomes(clients.slice(8))).toEqual({ "200 page": 2 });
   });
 
   test("a follower gives up when its time is over, and the memory of one that has vanished is returned", async () => {
@@ -453,7 +453,7 @@ describe("the memory for followers", () => {
     flightMemory.hold(taken);
     const clients = await arrive(world, 21);
     await answer(world, "page");
-    expect(await tally(clients)).toEqual({ "200 page": 11, "too-many-waiting": 10 });
+    expect(await countOutcomes(clients)).toEqual({ "200 page": 11, "too-many-waiting": 10 });
   });
 });
 
@@ -462,7 +462,7 @@ test("if the route forwards everything, a 429 that one client may have caused is
   const clients = await arrive(world, 5);
   await answer(world, "too many", {}, 429);
   await answer(world, "page");
-  expect(await tally(clients)).toEqual({ "429 too many": 1, "200 page": 4 });
+  expect(await countOutcomes(clients)).toEqual({ "429 too many": 1, "200 page": 4 });
 });
 
 test("a follower that arrived after the origin was contacted does not take its leader's overtaken response", async () => {
@@ -491,5 +491,5 @@ test("a follower that arrived after the origin was contacted does not take its l
   await world.settle();
   await overtake("third");
   await answer(world, "fourth");
-  expect([await tally(early), await tally(late)]).toEqual([{ "200 third": 1 }, { "200 fourth": 1 }]);
+  expect([await countOutcomes(early), await countOutcomes(late)]).toEqual([{ "200 third": 1 }, { "200 fourth": 1 }]);
 });

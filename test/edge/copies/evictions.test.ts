@@ -1,7 +1,7 @@
 // What an edge counts when its memory is full.
 
 import { expect, test } from "vitest";
-import { deltasOf, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters, deltasOf } from "../../../config/runtime/metrics/counters.ts";
 import { KiB } from "../../../config/runtime/units.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
@@ -11,8 +11,8 @@ test.each([
   ["expired", 61_000],
 ])("an edge counts the %s copies that it evicts", async (freshness, pause) => {
   const world = new EdgeWorld();
-  const tally = new Tally("isolate-a", "weur");
-  world.useIsolate(new EdgeIsolate(() => world.now, { tallyOf: () => tally }));
+  const counters = new Counters("isolate-a", "weur");
+  world.useIsolate(new EdgeIsolate(() => world.now, { countersOf: () => counters }));
   for (let index = 0; index < 20; index += 1) {
     const url = `http://site.test/${index}`;
     const visit = world.visit({}, { url });
@@ -21,7 +21,7 @@ test.each([
     await world.visit({}, { url });
     await world.pass(pause);
   }
-  const push = tally.takeDeltas();
+  const push = counters.takeDeltas();
   const evictions = Object.keys(push ? deltasOf(push).counters : {}).filter((key) => key.includes("evictions"));
   expect(evictions).toEqual([`meridian_edge_memory_evictions_total|${freshness}`]);
 });

@@ -2,7 +2,7 @@
 // counted twice on the way.
 
 import { expect, test } from "vitest";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { countTop, REQUEST_GROUPS, RequestSums, WITHHELD_FIELDS, WithheldFields } from "../../../edge/observe/count.ts";
@@ -14,12 +14,12 @@ const hit = (changes: Partial<RecordedResponse> = {}) =>
   recorded({}, { route: "pages", answered: { outcome: "hit", by: "edge" }, bytes: 100, ...changes });
 
 test("requests of every kind are counted once, with their bytes and times", () => {
-  const tally = new Tally("test", "weur");
-  const requests = new RequestSums(tally);
+  const isolateCounters = new Counters("test", "weur");
+  const requests = new RequestSums(isolateCounters);
   for (const request of [hit(), hit({ status: 206 }), hit(), hit({ route: "images" })]) requests.add(request);
   requests.flush();
   requests.flush();
-  const { counters, distributions } = tally.takeDeltas()?.deltas ?? {};
+  const { counters, distributions } = isolateCounters.takeDeltas()?.deltas ?? {};
   expect(counters).toEqual({
     "meridian_requests_total|edge|hit|2xx|pages": 3,
     "meridian_requests_total|edge|hit|2xx|images": 1,
@@ -41,10 +41,10 @@ test.each([
   ["no follower of another request", 200, "collapsed", "origin", "text/html", 500, undefined],
   ["no long poll", 200, "bypass", "origin", "application/json", 20_000, undefined],
 ] as const)("the waits for an origin include %s", (_, status, outcome, by, accept, took, seconds) => {
-  const tally = new Tally("test", "weur");
+  const counters = new Counters("test", "weur");
   const response = { ...given({ answered: { outcome, by } }), status, answeredAt: epochMillis(took) };
-  new RequestSums(tally).add(recorded({ arrivedAt: 0, fields: { accept } }, response));
-  expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
+  new RequestSums(counters).add(recorded({ arrivedAt: 0, fields: { accept } }, response));
+  expect(counters.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
 test.each([
@@ -52,21 +52,21 @@ test.each([
   ["no 404 of an API", 404, "application/json", undefined],
   ["no gateway's page for a long poll", 504, "text/html", undefined],
 ])("of clients that accept anything, they include %s", (_, status, type, seconds) => {
-  const tally = new Tally("test", "weur");
+  const counters = new Counters("test", "weur");
   const response = { ...given({}, { "content-type": type }), status, answeredAt: epochMillis(9_000) };
-  new RequestSums(tally).add(recorded({ arrivedAt: 0, fields: { accept: "*/*" } }, response));
-  expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
+  new RequestSums(counters).add(recorded({ arrivedAt: 0, fields: { accept: "*/*" } }, response));
+  expect(counters.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
 test("a miss that has waited for another region's fetch is counted apart from the followers, which are hits", () => {
-  const tally = new Tally("test", "weur");
-  const requests = new RequestSums(tally);
+  const counters = new Counters("test", "weur");
+  const requests = new RequestSums(counters);
   for (const shield of [";stored", ";collapsed", ";collapsed"]) {
     const cacheStatus = [`meridian-enam;fwd=uri-miss${shield}`, "meridian-weur;fwd=uri-miss;stored"];
     requests.add(recorded({}, given({ cacheStatus })));
   }
   requests.flush();
-  const { deltas, newerDeltas } = tally.takeDeltas() ?? expect.unreachable();
+  const { deltas, newerDeltas } = counters.takeDeltas() ?? expect.unreachable();
   expect(deltas.counters["meridian_requests_total|origin|miss|2xx|all"]).toBe(3);
   expect(Object.keys(deltas.counters).join()).not.toContain("coalesced");
   expect(newerDeltas?.counters).toEqual({ meridian_shield_coalesced_misses_total: 2 });
@@ -94,13 +94,13 @@ test.each([
 });
 
 test("a confirmed copy is a shard's hit, and is counted and shown as confirmed", () => {
-  const tally = new Tally("test", "weur");
-  const requests = new RequestSums(tally);
+  const counters = new Counters("test", "weur");
+  const requests = new RequestSums(counters);
   const answered = { outcome: "hit", by: "shard" } as const;
   const hits = [hit(), hit({ ...given({ confirmed: true }), answered }), hit({ answered })];
   for (const request of hits) requests.add(request);
   requests.flush();
-  expect(tally.takeDeltas()?.deltas.counters).toMatchObject({
+  expect(counters.takeDeltas()?.deltas.counters).toMatchObject({
     "meridian_requests_total|shard|hit|2xx|pages": 2,
     "meridian_confirmed_hits_total|pages": 1,
   });
@@ -108,12 +108,12 @@ test("a confirmed copy is a shard's hit, and is counted and shown as confirmed",
 });
 
 test("more kinds of requests than are added up at once lose no count", () => {
-  const tally = new Tally("test", "weur");
-  const requests = new RequestSums(tally);
+  const counters = new Counters("test", "weur");
+  const requests = new RequestSums(counters);
   const kinds = 2 * REQUEST_GROUPS + 1;
   for (let status = 200; status < 200 + kinds; status += 1) requests.add(hit({ status }));
   requests.flush();
-  const counted = Object.entries(tally.takeDeltas()?.deltas.counters ?? {});
+  const counted = Object.entries(counters.takeDeltas()?.deltas.counters ?? {});
   const total = counted
     .filter(([key]) => key.startsWith("meridian_requests_total"))
     .reduce((sum, [, by]) => sum + by, 0);
@@ -139,11 +139,11 @@ test("a request is counted under its URL in the key, its route and its tags, and
 });
 
 test("a withheld header is new once per route, and counted every time", () => {
-  const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
-  expect(withheld.count(tally, "pages", ["next-url", "rsc"])).toEqual(["next-url", "rsc"]);
-  expect(withheld.count(tally, "pages", ["rsc"])).toEqual([]);
-  expect(withheld.count(tally, "images", ["rsc"])).toEqual(["rsc"]);
-  expect(tally.takeDeltas()?.deltas.counters).toEqual({
+  const [counters, withheld] = [new Counters("test", "weur"), new WithheldFields()];
+  expect(withheld.count(counters, "pages", ["next-url", "rsc"])).toEqual(["next-url", "rsc"]);
+  expect(withheld.count(counters, "pages", ["rsc"])).toEqual([]);
+  expect(withheld.count(counters, "images", ["rsc"])).toEqual(["rsc"]);
+  expect(counters.takeDeltas()?.deltas.counters).toEqual({
     "meridian_vary_withheld_total|pages|next-url": 1,
     "meridian_vary_withheld_total|pages|rsc": 2,
     "meridian_vary_withheld_total|images|rsc": 1,
@@ -151,11 +151,11 @@ test("a withheld header is new once per route, and counted every time", () => {
 });
 
 test("an origin that names more and more headers creates no more series", () => {
-  const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
+  const [isolateCounters, withheld] = [new Counters("test", "weur"), new WithheldFields()];
   const names = Array.from({ length: 3 * WITHHELD_FIELDS }, (_, index) => `x-${index}`);
-  expect(withheld.count(tally, "pages", names)).toEqual([...names.slice(0, WITHHELD_FIELDS), "other"]);
-  expect(withheld.count(tally, "pages", ["x-0", ...names.slice(-3)])).toEqual([]);
-  const { counters = {} } = tally.takeDeltas()?.deltas ?? {};
+  expect(withheld.count(isolateCounters, "pages", names)).toEqual([...names.slice(0, WITHHELD_FIELDS), "other"]);
+  expect(withheld.count(isolateCounters, "pages", ["x-0", ...names.slice(-3)])).toEqual([]);
+  const { counters = {} } = isolateCounters.takeDeltas()?.deltas ?? {};
   expect(Object.keys(counters)).toHaveLength(WITHHELD_FIELDS + 1);
   expect(counters["meridian_vary_withheld_total|pages|other"]).toBe(2);
 });

@@ -3,8 +3,8 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { edgeCounters } from "../../../edge/observe/counters.worker.ts";
 import { EXPORT_BATCH_CHARACTERS, EXPORT_GATHERED_MILLIS, Exporter } from "../../../edge/observe/exporter.worker.ts";
-import { edgeTally } from "../../../edge/observe/tally.worker.ts";
 
 afterEach(() => {
   vi.useRealTimers();
@@ -164,7 +164,7 @@ test("a receiver that asks for a pause gets not even a full batch, and no timer 
 
 test("what a collector rejects of a batch counts as dropped, and is not sent again", async () => {
   const { received, add, pass } = makeExporter("partly");
-  const count = vi.spyOn(edgeTally("weur"), "count");
+  const count = vi.spyOn(edgeCounters("weur"), "count");
   for (const line of ["a", "b", "c"]) add(line);
   await pass();
   expect(count.mock.calls).toEqual([

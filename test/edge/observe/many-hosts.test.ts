@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { PATH_LISTS, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHOWN_TOPS, topsAnswer } from "../../../control-plane/api/observe/top.ts";
@@ -28,31 +28,32 @@ function expectBounded(tops: Tops, max: number, ofPaths: Readonly<Record<string,
 }
 
 test("a host has its hits and errors, but a waiting room is no error, and residency holds", () => {
-  const tally = new Tally("an-edge-1", "apac");
+  const counters = new Counters("an-edge-1", "apac");
   const waiting = { status: 503, code: "waiting-room", answered: { outcome: "refused", by: "edge" } } as const;
-  for (const response of [HIT, { ...HIT, status: 404 }, FAILED, waiting]) countHost(tally, recorded({}, response), 2);
-  countHost(tally, recorded({ url: "https://bank.example/eu/a" }), 2);
-  countHost(tally, recorded({ url: 'https://no"site.example/' }), 2);
-  expect(hostsIn(tally.tops)).toEqual([
+  for (const response of [HIT, { ...HIT, status: 404 }, FAILED, waiting])
+    countHost(counters, recorded({}, response), 2);
+  countHost(counters, recorded({ url: "https://bank.example/eu/a" }), 2);
+  countHost(counters, recorded({ url: 'https://no"site.example/' }), 2);
+  expect(hostsIn(counters.tops)).toEqual([
     { name: "shop.example", requests: 8, excluded: 2, hitRatio: 2 / 3, errors: 2, clientErrors: 2 },
   ]);
 });
 
 test("a host's hit ratio counts its hits, and not its misses", () => {
-  const tally = new Tally("an-edge-1", "apac");
-  countHost(tally, recorded({}, HIT), 3);
-  countHost(tally, recorded({}, FAILED), 1);
-  expect(hostsIn(tally.tops)).toMatchObject([{ requests: 4, hitRatio: 0.75 }]);
+  const counters = new Counters("an-edge-1", "apac");
+  countHost(counters, recorded({}, HIT), 3);
+  countHost(counters, recorded({}, FAILED), 1);
+  expect(hostsIn(counters.tops)).toMatchObject([{ requests: 4, hitRatio: 0.75 }]);
 });
 
 test.each([5_000, 50_000])("with %i hosts, every table keeps its limit, and the busiest host is first", (hosts) => {
-  const [edge, shard] = [new Tally("an-edge-1", "weur"), new Tally("a-shard-1", "weur")];
+  const [edge, shard] = [new Counters("an-edge-1", "weur"), new Counters("a-shard-1", "weur")];
   const [sums, ledger] = [new RequestSums(edge), new MeterLedger(undefined, NOW, "isolate")];
   const sampler = Object.assign(new Sampler(), { weigh: () => 1 });
-  const taken = (tally: Tally) => {
-    const decoded = decodePush(JSON.stringify(tally.takeDeltas()));
+  const taken = (counters: Counters) => {
+    const decoded = decodePush(JSON.stringify(counters.takeDeltas()));
     if (decoded.kind === "invalid") return expect.unreachable(decoded.detail);
-    tally.acknowledge(decoded.push.sequence);
+    counters.acknowledge(decoded.push.sequence);
     return decoded.push;
   };
   const crawled = recorded({ url: "https://crawled.example/" }, FAILED);

@@ -2,31 +2,31 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { PATH_LISTS } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { contentOf } from "../../../edge/observe/content.ts";
 import { countTop, RequestSums } from "../../../edge/observe/count.ts";
+import { SERIES_SENT_ALONG } from "../../../edge/observe/counters.worker.ts";
 import type { RequestRecord } from "../../../edge/observe/record.ts";
 import { Sampler } from "../../../edge/observe/sampler.ts";
-import { SERIES_SENT_ALONG } from "../../../edge/observe/tally.worker.ts";
 import { given, recorded } from "./recorded.ts";
 
 const HIT = { answered: { outcome: "hit", by: "edge" } } as const;
 const at = (path: string) => ({ url: `https://shop.example${path}` });
 
-function tallyOf(records: readonly RequestRecord[], region: RegionId = "weur"): Tally {
-  const tally = new Tally("test", region);
-  const sums = new RequestSums(tally);
+function countersOf(records: readonly RequestRecord[], region: RegionId = "weur"): Counters {
+  const counters = new Counters("test", region);
+  const sums = new RequestSums(counters);
   for (const record of records) sums.add(record);
   sums.flush();
-  return tally;
+  return counters;
 }
 
 test("every request of a burst is counted, and neither its query nor its client is recorded", () => {
   const burst = Array.from({ length: 5_000 }, (_, index) => recorded(at(`/a?utm_source=${index}`), HIT));
   const search = recorded(at("/search?q=secret"), { ...given({}), status: 500 });
-  const { tops } = tallyOf([...burst, search]);
+  const { tops } = countersOf([...burst, search]);
   expect(tops.paths).toMatchObject({
     "https://shop.example/a": { requests: 5_000, millis: 10_000, causes: {} },
     "https://shop.example/search?": { requests: 1, latest: { status: 500 } },
@@ -41,8 +41,8 @@ test("a region outside a route's residency learns of no URL, also if no region h
     code: "no-region",
     answered: { outcome: "error", by: "none" },
   });
-  expect(tallyOf([failed], "apac").tops).toEqual({});
-  expect(Object.keys(tallyOf([failed], "weur").tops.failures ?? {})).toHaveLength(1);
+  expect(countersOf([failed], "apac").tops).toEqual({});
+  expect(Object.keys(countersOf([failed], "weur").tops.failures ?? {})).toHaveLength(1);
 });
 
 test("a visitor in a waiting room is no failure", () => {
@@ -51,7 +51,7 @@ test("a visitor in a waiting room is no failure", () => {
     code: "waiting",
     answered: { outcome: "refused", by: "none" },
   });
-  expect(tallyOf([waiting]).tops.failures).toBeUndefined();
+  expect(countersOf([waiting]).tops.failures).toBeUndefined();
 });
 
 test("one slow page and one failure are retained among more URLs than fit", () => {
@@ -59,7 +59,7 @@ test("one slow page and one failure are retained among more URLs than fit", () =
     Array.from({ length: PATH_LISTS.paths }, (_, index) => recorded(at(`/${from + index}`), given({})));
   const slow = recorded(at("/slow"), { ...given({}), answeredAt: epochMillis(900) });
   const failing = recorded(at("/api"), { ...given({}), status: 500 });
-  const { paths = {}, failures = {} } = tallyOf([...crawl(0), slow, failing, ...crawl(10_000)]).tops;
+  const { paths = {}, failures = {} } = countersOf([...crawl(0), slow, failing, ...crawl(10_000)]).tops;
   expect(Object.keys(paths).length).toBeLessThanOrEqual(PATH_LISTS.paths);
   expect(paths["https://shop.example/slow"]).toMatchObject({ requests: 1, millis: 899 });
   expect(Object.keys(failures)).toEqual(["https://shop.example/api"]);
@@ -84,7 +84,7 @@ test.each([
   ],
   ["an error", { ...given(SCOUT, { "cache-control": "max-age=60" }), status: 404 }, "…"],
 ])("a random segment is recorded only if its response is shared: %s", (_, response, kept) => {
-  expect(Object.keys(tallyOf([recorded(at(`/a/${TOKEN}`), response)]).tops.paths ?? {})).toEqual([
+  expect(Object.keys(countersOf([recorded(at(`/a/${TOKEN}`), response)]).tops.paths ?? {})).toEqual([
     `https://shop.example/a/${kept}`,
   ]);
 });
@@ -117,7 +117,7 @@ test("no list has the secret of a link whose page has neither a hit nor a lifeti
 
 test("an edge with more counters than fit into a push still sends its times", () => {
   const routes = Array.from({ length: SERIES_SENT_ALONG }, (_, index) => recorded({}, { ...HIT, route: `r${index}` }));
-  const push = tallyOf(routes).takeDeltas(0, SERIES_SENT_ALONG);
+  const push = countersOf(routes).takeDeltas(0, SERIES_SENT_ALONG);
   expect(Object.keys(push?.deltas.distributions ?? {})).toEqual(["meridian_time_to_first_byte_seconds|edge"]);
 });
 
@@ -139,7 +139,7 @@ test.each([
 test.each([301, 403, 429, 502])("an edge's own %i counts for its route, and evicts no URL from `top`", (status) => {
   const refusal = { status, answered: { outcome: "refused", by: "edge" } } as const;
   const scan = Array.from({ length: 1_000 }, (_, index) => recorded(at(`/scan/${index}`), refusal));
-  const { tops } = new Tally("test", "weur");
+  const { tops } = new Counters("test", "weur");
   for (const record of [recorded(at("/a"), given(HIT)), ...scan]) countTop(tops, record, new Sampler());
   expect(Object.keys(tops.urls ?? {})).toEqual(["https://shop.example/a"]);
   expect(tops.routes?.all?.requests).toBe(1_001);

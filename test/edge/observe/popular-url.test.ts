@@ -1,6 +1,7 @@
 // Which requests a refill may repeat, and their way from an edge to a meter.
 
 import { expect, test } from "vitest";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import {
   gone,
   POPULAR_TAGS,
@@ -11,7 +12,6 @@ import {
   tagCode,
   tagCodesOf,
 } from "../../../config/runtime/metrics/popular-urls.ts";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
@@ -94,7 +94,7 @@ test("a shared 404 makes the meter forget a page, a visitor's own does not, and 
   const own = given({ cacheStatus: ["meridian-shard;fwd=uri-miss;fwd-status=404;detail=scout"] });
   expect(popularUrlOf(recorded({}, { ...own, status: 404 }), 1)).toBeUndefined();
   const now = epochMillis(1_000);
-  const [edge, ledger] = [new Tally("edge-one", "weur"), new MeterLedger(undefined, now, "isolate")];
+  const [edge, ledger] = [new Counters("edge-one", "weur"), new MeterLedger(undefined, now, "isolate")];
   const after = (...statuses: number[]): number[] => {
     for (const status of statuses) edge.popular.add(ofHit({}, PAGE, status) as PopularUrl);
     const decoded = decodePush(JSON.stringify(edge.takeDeltas()));
@@ -133,7 +133,7 @@ test.each([
 });
 
 test("every URL of an edge reaches the meter through small pushes, also the largest, and outlasts its restart", () => {
-  const [edge, shard] = [new Tally("edge-one", "weur"), new Tally("shard-one", "weur")];
+  const [edge, shard] = [new Counters("edge-one", "weur"), new Counters("shard-one", "weur")];
   const tags = tagCode("a").repeat(POPULAR_TAGS);
   const [route, variant] = ["r".repeat(64), "v".repeat(POPULAR_VARIANT_CHARACTERS)];
   edge.popular.add({

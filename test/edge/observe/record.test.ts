@@ -2,12 +2,12 @@
 // request id, which reaches the meter with the counts.
 
 import { describe, expect, test } from "vitest";
-import { type MeterPush, TALLIED_RESPONSES, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters, MAX_PENDING_RESPONSES, type MeterPush } from "../../../config/runtime/metrics/counters.ts";
 import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { VERSION_CHANGED_AT_EDGE } from "../../../edge/http/cache-status.ts";
+import { SERIES_SENT_ALONG } from "../../../edge/observe/counters.worker.ts";
 import { REPORTED_URL_CHARACTERS, type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
-import { SERIES_SENT_ALONG } from "../../../edge/observe/tally.worker.ts";
 import type { Answered } from "../../../edge/tier/wire.ts";
 import { given, recorded, type SentRequest } from "./recorded.ts";
 
@@ -103,16 +103,16 @@ test("a report has no signature, and a URL of limited length", () => {
 });
 
 describe("on the way to the meter", () => {
-  function tallyWith(statuses: readonly number[]): Tally {
-    const tally = new Tally("an-edge-isolate", "weur");
-    tally.count("meridian_client_bytes_total", { route: "all" });
-    for (const status of statuses) tally.responses.add(report({ ...REFUSAL, status }) as TracedResponse);
-    return tally;
+  function countersWith(statuses: readonly number[]): Counters {
+    const counters = new Counters("an-edge-isolate", "weur");
+    counters.count("meridian_client_bytes_total", { route: "all" });
+    for (const status of statuses) counters.responses.add(report({ ...REFUSAL, status }) as TracedResponse);
+    return counters;
   }
 
   test("a report passes a shard unchanged, and once although its push is repeated", () => {
-    const push = tallyWith([403]).takeDeltas(0) as MeterPush;
-    const shard = new Tally("a-shard-isolate", "weur");
+    const push = countersWith([403]).takeDeltas(0) as MeterPush;
+    const shard = new Counters("a-shard-isolate", "weur");
     shard.add(push);
     shard.add(push);
     expect(decodePush(JSON.stringify(shard.takeDeltas()))).toMatchObject({ push: { responses: [report(REFUSAL)] } });
@@ -121,8 +121,8 @@ describe("on the way to the meter", () => {
   test("a flood of refusals is bounded, and neither displaces nor delays a server error", () => {
     const flood = new Array<number>(1_000).fill(429);
     const statuses = [200, ...flood, 502, ...flood];
-    const sentAlong = tallyWith(statuses).takeDeltas(0, SERIES_SENT_ALONG);
+    const sentAlong = countersWith(statuses).takeDeltas(0, SERIES_SENT_ALONG);
     expect(sentAlong?.responses?.map(({ status }) => status)).toEqual([502, 429, 429, 429]);
-    expect(tallyWith(statuses).takeDeltas()?.responses).toHaveLength(TALLIED_RESPONSES + 2);
+    expect(countersWith(statuses).takeDeltas()?.responses).toHaveLength(MAX_PENDING_RESPONSES + 2);
   });
 });

@@ -2,13 +2,13 @@
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import type { MeterPush } from "../../../config/runtime/metrics/counters.ts";
 import { MEASURING_AGENT, PROBE_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
-import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evidence.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
+import { edgeCounters, sendAlong } from "../../../edge/observe/counters.worker.ts";
 import { RECORD_MILLIS, record } from "../../../edge/observe/record.worker.ts";
-import { edgeTally, sendAlong } from "../../../edge/observe/tally.worker.ts";
 import { COUNTS_FIELD } from "../../../edge/tier/wire.ts";
 import { given, recorded } from "./recorded.ts";
 
@@ -32,8 +32,12 @@ test.each([
   const { request, response } = recorded({ fields }, { ...given({}), region });
   record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
-  expect(Object.keys(edgeTally(region).tops.urls ?? {})).toHaveLength(1);
-  const evidence = trafficEvidence(edgeTally(region).tops, { routes: [], isPurged: false, now: response.answeredAt });
+  expect(Object.keys(edgeCounters(region).tops.urls ?? {})).toHaveLength(1);
+  const evidence = trafficEvidence(edgeCounters(region).tops, {
+    routes: [],
+    isPurged: false,
+    now: response.answeredAt,
+  });
   expect(evidence.requests).toBe(isAdvised ? 1 : 0);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
   const { deltas } = JSON.parse(new Headers(headers).get(COUNTS_FIELD) ?? "") as MeterPush;
@@ -56,7 +60,7 @@ test("a flood of refusals neither hides visitors' misses from advice and `explai
   for (const { request, response } of [...Array.from({ length: 300 }, () => refusal), miss])
     record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
-  const { push } = decodePush(JSON.stringify(edgeTally(region).takeDeltas())) as { push: MeterPush };
+  const { push } = decodePush(JSON.stringify(edgeCounters(region).takeDeltas())) as { push: MeterPush };
   const evidence = trafficEvidence(push.tops ?? {}, { routes: [], isPurged: false, now: miss.response.answeredAt });
   expect([evidence.requests, evidence.misses.length]).toEqual([1, 1]);
   expect(push.tops?.missed?.["https://shop.example/a"]?.causes).toEqual({ private: 1 });

@@ -1,7 +1,7 @@
 // What shards that share an isolate report about its memory, and when they report nothing.
 
 import { expect, test } from "vitest";
-import { deltasOf, TALLY_SERIES, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters, deltasOf, MAX_PUSHED_SERIES } from "../../../config/runtime/metrics/counters.ts";
 import { bytes, epochMillis, KiB } from "../../../config/runtime/units.ts";
 import { NEIGHBOUR_MILLIS, reportUsage, SAMPLED_SHARDS, ShardUsage } from "../../../edge/shard/cache-usage.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
@@ -12,18 +12,18 @@ function isolate(count = 2) {
   const all = Array.from({ length: count }, (_, index) => new ShardUsage(`${index}`, index));
   const shards = new Map(all.map((usage, index) => [`${index}`, usage]));
   const store = new EntryStore(bytes(250 * KiB), undefined, "lru");
-  const tally = new Tally("isolate-a", "weur");
+  const counters = new Counters("isolate-a", "weur");
   const request = (shard: number, key: string): void => {
     store.put({ shard: `${shard}`, key, url: key, vary: [], variant: "" }, plainEntry(new Uint8Array(100 * KiB)));
     (all[shard] as ShardUsage).isRequested = true;
   };
   const push = (at = 0) => {
-    reportUsage(shards, tally, store, epochMillis(at));
-    const taken = tally.takeDeltas();
-    tally.acknowledge(taken?.sequence ?? 0);
+    reportUsage(shards, counters, store, epochMillis(at));
+    const taken = counters.takeDeltas();
+    counters.acknowledge(taken?.sequence ?? 0);
     return taken && deltasOf(taken);
   };
-  return { request, push, tally };
+  return { request, push, counters };
 }
 
 test("a quiet shard's size falls when its neighbour evicts its responses", () => {
@@ -53,9 +53,9 @@ test("neighbours show the same fill, until one has been silent for so long that 
 });
 
 test("shards that find no room in a push go into the next one, and nothing is dropped", () => {
-  const { request, push, tally } = isolate(8);
-  for (let route = 0; route < TALLY_SERIES - 20; route += 1)
-    tally.set("meridian_shard_entries", { shard: `x${route}` }, 1);
+  const { request, push, counters } = isolate(8);
+  for (let route = 0; route < MAX_PUSHED_SERIES - 20; route += 1)
+    counters.set("meridian_shard_entries", { shard: `x${route}` }, 1);
   for (let shard = 0; shard < 8; shard += 1) request(shard, "a");
   const [first, second] = [push(), push()];
   expect(first?.counters).toEqual({});
@@ -64,10 +64,10 @@ test("shards that find no room in a push go into the next one, and nothing is dr
 });
 
 test("purged rows that were deleted for room count as deleted rows, and not as evictions", () => {
-  const [usage, tally] = [new ShardUsage("0", 0), new Tally("isolate-a", "weur")];
+  const [usage, counters] = [new ShardUsage("0", 0), new Counters("isolate-a", "weur")];
   usage.disk.evictions = { fresh: 1, expired: 0, purged: 30, refused: 0 };
-  usage.report(tally, new EntryStore(bytes(KiB)), epochMillis(0));
-  const push = tally.takeDeltas();
+  usage.report(counters, new EntryStore(bytes(KiB)), epochMillis(0));
+  const push = counters.takeDeltas();
   expect(push && deltasOf(push).counters).toEqual({
     "meridian_shelf_rows_total|evicted": 31,
     "meridian_shelf_evictions_total|0|fresh": 1,
@@ -75,13 +75,13 @@ test("purged rows that were deleted for room count as deleted rows, and not as e
 });
 
 test("the further shards of a large region report only their sizes, so its meter has room for requests", () => {
-  const [usage, tally] = [new ShardUsage("last", SAMPLED_SHARDS), new Tally("isolate-a", "weur")];
+  const [usage, isolateCounters] = [new ShardUsage("last", SAMPLED_SHARDS), new Counters("isolate-a", "weur")];
   usage.isRequested = true;
   usage.memory = { fresh: 1, expired: 1, purged: 0, refused: 1 };
   usage.disk.evictions = { fresh: 1, expired: 1, purged: 0, refused: 1 };
   usage.disk.size = { used: bytes(KiB), capacity: bytes(2 * KiB) };
-  usage.report(tally, new EntryStore(bytes(KiB)), epochMillis(0));
-  const { counters, gauges } = deltasOf(tally.takeDeltas() ?? expect.unreachable());
+  usage.report(isolateCounters, new EntryStore(bytes(KiB)), epochMillis(0));
+  const { counters, gauges } = deltasOf(isolateCounters.takeDeltas() ?? expect.unreachable());
   expect(Object.keys({ ...counters, ...gauges })).toEqual([
     "meridian_shelf_rows_total|evicted",
     `meridian_shard_entries|${SAMPLED_SHARDS}`,

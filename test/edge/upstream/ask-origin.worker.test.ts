@@ -1,7 +1,7 @@
 // What is counted and logged when a site's first origin fails, and which requests a bucket never gets.
 
 import { expect, test, vi } from "vitest";
-import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
@@ -47,18 +47,18 @@ async function askSite(backup: "up" | "down") {
             }
           : originFailure("connection_terminated"),
     }) as unknown as WorkerOriginClient;
-  const tally = new Tally("test", "weur");
+  const isolateCounters = new Counters("test", "weur");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
   const answer = await askOrigin(REQUEST, config.routes[0] as never, {
     config,
-    tally,
+    counters: isolateCounters,
     clientOf,
     readerOf: () => expect.unreachable(),
     waitUntil: () => undefined,
   });
   const logged = warn.mock.calls.length;
   warn.mockRestore();
-  const counters = Object.entries(tally.takeDeltas()?.deltas.counters ?? {});
+  const counters = Object.entries(isolateCounters.takeDeltas()?.deltas.counters ?? {});
   return { answer: answer.kind, logged, failovers: counters.filter(([name]) => name.includes("failovers")).length };
 }
 

@@ -1,7 +1,7 @@
 // Lists of the most frequent names: bounded, and a frequent name is always in them.
 
 import { describe, expect, test } from "vitest";
-import { Tally } from "../../../../config/runtime/metrics/tally.ts";
+import { Counters } from "../../../../config/runtime/metrics/counters.ts";
 import {
   addTop,
   halveTops,
@@ -77,7 +77,7 @@ test("halving keeps ratios, and drops names that were requested once", () => {
 
 describe("on their way to the meter", () => {
   test("an edge's lists travel with its counts, a few names at a time, and are counted once", () => {
-    const [edge, shard] = [new Tally("isolate-1", "weur"), new Tally("isolate-2", "weur")];
+    const [edge, shard] = [new Counters("isolate-1", "weur"), new Counters("isolate-2", "weur")];
     const route = { tier: "shard", outcome: "hit", status: "2xx", route: "all" } as const;
     edge.count("meridian_requests_total", route);
     for (let page = 0; page < 10; page += 1)

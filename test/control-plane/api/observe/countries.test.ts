@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
+import { Counters, type MeterPush } from "../../../../config/runtime/metrics/counters.ts";
 import { addCountry } from "../../../../config/runtime/metrics/country-counts.ts";
-import { type MeterPush, Tally } from "../../../../config/runtime/metrics/tally.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { servedBy } from "../../../../control-plane/api/observe/country-text.ts";
 import type { TrafficAnswer } from "../../../../control-plane/api/observe/traffic.ts";
@@ -11,8 +11,8 @@ import { type Quarter, sumTraffic } from "../../../../control-plane/meter/histor
 import { MeterLedger } from "../../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../../control-plane/meter/push.ts";
 import { RequestSums } from "../../../../edge/observe/count.ts";
+import { SERIES_SENT_ALONG } from "../../../../edge/observe/counters.worker.ts";
 import type { RecordedResponse } from "../../../../edge/observe/record.ts";
-import { SERIES_SENT_ALONG } from "../../../../edge/observe/tally.worker.ts";
 import { given, recorded } from "../../../edge/observe/recorded.ts";
 import { Deployment } from "../deployment.ts";
 
@@ -21,7 +21,7 @@ const ONE = { requests: 1, hits: 1, millis: 2, atEdge: 0 };
 
 /** What a meter gets for these responses to Germany. The shard receives the edge's push twice. */
 function pushOf(region: RegionId, responses: readonly Partial<RecordedResponse>[]): MeterPush {
-  const [edge, shard] = [new Tally("an-edge-isolate", region), new Tally("a-shard-isolate", region)];
+  const [edge, shard] = [new Counters("an-edge-isolate", region), new Counters("a-shard-isolate", region)];
   const sums = new RequestSums(edge);
   for (const response of responses) sums.add(recorded({}, { region, ...response }));
   sums.flush();
@@ -51,7 +51,7 @@ test("a region that only counted an edge's refusals has not served the country",
 });
 
 test("countries add no series, and need no push of their own", () => {
-  const edge = new Tally("an-edge-isolate", "weur");
+  const edge = new Counters("an-edge-isolate", "weur");
   const sums = new RequestSums(edge);
   sums.add(recorded({}, HIT));
   sums.flush();
@@ -62,7 +62,7 @@ test("countries add no series, and need no push of their own", () => {
 });
 
 test("invented codes count as unknown, and the whole world passes small headers without a loss", () => {
-  const [edge, shard] = [new Tally("an-edge-isolate", "weur"), new Tally("a-shard-isolate", "weur")];
+  const [edge, shard] = [new Counters("an-edge-isolate", "weur"), new Counters("a-shard-isolate", "weur")];
   const pairs = Array.from({ length: 36 ** 2 }, (_, index) => index.toString(36));
   const codes = [undefined, "__proto__", ...pairs, ...pairs.map((code) => code.toUpperCase())];
   for (const code of codes) addCountry(edge.countries, code, ONE);

@@ -2,8 +2,8 @@
 // to the API's responses and the screens of `status` and `top`.
 
 import { expect, onTestFinished, test } from "vitest";
+import { Counters, type MeterPush } from "../../../../config/runtime/metrics/counters.ts";
 import { hitRatioOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
-import { type MeterPush, Tally } from "../../../../config/runtime/metrics/tally.ts";
 import { halveTops } from "../../../../config/runtime/metrics/tops.ts";
 import type { StatsAnswer } from "../../../../control-plane/api/observe/stats.ts";
 import type { TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
@@ -13,9 +13,9 @@ import { register as registerTop } from "../../../../control-plane/cli/commands/
 import { formatHits } from "../../../../control-plane/dashboard/site.ts";
 import { decodePush } from "../../../../control-plane/meter/push.ts";
 import { countHost, countTop, RequestSums } from "../../../../edge/observe/count.ts";
+import { SERIES_SENT_ALONG } from "../../../../edge/observe/counters.worker.ts";
 import type { RecordedResponse } from "../../../../edge/observe/record.ts";
 import type { Sampler } from "../../../../edge/observe/sampler.ts";
-import { SERIES_SENT_ALONG } from "../../../../edge/observe/tally.worker.ts";
 import { given, recorded } from "../../../edge/observe/recorded.ts";
 import { FakeApi } from "../../cli/fake-api.ts";
 import { runCommand } from "../../cli/run-command.ts";
@@ -39,7 +39,7 @@ const SCANNED: Responses = [
 
 /** What a meter gets after these responses to requests for one page. */
 function pushOf(responses: Responses): MeterPush {
-  const [edge, shard] = [new Tally("an-edge-isolate", "weur"), new Tally("a-shard-isolate", "weur")];
+  const [edge, shard] = [new Counters("an-edge-isolate", "weur"), new Counters("a-shard-isolate", "weur")];
   const sums = new RequestSums(edge);
   const unsampled = { weigh: () => 1 } as unknown as Sampler;
   for (const response of responses.flatMap(([count, one]) => Array.from({ length: count }, () => one))) {

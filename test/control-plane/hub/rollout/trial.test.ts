@@ -1,7 +1,7 @@
 // When a region that tries a version returns to the one before, and when all others follow.
 
 import { describe, expect, test } from "vitest";
-import { seriesKey } from "../../../../config/runtime/metrics/tally.ts";
+import { seriesKey } from "../../../../config/runtime/metrics/counters.ts";
 import { millis, seconds } from "../../../../config/runtime/units.ts";
 import { ROLLOUT_LIMITS } from "../../../../control-plane/hub/rollout/limits.ts";
 import {

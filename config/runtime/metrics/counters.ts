@@ -30,15 +30,15 @@ import { RecentResponses, type TracedResponse } from "./traced-response.ts";
 /**
  * Responses of edges that wait with the counters, of each kind (5xx, 4xx, others). Together they add 20 KB to a push.
  */
-export const TALLIED_RESPONSES = 16;
+export const MAX_PENDING_RESPONSES = 16;
 /** Characters of a label's value: names in the configuration are shorter. */
 export const METRIC_LABEL_CHARACTERS = 64;
 /** Series in one isolate's push: nine regions' routes and outcomes that occur in practice. */
-export const TALLY_SERIES = 1_024;
+export const MAX_PUSHED_SERIES = 1_024;
 /** Edges whose last push a shard's isolate remembers; the least recent is forgotten first. */
-const TALLY_SOURCES = 4_096;
+const TRACKED_SOURCES = 4_096;
 /** Popular URLs that wait for a push. One push to a meter takes all of them. */
-const TALLIED_POPULAR = { urls: 1_000, characters: 96 * KiB };
+const PENDING_POPULAR = { urls: 1_000, characters: 96 * KiB };
 /** Characters of popular URLs in a push, for each series that it may have. Twelve series leave room for the longest. */
 const POPULAR_CHARACTERS_PER_SERIES = 200;
 /** Countries in a push, likewise. An edge rarely sees 48 in a second, and they add 3 KB to a header. */
@@ -227,15 +227,15 @@ export function bucketOf(seconds: number): number {
 }
 
 /** Counts of one isolate for one region. `source` is random and never used by another isolate. */
-export class Tally {
+export class Counters {
   readonly #source: string;
   readonly region: RegionId;
   /** What was requested most since the last push. */
   readonly tops: Tops = {};
   readonly countries = new Map<string, CountryCounts>();
-  readonly popular = new PopularUrls(TALLIED_POPULAR);
+  readonly popular = new PopularUrls(PENDING_POPULAR);
   /** Responses of edges that wait for a push. They cause none of their own. */
-  readonly responses = RecentResponses.byStatus(TALLIED_RESPONSES);
+  readonly responses = RecentResponses.byStatus(MAX_PENDING_RESPONSES);
   readonly #counters = new Map<SeriesKey, number>();
   readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();
   readonly #gauges = new Map<SeriesKey, number>();
@@ -281,7 +281,7 @@ export class Tally {
 
   /** How many more series the next push can take. */
   get room(): number {
-    return TALLY_SERIES - this.#counters.size - this.#distributions.size - this.#gauges.size;
+    return MAX_PUSHED_SERIES - this.#counters.size - this.#distributions.size - this.#gauges.size;
   }
 
   /** Whether a push is due. */
@@ -296,7 +296,7 @@ export class Tally {
    * third as many responses and names of each list of `tops`. Undefined if there is nothing, or if an unacknowledged
    * push went to another recipient, which alone can recognize it. Confirm it with `acknowledge`.
    */
-  takeDeltas(to: Recipient = "meter", max: number = TALLY_SERIES + 1): MeterPush | undefined {
+  takeDeltas(to: Recipient = "meter", max: number = MAX_PUSHED_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
       return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
     if (!this.dirty) return undefined;
@@ -352,7 +352,7 @@ export class Tally {
     const { source, sequence, tops = {}, countries = {}, popular = [], responses = [] } = push;
     const deltas = deltasOf(push);
     if (sequence <= (this.#added.get(source) ?? 0)) return;
-    setLatest(this.#added, source, sequence, TALLY_SOURCES);
+    setLatest(this.#added, source, sequence, TRACKED_SOURCES);
     mergeTops(this.tops, tops, LIMITS.topNames);
     for (const [code, counts] of Object.entries(countries)) addCountry(this.countries, code, counts);
     for (const url of popular) this.popular.add(url);

@@ -8,13 +8,18 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { pushTally } from "../../config/rpc/meter-push.worker.ts";
+import { pushCounters } from "../../config/rpc/meter-push.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { collectMillis, quietMillis } from "../../config/rpc/push-rate.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
+import {
+  Counters,
+  type MeterAcknowledgement,
+  type MeterPush,
+  type PushId,
+} from "../../config/runtime/metrics/counters.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
-import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
 import { sleep } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
@@ -33,7 +38,7 @@ export const SERIES_SENT_ALONG = 12;
 /** Pushes in which a quiet edge sends the rest of its counts: enough for a full list of usual paths. */
 const LAST_PUSHES = 6;
 
-const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
+const newCounters = (region: RegionId): Counters => new Counters(crypto.randomUUID(), region);
 
 // --- at the edge
 
@@ -42,7 +47,7 @@ const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), reg
  * counts.
  */
 interface EdgeCounts {
-  readonly tally: Tally;
+  readonly counters: Counters;
   /** Requests that are not in the counters yet. */
   readonly requests: RequestSums;
   /** When counts were last sent along. */
@@ -54,12 +59,12 @@ interface EdgeCounts {
 const edges = new Map<RegionId, EdgeCounts>();
 const edgeCounts = (region: RegionId): EdgeCounts =>
   remembered(edges, region, () => {
-    const tally = newTally(region);
-    return { tally, requests: new RequestSums(tally), sentAt: 0, waitsSince: 0 };
+    const counters = newCounters(region);
+    return { counters, requests: new RequestSums(counters), sentAt: 0, waitsSince: 0 };
   });
 
 /** This edge's counters for requests that `region` served. */
-export const edgeTally = (region: RegionId): Tally => edgeCounts(region).tally;
+export const edgeCounters = (region: RegionId): Counters => edgeCounts(region).counters;
 
 /** Counts a request that `region` served. */
 export const countRequest = (region: RegionId, record: RequestRecord): void => edgeCounts(region).requests.add(record);
@@ -74,7 +79,7 @@ export function sendAlong(
   const counts = edgeCounts(region);
   if (Date.now() - counts.sentAt < LIMITS.meterPushMillis) return { init, arrived: () => undefined };
   counts.requests.flush();
-  const push = counts.tally.takeDeltas(shard, SERIES_SENT_ALONG);
+  const push = counts.counters.takeDeltas(shard, SERIES_SENT_ALONG);
   if (push === undefined) return { init, arrived: () => undefined };
   const headers = new Headers(init.headers);
   // A header has only ASCII.
@@ -83,7 +88,7 @@ export function sendAlong(
     init: { ...init, headers },
     arrived: () => {
       counts.sentAt = Date.now();
-      counts.tally.acknowledge(push.sequence);
+      counts.counters.acknowledge(push.sequence);
     },
   };
 }
@@ -100,36 +105,36 @@ export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Ba
       if (counts.waitsSince !== since && counts.sentAt > since) return;
       counts.sentAt = Date.now();
       counts.requests.flush();
-      return pushRest(counts.tally, region, env);
+      return pushRest(counts.counters, region, env);
     }),
   );
 }
 
 /** A request that failed may have brought its counts to a shard. Only that shard knows, so it is queried first. */
-async function pushRest(tally: Tally, region: RegionId, env: Environment): Promise<void> {
-  const to = tally.recipient;
+async function pushRest(counters: Counters, region: RegionId, env: Environment): Promise<void> {
+  const to = counters.recipient;
   const nodes = nodesOf(env);
-  if (typeof to === "number") await pushTally(tally, nodes.shard(region, to), { to });
+  if (typeof to === "number") await pushCounters(counters, nodes.shard(region, to), { to });
   // An edge whose requests all go straight to an origin learns of listeners only here.
   const acknowledged = ({ watch }: MeterAcknowledgement): void => learnWatch(region, watch);
   for (let pushes = 0; pushes < LAST_PUSHES; pushes += 1) {
-    const pushed = await pushTally(tally, nodes.meter(region), { acknowledged });
-    if (pushed !== "pushed" || Object.keys(tally.tops.paths ?? {}).length === 0) return;
+    const pushed = await pushCounters(counters, nodes.meter(region), { acknowledged });
+    if (pushed !== "pushed" || Object.keys(counters.tops.paths ?? {}).length === 0) return;
   }
 }
 
 // --- at a shard
 
-const shards = new Map<RegionId, Tally>();
+const shards = new Map<RegionId, Counters>();
 /** When the meter last collected counts, or was told that there are some. */
 const collectedAt = new Map<RegionId, number>();
 
 /** The counters of this isolate's shards of `region`. */
-export const shardTally = (region: RegionId): Tally => remembered(shards, region, () => newTally(region));
+export const shardCounters = (region: RegionId): Counters => remembered(shards, region, () => newCounters(region));
 
 /** Counts a comparison that has ended, for the list of cookies in `meridian top`. */
 export function countComparison(region: RegionId, comparison: CookieComparison): void {
-  addComparison(shardTally(region).tops, comparison);
+  addComparison(shardCounters(region).tops, comparison);
 }
 
 /** Adds the counts that an edge has sent along with a request. */
@@ -140,7 +145,7 @@ export function addSentAlong(region: RegionId, headers: Headers): void {
 
 /** Adds an edge's push, unless that was done before. */
 export function addCounts(region: RegionId, push: MeterPush): MeterAcknowledgement {
-  shardTally(region).add(push);
+  shardCounters(region).add(push);
   return { v: 1, sequence: push.sequence };
 }
 
@@ -156,15 +161,15 @@ export function announce(
   if (now - (collectedAt.get(region) ?? 0) < 3 * collectMillis(env)) return;
   collectedAt.set(region, now);
   measure(region);
-  waitUntil(pushTally(shardTally(region), nodesOf(env).meter(region), { shard }));
+  waitUntil(pushCounters(shardCounters(region), nodesOf(env).meter(region), { shard }));
 }
 
 /** The meter collects: it has counted the push `last`, and gets what was counted since; null if there is nothing. */
 export function collected(region: RegionId, last: PushId, measure: (region: RegionId) => void): MeterPush | null {
-  const tally = shardTally(region);
-  tally.acknowledge(last.sequence, last.source);
+  const counters = shardCounters(region);
+  counters.acknowledge(last.sequence, last.source);
   measure(region);
-  const push = tally.takeDeltas() ?? null;
+  const push = counters.takeDeltas() ?? null;
   collectedAt.set(region, push === null ? 0 : Date.now());
   return push;
 }

@@ -2,32 +2,32 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { pushTally } from "../../../config/rpc/meter-push.worker.ts";
-import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
+import { pushCounters } from "../../../config/rpc/meter-push.worker.ts";
 import {
   bucketOf,
+  Counters,
+  MAX_PUSHED_SERIES,
   METRIC_LABEL_CHARACTERS,
   type MeterPush,
   parseSeriesKey,
   seriesKey,
-  TALLY_SERIES,
-  Tally,
-} from "../../../config/runtime/metrics/tally.ts";
+} from "../../../config/runtime/metrics/counters.ts";
+import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import { addTop } from "../../../config/runtime/metrics/tops.ts";
 
 const hit = { tier: "shard", outcome: "hit", status: "2xx", route: "all" } as const;
 
 test("counts are summed by series, and a push resets them", () => {
-  const tally = new Tally("isolate1", "weur");
-  expect(tally.takeDeltas()).toBeUndefined();
-  tally.count("meridian_requests_total", hit);
-  tally.count("meridian_requests_total", hit, 2);
-  tally.count("meridian_client_bytes_total", { route: "all" }, 100);
-  tally.observe("meridian_time_to_first_byte_seconds", { tier: "shard" }, 0.03);
-  tally.observe("meridian_time_to_first_byte_seconds", { tier: "shard" }, 100);
-  tally.set("meridian_shard_entries", { shard: "2" }, 7);
-  tally.set("meridian_shard_entries", { shard: "2" }, 5);
-  const push = tally.takeDeltas() as MeterPush;
+  const counters = new Counters("isolate1", "weur");
+  expect(counters.takeDeltas()).toBeUndefined();
+  counters.count("meridian_requests_total", hit);
+  counters.count("meridian_requests_total", hit, 2);
+  counters.count("meridian_client_bytes_total", { route: "all" }, 100);
+  counters.observe("meridian_time_to_first_byte_seconds", { tier: "shard" }, 0.03);
+  counters.observe("meridian_time_to_first_byte_seconds", { tier: "shard" }, 100);
+  counters.set("meridian_shard_entries", { shard: "2" }, 7);
+  counters.set("meridian_shard_entries", { shard: "2" }, 5);
+  const push = counters.takeDeltas() as MeterPush;
   const buckets = new Array(TIME_BUCKETS.length + 1).fill(0);
   buckets[bucketOf(0.03)] = 1;
   buckets[TIME_BUCKETS.length] = 1;
@@ -42,57 +42,57 @@ test("counts are summed by series, and a push resets them", () => {
       gauges: { "meridian_shard_entries|2": 5 },
     },
   });
-  tally.acknowledge(1);
-  expect(tally.dirty).toBe(false);
+  counters.acknowledge(1);
+  expect(counters.dirty).toBe(false);
 });
 
 test("a name in a list causes a push although no series has changed", () => {
-  const tally = new Tally("isolate1", "weur");
+  const counters = new Counters("isolate1", "weur");
   const counts = { requests: 1, causes: { same: 1 }, before: 0 };
-  addTop(tally.tops, "cookies", "all;banner", counts, 10);
-  expect(tally.takeDeltas()?.tops).toEqual({ cookies: { "all;banner": counts } });
-  tally.acknowledge(1);
-  expect(tally.dirty).toBe(false);
+  addTop(counters.tops, "cookies", "all;banner", counts, 10);
+  expect(counters.takeDeltas()?.tops).toEqual({ cookies: { "all;banner": counts } });
+  counters.acknowledge(1);
+  expect(counters.dirty).toBe(false);
 });
 
 test("a push stays the same until it is acknowledged, whatever is counted meanwhile", () => {
-  const tally = new Tally("isolate1", "weur");
-  tally.count("meridian_requests_total", hit);
-  const first = tally.takeDeltas();
-  tally.count("meridian_requests_total", hit, 5);
-  expect(tally.takeDeltas()).toBe(first);
-  tally.acknowledge(0);
-  expect(tally.takeDeltas()).toBe(first);
-  tally.acknowledge(1);
-  const second = tally.takeDeltas() as MeterPush;
+  const counters = new Counters("isolate1", "weur");
+  counters.count("meridian_requests_total", hit);
+  const first = counters.takeDeltas();
+  counters.count("meridian_requests_total", hit, 5);
+  expect(counters.takeDeltas()).toBe(first);
+  counters.acknowledge(0);
+  expect(counters.takeDeltas()).toBe(first);
+  counters.acknowledge(1);
+  const second = counters.takeDeltas() as MeterPush;
   expect(second.sequence).toBe(2);
   expect(Object.values(second.deltas.counters)).toEqual([5]);
-  tally.acknowledge(1);
-  expect(tally.takeDeltas()).toBe(second);
+  counters.acknowledge(1);
+  expect(counters.takeDeltas()).toBe(second);
 });
 
 test("a push whose fate is unknown goes to the same recipient only, which alone can recognize it", () => {
-  const tally = new Tally("isolate1", "weur");
-  tally.count("meridian_requests_total", hit);
-  const push = tally.takeDeltas(1);
-  expect(tally.takeDeltas(2)).toBeUndefined();
-  expect(tally.takeDeltas()).toBeUndefined();
-  expect(tally.takeDeltas(1)).toBe(push);
-  tally.acknowledge(1, "isolate2");
-  expect(tally.takeDeltas(1)).toBe(push);
-  tally.acknowledge(1, "isolate1");
-  expect(tally.dirty).toBe(false);
+  const counters = new Counters("isolate1", "weur");
+  counters.count("meridian_requests_total", hit);
+  const push = counters.takeDeltas(1);
+  expect(counters.takeDeltas(2)).toBeUndefined();
+  expect(counters.takeDeltas()).toBeUndefined();
+  expect(counters.takeDeltas(1)).toBe(push);
+  counters.acknowledge(1, "isolate2");
+  expect(counters.takeDeltas(1)).toBe(push);
+  counters.acknowledge(1, "isolate1");
+  expect(counters.dirty).toBe(false);
 });
 
 test("a push has no more series than requested, and the next ones have the rest", () => {
-  const tally = new Tally("isolate1", "weur");
-  for (const route of ["a", "b", "c"]) tally.count("meridian_client_bytes_total", { route });
-  tally.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, 1);
-  tally.set("meridian_shard_entries", { shard: "0" }, 1);
+  const counters = new Counters("isolate1", "weur");
+  for (const route of ["a", "b", "c"]) counters.count("meridian_client_bytes_total", { route });
+  counters.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, 1);
+  counters.set("meridian_shard_entries", { shard: "0" }, 1);
   const sizes: number[] = [];
-  for (let push = tally.takeDeltas("meter", 2); push !== undefined; push = tally.takeDeltas("meter", 2)) {
+  for (let push = counters.takeDeltas("meter", 2); push !== undefined; push = counters.takeDeltas("meter", 2)) {
     sizes.push(Object.values(push.deltas).reduce((sum, series) => sum + Object.keys(series).length, 0));
-    tally.acknowledge(push.sequence);
+    counters.acknowledge(push.sequence);
   }
   expect(sizes).toEqual([2, 2, 1]);
 });
@@ -103,8 +103,8 @@ test("a shard adds each edge's push once, however often messages and responses a
   });
   fc.assert(
     fc.property(steps, (taken) => {
-      const edge = new Tally("edge-isolate", "weur");
-      const shards = [0, 1, 2].map((index) => new Tally(`shard-isolate-${index}`, "weur"));
+      const edge = new Counters("edge-isolate", "weur");
+      const shards = [0, 1, 2].map((index) => new Counters(`shard-isolate-${index}`, "weur"));
       let counted = 0;
       const send = (index: number, step: string): void => {
         const push = edge.takeDeltas(index, 1);
@@ -131,30 +131,30 @@ test("a shard adds each edge's push once, however often messages and responses a
 });
 
 test("an invalid amount changes nothing", () => {
-  const tally = new Tally("isolate1", "weur");
+  const counters = new Counters("isolate1", "weur");
   for (const amount of [0, -1, Number.NaN, Number.POSITIVE_INFINITY])
-    tally.count("meridian_requests_total", hit, amount);
+    counters.count("meridian_requests_total", hit, amount);
   for (const value of [Number.NaN, Number.POSITIVE_INFINITY])
-    tally.set("meridian_shard_entries", { shard: "0" }, value);
-  expect(tally.dirty).toBe(false);
+    counters.set("meridian_shard_entries", { shard: "0" }, value);
+  expect(counters.dirty).toBe(false);
   for (const time of [Number.NaN, Number.POSITIVE_INFINITY, -5]) {
-    tally.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, time);
+    counters.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, time);
   }
-  expect(tally.takeDeltas()?.deltas.distributions["meridian_time_to_first_byte_seconds|edge"]).toMatchObject({
+  expect(counters.takeDeltas()?.deltas.distributions["meridian_time_to_first_byte_seconds|edge"]).toMatchObject({
     sum: 0,
   });
 });
 
 test("series are bounded, what is dropped is counted, and known series go on", () => {
-  const tally = new Tally("isolate1", "weur");
-  for (let index = 0; index < TALLY_SERIES + 10; index++) {
-    tally.count("meridian_client_bytes_total", { route: `r${index}` });
+  const isolateCounters = new Counters("isolate1", "weur");
+  for (let index = 0; index < MAX_PUSHED_SERIES + 10; index++) {
+    isolateCounters.count("meridian_client_bytes_total", { route: `r${index}` });
   }
-  tally.count("meridian_client_bytes_total", { route: "r0" });
-  tally.set("meridian_shard_entries", { shard: "0" }, 1);
-  tally.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, 1);
-  const { counters, gauges, distributions } = (tally.takeDeltas() as MeterPush).deltas;
-  expect(Object.keys(counters)).toHaveLength(TALLY_SERIES + 1);
+  isolateCounters.count("meridian_client_bytes_total", { route: "r0" });
+  isolateCounters.set("meridian_shard_entries", { shard: "0" }, 1);
+  isolateCounters.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, 1);
+  const { counters, gauges, distributions } = (isolateCounters.takeDeltas() as MeterPush).deltas;
+  expect(Object.keys(counters)).toHaveLength(MAX_PUSHED_SERIES + 1);
   expect(counters.meridian_metric_updates_dropped_total).toBe(12);
   expect(counters["meridian_client_bytes_total|r0"]).toBe(2);
   expect([gauges, distributions]).toEqual([{}, {}]);
@@ -195,7 +195,7 @@ test.each([
 });
 
 test("sending retries the same push, drops one that is refused permanently, and does not throw", async () => {
-  const tally = new Tally("isolate1", "weur");
+  const counters = new Counters("isolate1", "weur");
   const answers: (() => Response)[] = [];
   const seen: MeterPush[] = [];
   const meter = {
@@ -206,16 +206,16 @@ test("sending retries the same push, drops one that is refused permanently, and 
       return answer();
     },
   };
-  expect(await pushTally(tally, meter)).toBe("nothing");
-  tally.count("meridian_requests_total", hit);
-  expect(await pushTally(tally, meter)).toBe("unreachable");
+  expect(await pushCounters(counters, meter)).toBe("nothing");
+  counters.count("meridian_requests_total", hit);
+  expect(await pushCounters(counters, meter)).toBe("unreachable");
   answers.push(() => new Response("busy", { status: 503 }));
-  expect(await pushTally(tally, meter)).toBe("unreachable");
+  expect(await pushCounters(counters, meter)).toBe("unreachable");
   answers.push(() => Response.json({ v: 1, sequence: 1 }));
-  expect(await pushTally(tally, meter)).toBe("pushed");
+  expect(await pushCounters(counters, meter)).toBe("pushed");
   expect(seen.map(({ sequence }) => sequence)).toEqual([1, 1, 1]);
-  tally.count("meridian_requests_total", hit);
+  counters.count("meridian_requests_total", hit);
   answers.push(() => Response.json({ detail: "v" }, { status: 400 }));
-  expect(await pushTally(tally, meter)).toBe("refused");
-  expect(tally.dirty).toBe(false);
+  expect(await pushCounters(counters, meter)).toBe("refused");
+  expect(counters.dirty).toBe(false);
 });
