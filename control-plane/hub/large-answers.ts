@@ -13,7 +13,7 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, KiB, MiB } from "../../config/runtime/units.ts";
 import type { PurgeSet } from "../purge/purge-set.ts";
 import { coversAll, join, type Vector } from "../purge/vector.ts";
-import type { PurgeNews, SyncRequest } from "../purge/wire.ts";
+import type { PurgeDelta, SyncRequest } from "../purge/wire.ts";
 
 /** A response is large from this length of its encoded hashes on: about 6,000 of them. */
 const LARGE_CHARACTERS = 64 * KiB;
@@ -52,24 +52,24 @@ export class LargeAnswers {
   }
 
   /** The purges to send: those that the requester lacks, and that are not on their way. */
-  newsFor(request: SyncRequest, purges: PurgeSet, now: EpochMillis): PurgeNews {
+  deltaFor(request: SyncRequest, purges: PurgeSet, now: EpochMillis): PurgeDelta {
     const { shard, vector: since, takesHashes } = request;
     if (!takesHashes) return withoutHashes(purges, since);
     const coming = this.onItsWay(request, now);
-    if (coming !== undefined) return purges.newsSince(join(since, coming));
+    if (coming !== undefined) return purges.deltaSince(join(since, coming));
     const tried = this.#triedInVain(request, now);
     const isBusy = this.#charactersToOthers(request, now) >= this.#transitCharacters;
     if (isBusy || tried.includes(shard)) return withoutHashes(purges, since);
-    const news = purges.newsSince(since);
+    const delta = purges.deltaSince(since);
     const sent = {
       shard,
       tried: [...tried, shard],
-      vector: news.vector,
+      vector: delta.vector,
       at: now,
-      characters: charactersOfHashes(news),
+      characters: charactersOfHashes(delta),
     };
     if (sent.characters >= LARGE_CHARACTERS) setLatest(this.#sent, request.isolate, sent, MAX_ISOLATES);
-    return news;
+    return delta;
   }
 
   /** The shards whose tables the isolate should have by now, but lacks. An earlier request may just overlap another. */
@@ -89,14 +89,14 @@ export class LargeAnswers {
 
 const isLost = ({ at }: SentAnswer, now: EpochMillis): boolean => Math.abs(now - at) >= LOST_AFTER_MILLIS;
 
-const withoutHashes = (purges: PurgeSet, since: Vector): PurgeNews => ({
+const withoutHashes = (purges: PurgeSet, since: Vector): PurgeDelta => ({
   v: 1,
   vector: purges.vector,
   since,
   records: purges.recordsSince(since),
 });
 
-function charactersOfHashes({ records }: PurgeNews): number {
+function charactersOfHashes({ records }: PurgeDelta): number {
   const { hard = {}, soft = {} } = records.find(({ hashed }) => hashed)?.hashed ?? {};
   const texts = [...Object.values(hard), ...Object.values(soft)];
   return texts.reduce((sum, text) => sum + text.length, 0);

@@ -24,7 +24,7 @@ import type { LocalRegion } from "./region.node.ts";
 import type { RegionRecord, RunRecord, StartedFrom } from "./state/state-files.ts";
 import type { StateFolder } from "./state/state-folder.node.ts";
 import { isAlive, limitWrites } from "./supervision/processes.node.ts";
-import type { SupervisionNews } from "./supervision/restart-policy.ts";
+import type { SupervisionEvent } from "./supervision/restart-policy.ts";
 import { RunWaits } from "./supervision/run-waits.ts";
 import { type Child, Supervised } from "./supervision/supervised.node.ts";
 
@@ -142,7 +142,7 @@ export class Cluster implements Controls {
    * Supervises a process: restarts it whenever it exits by itself, until the run stops. The caller still calls `start`.
    */
   supervise(child: Child, region?: RegionId): Supervised {
-    const supervised = new Supervised(child, (news) => this.#heard(child.name, region, news));
+    const supervised = new Supervised(child, (event) => this.#heard(child.name, region, event));
     this.#supervised.set(child, supervised);
     return supervised;
   }
@@ -256,12 +256,12 @@ export class Cluster implements Controls {
   }
 
   /** Reports a process's change, and updates the record of the run. */
-  #heard(name: string, region: RegionId | undefined, news: SupervisionNews): void {
+  #heard(name: string, region: RegionId | undefined, event: SupervisionEvent): void {
     if (this.isStopping) return;
-    this.#parts.onEvent(supervisionEvent(name, region, news));
+    this.#parts.onEvent(supervisionEvent(name, region, event));
     if (region !== undefined) {
-      if (news.kind === "lost") this.#regions.get(region)?.faults.clear();
-      void (news.kind === "restarted" ? this.greetRegions() : this.waits.announce());
+      if (event.kind === "lost") this.#regions.get(region)?.faults.clear();
+      void (event.kind === "restarted" ? this.greetRegions() : this.waits.announce());
     }
     void this.record();
   }
@@ -408,10 +408,10 @@ const isListening = ({ process, faults }: Member): boolean => process.pid !== un
 /**
  * The event for the process `name`, which exited by itself, was restarted or has failed; `region` if it belongs to one.
  */
-function supervisionEvent(name: string, region: RegionId | undefined, news: SupervisionNews): LaunchEvent {
-  switch (news.kind) {
+function supervisionEvent(name: string, region: RegionId | undefined, event: SupervisionEvent): LaunchEvent {
+  switch (event.kind) {
     case "lost": {
-      const text = `${name} is lost: ${news.why}; it is restarted in ${news.pause / 1000} s`;
+      const text = `${name} is lost: ${event.why}; it is restarted in ${event.pause / 1000} s`;
       return region === undefined
         ? { kind: "process", process: name, state: "lost", text }
         : { kind: "region-lost", region, text };
@@ -423,7 +423,7 @@ function supervisionEvent(name: string, region: RegionId | undefined, news: Supe
         region === undefined
           ? "stop Meridian and start it again"
           : `start it again: npx meridian region start ${region}`;
-      const text = `${name} was lost ${news.losses} times in a row and stays down: ${news.why}. Once that is fixed, ${advice}`;
+      const text = `${name} was lost ${event.losses} times in a row and stays down: ${event.why}. Once that is fixed, ${advice}`;
       return { kind: "process", process: name, state: "failed", text };
     }
   }

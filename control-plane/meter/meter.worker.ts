@@ -147,7 +147,7 @@ export class Meter extends NodeObject {
   async #readTail(request: TailRequest): Promise<Response> {
     const now = epochMillis(Date.now());
     const answer = this.#tail.read(request, now);
-    const watch = this.#tail.news(now);
+    const watch = this.#tail.watchUpdate(now);
     if (watch !== undefined) {
       const telling = this.#tellShards(watch);
       if (request.after === undefined) await telling;

@@ -78,7 +78,7 @@ export class TailBuffer {
   }
 
   /** What to send to all shards of the region now; undefined if they know it. */
-  news(now: EpochMillis): TailWatch | undefined {
+  watchUpdate(now: EpochMillis): TailWatch | undefined {
     if (this.#toldAt !== undefined && now - this.#toldAt < WATCH_RENEWED_MILLIS) return undefined;
     this.#toldAt = now;
     return this.wanted(now);

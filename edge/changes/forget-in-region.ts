@@ -18,7 +18,7 @@ export interface Notified {
 export interface RegionShards {
   readonly ring: Pick<OwnRing, "shards" | "isChanging">;
   /** `refresh` fetches the ring from the hub, unless a lease of any kind has just brought it. */
-  readonly purgeState: { refresh(): Promise<unknown>; readonly newsAge: Millis };
+  readonly purgeState: { refresh(): Promise<unknown>; readonly syncAge: Millis };
   readonly after: After;
   /** Notifies shards by index, the own one included. Never rejects. */
   readonly notify: (shards: readonly number[], change: ShardChange) => Promise<Notified>;
@@ -44,7 +44,7 @@ export async function forgetInRegion(
   // mutant: changes-sent-once
   if (ring.isChanging || rounds.some(wasRead)) rounds.push(await notifyAll());
   // mutant: changes-without-a-hub
-  const isDone = rounds.every(({ outcome }) => outcome === "done") && purgeState.newsAge <= LIMITS.leaseMillis;
+  const isDone = rounds.every(({ outcome }) => outcome === "done") && purgeState.syncAge <= LIMITS.leaseMillis;
   const answers = rounds.flatMap(({ edges }) => edges);
   const wait = waitForEdges(answers);
   if (wait > 0) await new Promise<void>((resolve) => after(wait, resolve));

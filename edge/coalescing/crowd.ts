@@ -35,12 +35,12 @@ export interface Member extends Waiting {
 }
 
 /** A response to take, a copy to look for, or the fields that select variants. */
-export type News = SharedAnswer | "copied" | { readonly names: readonly string[] };
+export type CrowdEvent = SharedAnswer | "copied" | { readonly names: readonly string[] };
 
 export interface Crowd {
   /** The hash of its key. */
   readonly hash: number;
-  readonly waitingList: WaitingList<Member, News>;
+  readonly waitingList: WaitingList<Member, CrowdEvent>;
   /** The fields by which its requests are known to be the same variant. */
   readonly names: readonly string[];
   hadScout: boolean;

@@ -13,11 +13,11 @@ import { REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regio
 import { contentOf } from "../tier/reply.ts";
 import {
   type Crowd,
+  type CrowdEvent,
   type CrowdMemory,
   type CrowdPorts,
   inPieces,
   type Member,
-  type News,
   usualWidth,
 } from "./crowd.ts";
 import { Leader } from "./leader.ts";
@@ -82,27 +82,27 @@ export class Crowds {
       switch (call.kind) {
         case "lead":
           return { kind: "lead", leader: new Leader(crowd, call.slot, member, this.#memory, ports), hasWaited: true };
-        case "news":
-          return this.#hear(member, call.news, ports);
+        case "event":
+          return this.#hear(member, call.event, ports);
         case "gone":
           return { kind: "gone", failure: REGION_FAILURES.late };
       }
     });
   }
 
-  #hear(member: Member, news: News, ports: CrowdPorts): Joined {
-    if (news === "copied") member.hasLooked = true;
-    else if ("names" in news) learnNames(member, news.names);
+  #hear(member: Member, event: CrowdEvent, ports: CrowdPorts): Joined {
+    if (event === "copied") member.hasLooked = true;
+    else if ("names" in event) learnNames(member, event.names);
     else {
       const { now } = this.#memory;
-      const verdict = mayTake(news, member.request, now());
-      const { body } = news.answer;
+      const verdict = mayTake(event, member.request, now());
+      const { body } = event.answer;
       if (body.kind === "bytes" && !hasRoomFor(body.bytes, now)) return ALONE;
       if (verdict === "yes") {
-        const reply = { ...contentOf(collapsed(news, member.request.serving)), region: news.region };
+        const reply = { ...contentOf(collapsed(event, member.request.serving)), region: event.region };
         return { kind: "take", reply: inPieces(reply, this.#memory, ports) };
       }
-      if (verdict === "other-variant") learnNames(member, news.grant.vary);
+      if (verdict === "other-variant") learnNames(member, event.grant.vary);
       else if (verdict !== "expired") return ALONE;
     }
     return LOOK;
@@ -115,7 +115,7 @@ export class Crowds {
     if (known !== undefined) return known;
     const hash = hash32(key);
     const width = this.#memory.widths.get(hash) ?? usualWidth(member);
-    const waitingList = new WaitingList<Member, News>(width, this.#memory.now, this.#flights.hold, () => {
+    const waitingList = new WaitingList<Member, CrowdEvent>(width, this.#memory.now, this.#flights.hold, () => {
       if (this.#crowds.get(key)?.waitingList === waitingList) this.#crowds.delete(key);
     });
     const crowd = { hash, waitingList, names, hadScout: false, lateLeaders: 0, isStreaming: false };

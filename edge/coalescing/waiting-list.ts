@@ -23,10 +23,10 @@ export interface Slot {
   onUnwanted?: () => void;
 }
 
-/** Why a follower stops waiting: it gets a slot, `News` from a leader, or its client or its time is gone. */
-export type Call<News> =
+/** Why a follower stops waiting: it gets a slot, `CrowdEvent` from a leader, or its client or its time is gone. */
+export type Call<ListEvent> =
   | { readonly kind: "lead"; readonly slot: Slot }
-  | { readonly kind: "news"; readonly news: News }
+  | { readonly kind: "event"; readonly event: ListEvent }
   | { readonly kind: "gone" };
 
 /** What a waiting list must know of a follower. */
@@ -36,14 +36,14 @@ export interface Waiting {
   readonly bytes: number;
 }
 
-export class WaitingList<Follower extends Waiting, News> {
+export class WaitingList<Follower extends Waiting, ListEvent> {
   /** How many leaders may ask at once. */
   width: number;
   readonly #now: () => EpochMillis;
   readonly #hold: Hold;
   readonly #onEmpty: () => void;
   readonly #slots = new Set<Slot>();
-  readonly #followers = new Map<Follower, (call: Call<News>) => void>();
+  readonly #followers = new Map<Follower, (call: Call<ListEvent>) => void>();
 
   /** `onEmpty` is called when the last request has left the waiting list. */
   constructor(width: number, now: () => EpochMillis, hold: Hold, onEmpty: () => void) {
@@ -92,9 +92,9 @@ export class WaitingList<Follower extends Waiting, News> {
   }
 
   /** Waits for a call. `after` and `signal` must be the follower's own. */
-  wait(follower: Follower, after: After, signal: CancelSignal | undefined): Promise<Call<News>> {
+  wait(follower: Follower, after: After, signal: CancelSignal | undefined): Promise<Call<ListEvent>> {
     if (signal?.aborted) return Promise.resolve({ kind: "gone" });
-    const { promise, resolve } = Promise.withResolvers<Call<News>>();
+    const { promise, resolve } = Promise.withResolvers<Call<ListEvent>>();
     const giveUp = (): void => this.#call(follower, { kind: "gone" });
     let stopTimer = (): void => undefined;
     const check = (): void => {
@@ -122,15 +122,15 @@ export class WaitingList<Follower extends Waiting, News> {
   }
 
   /**
-   * Calls the present followers for which `newsFor` has news, some at a time. In between the isolate does its other
+   * Calls the present followers for which `eventFor` has news, some at a time. In between the isolate does its other
    * work, and a response that has expired is offered to no more of them. `after` is the leader's.
    */
-  async tell(newsFor: (follower: Follower) => News | undefined, after: After): Promise<void> {
+  async tell(eventFor: (follower: Follower) => ListEvent | undefined, after: After): Promise<void> {
     let called = 0;
     for (const follower of [...this.#followers.keys()]) {
-      const news = this.#followers.has(follower) ? newsFor(follower) : undefined;
-      if (news === undefined) continue;
-      this.#call(follower, { kind: "news", news });
+      const event = this.#followers.has(follower) ? eventFor(follower) : undefined;
+      if (event === undefined) continue;
+      this.#call(follower, { kind: "event", event });
       called += 1;
       if (called % CALLED_TOGETHER === 0) await new Promise<void>((go) => after(millis(1), go));
     }
@@ -149,7 +149,7 @@ export class WaitingList<Follower extends Waiting, News> {
     for (const slot of this.#slots) if (now >= slot.lapsesAt) this.#slots.delete(slot);
   }
 
-  #call(follower: Follower, call: Call<News>): void {
+  #call(follower: Follower, call: Call<ListEvent>): void {
     const resolve = this.#followers.get(follower);
     if (resolve === undefined) return;
     this.#followers.delete(follower);

@@ -109,7 +109,7 @@ export class EdgeCache {
     const { serving, region, key } = request;
     const { requiredPurges, route } = serving.admitted;
     const lease = this.leases.of(region);
-    const vector = lease.newsFor(route)?.purges.vector;
+    const vector = lease.stateFor(route)?.purges.vector;
     // mutant: edges-ignore-min-purge
     if (vector === undefined || !coversAll(vector, requiredPurges) || !lease.isAlive(copy)) return undefined;
     const now = this.#now();
@@ -130,7 +130,7 @@ export class EdgeCache {
     const answer = { ...content, kind: "answer", facts, requestAt: now, responseAt: now, timings: {} } as const;
     if (copy.segments === undefined || !("segmentsName" in content)) return answer;
     const head = { segments: copy.segments, details: { ttl: ttlOf(freshness, now) } };
-    const mayRelease = (): boolean => lease.newsFor(route) !== undefined && lease.isAlive(copy);
+    const mayRelease = (): boolean => lease.stateFor(route) !== undefined && lease.isAlive(copy);
     return { ...answer, facts: { ...facts, head }, mayRelease };
   }
 
@@ -226,8 +226,8 @@ export class EdgeCache {
     const { stamp, cleared } = grant;
     const copy = { ...held, seen: stamp.vector, changes: stamp.changes, cleared, checkedVersion: -1 };
     // Other isolates need the new record only if the old one is of no use.
-    const isNews = !wasAlive || !isAsCleared(held.cleared, cleared);
-    if (this.#remember(copy, request, askedAt) && isNews) this.#share(copy, request, ports);
+    const shouldShare = !wasAlive || !isAsCleared(held.cleared, cleared);
+    if (this.#remember(copy, request, askedAt) && shouldShare) this.#share(copy, request, ports);
   }
 
   /** Stores a copy that was requested at `askedAt` in memory. False if it may be from before a change. */

@@ -20,7 +20,7 @@ import type { Copy } from "./copy.ts";
 export const RECENT_LEASE_MILLIS = SHARD_LIMITS.sentValidMillis;
 
 /** What leases have brought. */
-export interface LeaseNews {
+export interface LeaseState {
   readonly purges: RecentPurges;
   readonly changes: RegionChanges;
   /** Another one for each other state of the two. */
@@ -28,7 +28,7 @@ export interface LeaseNews {
 }
 
 /** A long lease as the isolate that has requested it passes it on. `requestedAt` is by that isolate's clock. */
-export interface SharedLease extends Pick<LeaseNews, "purges" | "changes"> {
+export interface SharedLease extends Pick<LeaseState, "purges" | "changes"> {
   readonly requestedAt: EpochMillis;
   readonly length: Millis;
 }
@@ -42,7 +42,7 @@ type Leasing = Pick<Route, "edgeLeaseSeconds" | "whenCutOff">;
 
 export class EdgeLease {
   readonly #now: () => EpochMillis;
-  #news: LeaseNews | undefined;
+  #state: LeaseState | undefined;
   /** A provisional lease is only for routes that serve while cut off. */
   #short: { full?: Lease; provisional?: Lease } = {};
   /** When the latest request was sent that may bring a lease soon. */
@@ -59,13 +59,13 @@ export class EdgeLease {
   }
 
   /** What a route's copies are checked against, while a lease is valid for them. */
-  newsFor(route: Leasing): LeaseNews | undefined {
+  stateFor(route: Leasing): LeaseState | undefined {
     // mutant: long-lease-for-ever
-    if (this.#isValid(this.#longFor(route))) return this.#news;
+    if (this.#isValid(this.#longFor(route))) return this.#state;
     const { whenCutOff } = route;
     const { full, provisional } = this.#short;
     // mutant: edge-lease-for-ever
-    return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#news : undefined;
+    return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#state : undefined;
   }
 
   /** Whether a hit should renew the lease: no recent long one is left, and none was requested in half of a short one. */
@@ -80,7 +80,7 @@ export class EdgeLease {
    */
   wantsShared(route: Leasing): boolean {
     if (longLeaseOf(route) === undefined) return false;
-    if (this.newsFor(route) === undefined) return true;
+    if (this.stateFor(route) === undefined) return true;
     return this.#isOld && Math.abs(this.#now() - this.#readAt) >= RECENT_LEASE_MILLIS;
   }
 
@@ -92,11 +92,11 @@ export class EdgeLease {
   /** What a request that is sent now says about this edge. */
   request(): LeaseAsked {
     this.#requestedAt = this.#now();
-    return { known: this.#news && stampOf(this.#news) };
+    return { known: this.#state && stampOf(this.#state) };
   }
 
   /** Takes over the lease in the response to a request that was sent at `requestedAt`, unless it is of no use. */
-  take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseNews | undefined {
+  take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseState | undefined {
     // What this edge knew when it sent the request may have been replaced since.
     if (!this.#learn(grant)) return undefined;
     // mutant: edge-lease-from-the-answer, with addMillis(this.#now(), grant.validFor)
@@ -107,7 +107,7 @@ export class EdgeLease {
     const { longFor } = grant;
     if (longFor !== undefined)
       this.#takeLong({ requestedAt, from: requestedAt, until: addMillis(requestedAt, longFor) });
-    return this.#news;
+    return this.#state;
   }
 
   /** Takes over another isolate's long lease, unless it has expired. */
@@ -119,7 +119,7 @@ export class EdgeLease {
     const lease = { requestedAt, from, until: addMillis(from, shared.length) };
     if (!this.#isValid(lease)) return;
     const { purges, changes } = shared;
-    // mutant: shared-lease-without-its-news, with if (this.#news === undefined) $
+    // mutant: shared-lease-without-its-purges, with if (this.#state === undefined) $
     this.#learn({ requires: stampOf(shared), purges, changes });
     this.#takeLong(lease);
   }
@@ -132,8 +132,8 @@ export class EdgeLease {
 
   /** Whether no purge or change that is known here may have invalidated a copy. */
   isAlive(copy: Copy): boolean {
-    if (this.#news === undefined) return false;
-    const { purges, changes, version } = this.#news;
+    if (this.#state === undefined) return false;
+    const { purges, changes, version } = this.#state;
     if (copy.checkedVersion === version) return true;
     // mutant: edges-ignore-purges
     if (mayBePurged(purges, copy.seen, copy.scopes)) return false;
@@ -145,7 +145,7 @@ export class EdgeLease {
 
   /** Whether a known purge or change may have invalidated a copy. Before the first lease, none is known. */
   isInvalidated(copy: Copy): boolean {
-    return this.#news !== undefined && !this.isAlive(copy);
+    return this.#state !== undefined && !this.isAlive(copy);
   }
 
   #isValid(lease: Lease | undefined): lease is Lease {
@@ -154,7 +154,7 @@ export class EdgeLease {
 
   /** Adds what a lease must be used with. False if some of it is neither known nor given. */
   #learn(given: Pick<LeaseGrant, "requires" | "purges" | "changes">): boolean {
-    const before = this.#news;
+    const before = this.#state;
     const { vector, changes: count } = given.requires;
     const purges = before && coversAll(before.purges.vector, vector) ? before.purges : given.purges;
     const changes = before && includesChanges(before.changes, count) ? before.changes : given.changes;
@@ -163,9 +163,9 @@ export class EdgeLease {
     // The earlier lease holds only with all that it brought.
     const mayKeep =
       before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
-    // mutant: earlier-lease-without-its-news
+    // mutant: earlier-lease-without-its-purges
     if (!mayKeep) [this.#short, this.#long] = [{}, undefined];
-    this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
+    this.#state = { purges, changes, version: (before?.version ?? 0) + 1 };
     return true;
   }
 
@@ -189,7 +189,7 @@ export class EdgeLease {
   }
 }
 
-const stampOf = ({ purges, changes }: Pick<LeaseNews, "purges" | "changes">): CopyStamp => ({
+const stampOf = ({ purges, changes }: Pick<LeaseState, "purges" | "changes">): CopyStamp => ({
   vector: purges.vector,
   changes: { hub: changes.hub, count: changes.count },
 });

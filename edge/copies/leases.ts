@@ -56,10 +56,10 @@ export class Leases {
 
   /** Takes over the lease in the response to a request that was sent at `requestedAt`, and shares it if it is long. */
   take(leaseKey: LeaseKey, grant: LeaseGrant, requestedAt: EpochMillis, { store, waitUntil }: CopyPorts): void {
-    const news = this.of(leaseKey.region).take(grant, requestedAt);
+    const state = this.of(leaseKey.region).take(grant, requestedAt);
     const length = grant.longFor;
-    if (news === undefined || length === undefined || store === undefined) return;
-    const { purges, changes, version } = news;
+    if (state === undefined || length === undefined || store === undefined) return;
+    const { purges, changes, version } = state;
     if (!this.#isWorthWriting(leaseKey, { at: requestedAt, version })) return;
     this.#wrote(leaseKey, { at: requestedAt, version });
     waitUntil(store.put(nameOf(leaseKey), recordOf({ requestedAt, length, purges, changes }), length));

@@ -160,20 +160,21 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
  * update or are removed: the old ones would falsify the response's age.
  */
 export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update: { readonly fields: Fields }): Fields {
-  const news = withoutInternal(withoutHopByHop(update.fields));
+  const incoming = withoutInternal(withoutHopByHop(update.fields));
   const replaced = new Set(["age", "date", DROPPED_AT_FIELD]);
-  for (const at of update.fields.all(DROPPED_AT_FIELD)) news.set(DROPPED_AT_FIELD, at);
-  const stays = (name: string): boolean => name === "etag" || isOfBytes(stored.fields, name) || isOfBytes(news, name);
+  for (const at of update.fields.all(DROPPED_AT_FIELD)) incoming.set(DROPPED_AT_FIELD, at);
+  const stays = (name: string): boolean =>
+    name === "etag" || isOfBytes(stored.fields, name) || isOfBytes(incoming, name);
   if (update.fields.has(HOOK_FIELDS.original)) {
     // The hook has run again. If it no longer adds a lifetime, because the page is now private, the old one must go.
     for (const name of stored.fields.get(HOOK_FIELDS.added)?.split(" ") ?? [])
       if (!stays(name) && name !== "vary") replaced.add(name);
-    for (const name of Object.values(HOOK_FIELDS)) news.set(name, update.fields.get(name) ?? "");
+    for (const name of Object.values(HOOK_FIELDS)) incoming.set(name, update.fields.get(name) ?? "");
   }
-  for (const [name] of news) if (!stays(name)) replaced.add(name);
+  for (const [name] of incoming) if (!stays(name)) replaced.add(name);
   const merged = new Fields();
   for (const [name, value] of stored.fields) if (!replaced.has(name)) merged.append(name, value);
-  for (const [name, value] of news) if (replaced.has(name)) merged.append(name, value);
+  for (const [name, value] of incoming) if (replaced.has(name)) merged.append(name, value);
   return merged;
 }
 

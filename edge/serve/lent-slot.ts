@@ -26,7 +26,7 @@ export async function underLentSlot(
 ): Promise<ClientAnswer | undefined> {
   if (slot !== undefined) {
     const to = { region, shard: slot.shard };
-    ports.waitUntil(hold(asking, (news) => ports.reportSlot(to, { v: 1, id: slot.id, ...news }), ports));
+    ports.waitUntil(hold(asking, (update) => ports.reportSlot(to, { v: 1, id: slot.id, ...update }), ports));
   }
   if (!hasStale) return asking;
   const answer = await waitFor(asking, millis(STALE_AFTER_MILLIS), ports.after);
@@ -37,7 +37,7 @@ export async function underLentSlot(
 
 async function hold(
   asking: Promise<ClientAnswer>,
-  report: (news: Pick<SlotReport, "state" | "header">) => Promise<void>,
+  report: (update: Pick<SlotReport, "state" | "header">) => Promise<void>,
   { after, waitUntil }: SlotPorts,
 ): Promise<void> {
   const renewingUntil = async <Result>(end: Promise<Result>): Promise<Result> => {

@@ -200,10 +200,10 @@ export class ReuseCheck {
       answer.status !== 304 || (result.kind === "kept" && isProvenByConfirmation(result.entry.response.fields));
     if (!isNew) return epochMillis(0);
     const wasLeasedFor = answer.facts?.validFor ?? LIMITS.leaseMillis;
-    // mutant: news-of-a-hub-that-is-cut-off, with now() - purgeState.newsAge
-    const newsAt = Math.min(now() - purgeState.newsAge, answer.requestAt + LIMITS.hearingMillis);
-    const byNews = answer.facts === undefined ? newsAt + LIMITS.leaseMillis : 0;
-    return epochMillis(Math.max(byNews, answer.requestAt + wasLeasedFor));
+    // mutant: sync-with-a-hub-that-is-cut-off, with now() - purgeState.syncAge
+    const syncedAt = Math.min(now() - purgeState.syncAge, answer.requestAt + LIMITS.hearingMillis);
+    const bySync = answer.facts === undefined ? syncedAt + LIMITS.leaseMillis : 0;
+    return epochMillis(Math.max(bySync, answer.requestAt + wasLeasedFor));
   }
 
   /** How long the receiver may use a response, counted from its request: until the lease ends, or else `until`. */

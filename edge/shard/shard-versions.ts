@@ -136,7 +136,7 @@ export class ShardVersions<Parts> {
   }
 
   /** The version that the edge should use, if it is another one than that of its request. */
-  newsFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
+  otherVersionFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
     if (handledUnder === undefined) return undefined;
     const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
     return version === handledUnder.version ? undefined : version;
@@ -193,7 +193,7 @@ export class ShardVersions<Parts> {
     const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
     if (version === handledUnder.version) return { v: 1, version };
     const whole = await this.#version(version);
-    return whole === undefined && this.#context.purgeState.newsAge > LIMITS.leaseMillis
+    return whole === undefined && this.#context.purgeState.syncAge > LIMITS.leaseMillis
       ? undefined
       : { v: 1, version, content: whole?.content };
   }

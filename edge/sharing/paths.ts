@@ -54,11 +54,11 @@ export function learnOfPath(
   switch (observation.kind) {
     case "private": {
       const { response, visitor, isHtml } = observation;
-      const isNews =
+      const isNewEvidence =
         markersFor(before.markers, visitor).length === 0 &&
         ["success", "held"].includes(response.weight) &&
         !response.unless;
-      if (!isNews || (path !== undefined && path.kind !== "private")) return known;
+      if (!isNewEvidence || (path !== undefined && path.kind !== "private")) return known;
       return { kind: "private", reason: response.reason, urls: (path?.urls ?? 0) + 1, isHtml, at: now };
     }
     case "passed":

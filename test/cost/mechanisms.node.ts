@@ -213,7 +213,7 @@ export const MECHANISMS: readonly Mechanism[] = [
   },
   {
     name: "news of long polls",
-    mutant: "no-news-of-long-polls",
+    mutant: "long-polls-unreported",
     situation: "the rounds of that long poll belong to different shards",
     counts: "the number of rounds in which a client waits twice",
     atMost: 1,

@@ -168,15 +168,15 @@ const EDITS: readonly Edit[] = [
 
 test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
   const before = reloads().length;
-  const news = (): string => reloads().slice(before).join("\n");
+  const newLines = (): string => reloads().slice(before).join("\n");
   await up.until(() => heldOrders.length > 0);
   expected.push(answer);
   save();
-  await up.until(() => news() !== "");
+  await up.until(() => newLines() !== "");
   heldOrders.shift()?.();
-  await up.until(() => /^(?:applied|refused) /m.test(news()));
+  await up.until(() => /^(?:applied|refused) /m.test(newLines()));
   reported++;
-  expect(news()).toMatch(said);
+  expect(newLines()).toMatch(said);
   expect(await Promise.all([ask("/cart"), ask("/cart", "GET", "US"), ask("/tea")])).toEqual([answer, answer, answer]);
   await check?.();
 });

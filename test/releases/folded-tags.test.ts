@@ -19,6 +19,8 @@ const code = gunzipSync(readFileSync(new URL("./ledger/0.17.0.js.gz", import.met
 const earlier: { Ledger: typeof Ledger; PurgeSet: typeof PurgeSet } = await import(
   `data:text/javascript;base64,${code}`
 );
+// That release has another name for this method.
+earlier.PurgeSet.prototype.deltaSince = Reflect.get(earlier.PurgeSet.prototype, "newsSince");
 
 const PURGE = { kind: "purge", severity: "hard", by: "test", requestDigest: "" } as const;
 const at = epochMillis(0);
@@ -42,7 +44,7 @@ function folded(hub: string, scopes: readonly Scope[]): PurgeSet {
 }
 
 function told(receiver: PurgeSet, ...senders: PurgeSet[]): PurgeSet {
-  for (const sender of senders) receiver.merge(JSON.parse(JSON.stringify(sender.newsSince({}))), at);
+  for (const sender of senders) receiver.merge(JSON.parse(JSON.stringify(sender.deltaSince({}))), at);
   return receiver;
 }
 

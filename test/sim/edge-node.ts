@@ -27,7 +27,7 @@ import type { ProbeOptions } from "../../edge/upstream/only-once.ts";
 import { askNearest } from "../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
-import type { AnswerChecks, Journey, VersionNews } from "./checks/answers.ts";
+import type { AnswerChecks, Journey, VersionArrival } from "./checks/answers.ts";
 import type { ChangeChecks, Written } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
 import type { LoadChecks } from "./checks/load.ts";
@@ -101,7 +101,7 @@ interface Isolate {
   isTold: boolean;
   /** The requests that have arrived at it. */
   requests: number;
-  readonly news: VersionNews;
+  readonly versionArrival: VersionArrival;
   readonly deployment: Deployment;
   /** The private responses that it has passed on from living shards, by object and kind of visitor. */
   readonly privatePages: Set<string>;
@@ -110,7 +110,7 @@ interface Isolate {
 /** What the isolates of one deployment know of versions together. Each deployment begins without a record. */
 interface Deployment {
   readonly compiled: Config;
-  readonly news: VersionNews;
+  readonly versionArrival: VersionArrival;
   readonly store: UnreliableStore | undefined;
 }
 
@@ -204,7 +204,7 @@ export class EdgeNode {
       compiled,
       isTold: true,
       requests: 1,
-      news: { closedAt: Number.POSITIVE_INFINITY },
+      versionArrival: { closedAt: Number.POSITIVE_INFINITY },
       deployment: this.#deploymentOf(compiled),
       privatePages: new Set<string>(),
     };
@@ -221,13 +221,13 @@ export class EdgeNode {
       new UnreliableStore(plan, chances.of(`version store ${this.site.region}`), scheduler, (_, { head }) =>
         findings.trace(() => `${this.#life.name} records ${head}`),
       );
-    this.#deployment = { compiled, news: { closedAt: Number.POSITIVE_INFINITY }, store };
+    this.#deployment = { compiled, versionArrival: { closedAt: Number.POSITIVE_INFINITY }, store };
     return this.#deployment;
   }
 
   #ports(isolate: Isolate, own: Partial<EdgePorts>, journey?: Journey): EdgePorts {
     const { shard } = this.#around;
-    const { store, news } = isolate.deployment;
+    const { store, versionArrival } = isolate.deployment;
     return edgePorts(isolate.compiled, this.prefers, {
       after: this.#clock.after,
       store: () => this.#store,
@@ -267,7 +267,8 @@ export class EdgeNode {
         const { config } = readVersion(isolate.compiled, id, content);
         const closes = config.routes.some(({ name }) => name.startsWith(CLOSED_ROUTE));
         const { now } = this.site.around.scheduler;
-        if (closes) for (const one of [isolate.news, news]) one.closedAt = Math.min(one.closedAt, now);
+        if (closes)
+          for (const one of [isolate.versionArrival, versionArrival]) one.closedAt = Math.min(one.closedAt, now);
         return config;
       },
       ...own,
@@ -372,7 +373,7 @@ export class EdgeNode {
     return fields;
   }
 
-  #journeyOf({ news, deployment, privatePages }: Isolate, { id, askedAt }: Client, wish: Wish): Journey {
+  #journeyOf({ versionArrival, deployment, privatePages }: Isolate, { id, askedAt }: Client, wish: Wish): Journey {
     const { object, visitor = "analytics", minPurge } = wish;
     return {
       id,
@@ -380,8 +381,8 @@ export class EdgeNode {
       visitor,
       askedAt,
       demandsPurge: minPurge !== undefined,
-      isolate: news,
-      dataCentre: deployment.news,
+      isolate: versionArrival,
+      dataCentre: deployment.versionArrival,
       wasPrivate: privatePages.has(`${object} ${visitor}`),
     };
   }

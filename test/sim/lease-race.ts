@@ -232,8 +232,8 @@ class LeaseRace implements Case {
   /** The hub responds at once, with what it knows then. The response may be delayed. */
   async #sync(vector: Parameters<HubCore["sync"]>[0]["vector"], want: Parameters<HubCore["sync"]>[0]["want"]) {
     const message = { v: 1, shard: 0, isolate: "a", vector, ...(want === undefined ? {} : { want }) } as const;
-    const news = this.#hubOf(NEAR).sync(message);
-    const answer = news.then(async (told) => {
+    const synced = this.#hubOf(NEAR).sync(message);
+    const answer = synced.then(async (told) => {
       await this.#takesTime("lease");
       return told;
     });
@@ -284,9 +284,9 @@ class LeaseRace implements Case {
         await: async (to, request) => reach(to).await(request),
       },
       shards: {
-        apply: async (_index, news) => {
+        apply: async (_index, request) => {
           if (this.#isDeaf || region !== NEAR) throw new Error("the line is dead");
-          this.#purges.merge(news, this.#now());
+          this.#purges.merge(request, this.#now());
           return { v: 1, isolate: "a", vector: this.#purges.vector };
         },
         dryRun: async () => ({ v: 1, entries: 0, bytes: bytes(0) }),

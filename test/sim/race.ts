@@ -142,10 +142,10 @@ class Race implements Case {
     // Each purge comes from a different hub with its own log, so none waits for another.
     const log = new PurgeSet(canonicalUrls(CONFIG.routes));
     log.apply({ ...event, dot, at: NOW });
-    const news = log.newsSince({});
+    const delta = log.deltaSince({});
     for (const { name, purgeState } of [this.#shard, this.#shield]) {
       // A merge takes maxima, so the order in which two purges arrive does not matter.
-      this.pending.add(name, () => void purgeState.apply(news), "news");
+      this.pending.add(name, () => void purgeState.apply(delta), "news");
     }
   }
 
@@ -241,10 +241,10 @@ class Race implements Case {
     });
   }
 
-  tellShield(news: Parameters<PurgeState["apply"]>[0]): Promise<"applied"> {
+  tellShield(delta: Parameters<PurgeState["apply"]>[0]): Promise<"applied"> {
     return new Promise((resolve) => {
       this.pending.add("shield", () => {
-        this.#shield.purgeState.apply(news);
+        this.#shield.purgeState.apply(delta);
         this.pending.add("shard", () => resolve("applied"));
       });
     });
@@ -307,7 +307,7 @@ class Tier {
     this.#world = world;
     const purges = new PurgeSet(canonicalUrls(CONFIG.routes));
     // The region's hub knows the purges that have reached the region, and grants leases.
-    const ask = async () => ({ ...purges.newsSince(purges.vector), drained: [], leaseMillis: millis(2_000) });
+    const ask = async () => ({ ...purges.deltaSince(purges.vector), drained: [], leaseMillis: millis(2_000) });
     const now = () => world.now;
     this.purgeState = new PurgeState(ask, now, new IsolatePurgeState(purges));
     const asker = new ShieldAsker({
@@ -315,10 +315,10 @@ class Tier {
       region,
       shard: 0,
       now,
-      newsSince: (vector) => this.purgeState.purges.newsSince(vector),
+      deltaSince: (vector) => this.purgeState.purges.deltaSince(vector),
       isAlive: async () => true,
       request: (_to, request) => world.askShield(request),
-      apply: (_to, news) => world.tellShield(news),
+      apply: (_to, delta) => world.tellShield(delta),
       origin: (request) => world.askOrigin(this.name, request),
     });
     this.core = new ShardCore({

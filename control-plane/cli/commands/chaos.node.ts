@@ -168,9 +168,9 @@ function watching(clients: SteadyClients, faults: readonly LocalFault[], termina
   let fault: LocalFault | undefined;
   let seen = 0;
   const timer = setInterval(() => {
-    const news = clients.samples.slice(seen);
-    seen += news.length;
-    terminal.err(secondText(clients.elapsed, (fault?.name ?? "").padEnd(width), news));
+    const newSamples = clients.samples.slice(seen);
+    seen += newSamples.length;
+    terminal.err(secondText(clients.elapsed, (fault?.name ?? "").padEnd(width), newSamples));
   }, 1_000);
   if (!terminal.watched) clearInterval(timer);
   return {

@@ -28,8 +28,8 @@ import { Heartbeat } from "./heartbeat.ts";
 import { Joining } from "./joining.ts";
 import { LeaseClaims, type OwnLongLeases } from "./lease-claims.ts";
 import { LeasePermission } from "./lease-permission.ts";
+import { deltaFor, type ExchangeScope, holdingsFor, isOldCopy, rememberedPeers, vectorToSend } from "./peer-delta.ts";
 import { isOpen, newLink, noteAnswer, noteFailure, type PeerLink, pauseLeft } from "./peer-link.ts";
-import { type ExchangeScope, holdingsFor, isOldCopy, newsFor, rememberedPeers, vectorToSend } from "./peer-news.ts";
 import { Quorum } from "./quorum.ts";
 
 /** Messages of one exchange, each way; the next repair sends the rest. */
@@ -139,7 +139,7 @@ export class Peers {
         if (this.#ledger.hub !== hub) break;
         if (
           !response.more &&
-          coversAll(link.sent, scope === "news" ? vectorToSend(this.#ledger, this.others, "news") : atStart)
+          coversAll(link.sent, scope === "recent" ? vectorToSend(this.#ledger, this.others, "recent") : atStart)
         )
           break;
       }
@@ -169,7 +169,7 @@ export class Peers {
     const { hub, vector, settled } = this.#ledger;
     // The sender gets other hubs' new events from them, so the response has only those that it must have missed.
     const upTo = request.news === true ? settled : vector;
-    const { base, ...batch } = newsFor(this.#ledger, this.#ports.log, upTo, request.vector);
+    const { base, ...batch } = deltaFor(this.#ledger, this.#ports.log, upTo, request.vector);
     const state = { base, ...this.#holdings() };
     const more = request.news === true ? {} : state;
     const setup = { region: this.#region, regions: this.#regions, ...this.joining.report() };
@@ -231,9 +231,9 @@ export class Peers {
   /** Sends the first new event at once and batches those that follow within a short interval. */
   #pushTo(region: RegionId): void {
     const link = this.#link(region);
-    if (!isOpen(link) || coversAll(link.sent, vectorToSend(this.#ledger, this.others, "news"))) return;
+    if (!isOpen(link) || coversAll(link.sent, vectorToSend(this.#ledger, this.others, "recent"))) return;
     const rest = pauseLeft(link, this.#ports.now());
-    if (rest === 0) return void this.exchangeWith(region, "news");
+    if (rest === 0) return void this.exchangeWith(region, "recent");
     link.isPausing = true;
     void this.#ports.timer(rest).done.then(() => {
       link.isPausing = false;
@@ -268,12 +268,12 @@ export class Peers {
   #request(link: PeerLink, scope: ExchangeScope): ExchangeRequest {
     const { vector, hub } = this.#ledger;
     const upTo = vectorToSend(this.#ledger, this.others, scope);
-    const { more: _more, ...news } = newsFor(this.#ledger, this.#ports.log, upTo, link.sent);
-    link.sent = withEvents(join(link.sent, news.base?.vector ?? EMPTY_VECTOR), news.events);
-    if (scope === "news") link.pushedAt = this.#ports.now();
+    const { more: _more, ...delta } = deltaFor(this.#ledger, this.#ports.log, upTo, link.sent);
+    link.sent = withEvents(join(link.sent, delta.base?.vector ?? EMPTY_VECTOR), delta.events);
+    if (scope === "recent") link.pushedAt = this.#ports.now();
     const setup = { region: this.#region, regions: this.#regions };
-    const message = { v: 1, from: hub, ...setup, vector, ...news, claims: this.claims.report() } as const;
-    if (scope === "news" && areFew(this.others.length)) return { ...message, news: true };
+    const message = { v: 1, from: hub, ...setup, vector, ...delta, claims: this.claims.report() } as const;
+    if (scope === "recent" && areFew(this.others.length)) return { ...message, news: true };
     return { ...message, ...this.#holdings() };
   }
 

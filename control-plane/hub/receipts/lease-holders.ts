@@ -300,16 +300,16 @@ export class LeaseHolders {
   async #sendOnce(holder: Holder): Promise<boolean> {
     const before = holder.known;
     const drains = this.#drainsVersion;
-    const news = this.#context.purges().newsSince(before);
-    const counted = this.entryCounts.counted(before, news.vector);
+    const delta = this.#context.purges().deltaSince(before);
+    const counted = this.entryCounts.counted(before, delta.vector);
     try {
       const count = counted === undefined ? {} : ({ count: true } as const);
       const { shard } = holder;
-      const answer = await this.#context.shards.apply(shard, { ...news, ...this.#context.regionState(), ...count });
+      const answer = await this.#context.shards.apply(shard, { ...delta, ...this.#context.regionState(), ...count });
       if (counted !== undefined) this.entryCounts.note(counted, answer.counts ?? {}, answer.spared);
       const answered = this.#holders.get(answer.isolate);
       if (answered !== undefined) this.#acknowledged(answered, answer);
-      if (holder.isIdle) this.#acknowledged(holder, { ...answer, vector: join(news.vector, answer.vector) });
+      if (holder.isIdle) this.#acknowledged(holder, { ...answer, vector: join(delta.vector, answer.vector) });
       for (const told of [answered, holder]) if (told !== undefined) told.drains = drains;
       this.#context.acknowledged();
       return !coversAll(before, holder.known);

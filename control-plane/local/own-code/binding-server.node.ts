@@ -49,7 +49,7 @@ export class BindingServer extends Runtime<BindingServerOptions> {
 
   protected heard(line: RuntimeLine): void {
     const text = screenText(line);
-    if (text !== undefined && this.#said.isNews(text, performance.now()))
+    if (text !== undefined && this.#said.shouldPrint(text, performance.now()))
       this.options.onError(`${this.name}: ${text} (more in ${this.options.logFile})`);
   }
 }

@@ -67,7 +67,7 @@ export class OwnLines {
     const subject = isCaught ? `your ${logged.handler} failed` : "error in your code";
     const where = own.length === 0 ? "" : ` (at ${own.join(", called from ")})`;
     const text = `${subject}: ${error.replaceAll(/\s+/g, " ").slice(0, EXCEPTION_CHARACTERS)}${where}`;
-    if (this.#said.isNews(text, performance.now())) this.#notify(text);
+    if (this.#said.shouldPrint(text, performance.now())) this.#notify(text);
     return true;
   }
 

@@ -28,7 +28,7 @@ export type Supervision =
 export type Occurrence = "start-wanted" | "stop-wanted" | "started" | "lost" | "due";
 
 /** A supervisor's report about its child. */
-export type SupervisionNews =
+export type SupervisionEvent =
   /** The child exited by itself; `why` is the cause, as far as known. */
   | { readonly kind: "lost"; readonly why: string; readonly pause: Millis }
   | { readonly kind: "restarted" }

@@ -3,7 +3,7 @@
 
 import { performance } from "node:perf_hooks";
 import { millis } from "../../../config/runtime/units.ts";
-import { type Occurrence, STOPPED, type Supervision, type SupervisionNews, supervise } from "./restart-policy.ts";
+import { type Occurrence, STOPPED, type Supervision, type SupervisionEvent, supervise } from "./restart-policy.ts";
 
 /** A supervised process's operations. `start` and `stop` wait for each other, and `stop` may be called at any time. */
 export interface Child {
@@ -17,11 +17,11 @@ export interface Child {
 /** A supervised process. */
 export class Supervised {
   readonly #child: Child;
-  readonly #hear: (news: SupervisionNews) => void;
+  readonly #hear: (event: SupervisionEvent) => void;
   #state: Supervision = STOPPED;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(child: Child, hear: (news: SupervisionNews) => void) {
+  constructor(child: Child, hear: (event: SupervisionEvent) => void) {
     this.#child = child;
     this.#hear = hear;
   }

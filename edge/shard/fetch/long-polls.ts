@@ -10,9 +10,9 @@ import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
 /** Slow searches look like long polls, and there may be many. */
-const LONG_POLL_NEWS_RATE = { burst: 10, perSecond: 1 } as const;
+const LONG_POLL_REPORT_RATE = { burst: 10, perSecond: 1 } as const;
 
-export class LongPollNews {
+export class LongPollReports {
   readonly #others: OtherShards;
   readonly #now: () => EpochMillis;
   #budget: Bucket | undefined;
@@ -26,9 +26,9 @@ export class LongPollNews {
   send({ whole, url }: ShardRequest, outline: ResponseOutline): void {
     const { ring, tell } = this.#others;
     if (whole.context.tier !== "shard" || !url.includes("?")) return;
-    const { kind, bucket } = takeFrom(this.#budget, LONG_POLL_NEWS_RATE, this.#now());
+    const { kind, bucket } = takeFrom(this.#budget, LONG_POLL_REPORT_RATE, this.#now());
     this.#budget = bucket;
-    // mutant: no-news-of-long-polls
+    // mutant: long-polls-unreported
     if (kind === "refused") return;
     const report = { request: whole, kind: "long-poll", outline: withoutContent(outline) } as const;
     for (const shard of ring.otherShards) tell(shard, report);

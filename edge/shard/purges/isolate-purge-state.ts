@@ -12,7 +12,7 @@ import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { type RecentPurges, RecentPurgesWriter } from "../../../control-plane/purge/recent-purges.ts";
 import { coversAll, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
-import type { PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
+import type { PurgeDelta, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { canonicalUrls } from "../../request/cache-key.ts";
 import { timeLeft } from "../../tier/lease.ts";
@@ -57,7 +57,7 @@ export class IsolatePurgeState {
   /** Purges that this isolate has heard of but its hub could not supply, and since when. */
   #gap: { readonly heard: Vector; readonly since: EpochMillis } | undefined;
   /** When the latest successful request to the hub was sent: every purge that the hub knew then is known here. */
-  newsAt: EpochMillis | undefined;
+  syncedAt: EpochMillis | undefined;
 
   /** `recentScopes`: fewer than usual in tests. */
   constructor(purges: PurgeSet, recentScopes?: number) {
@@ -81,7 +81,7 @@ export class IsolatePurgeState {
 
   /** Both leases begin with the latest request that the hub has answered. */
   #left(until: EpochMillis | undefined, now: EpochMillis): Millis {
-    return timeLeft(until === undefined ? undefined : { from: this.newsAt ?? epochMillis(0), until }, now);
+    return timeLeft(until === undefined ? undefined : { from: this.syncedAt ?? epochMillis(0), until }, now);
   }
 
   /**
@@ -104,9 +104,9 @@ export class IsolatePurgeState {
   }
 
   /** Applies purges. `gap`: purges before them are missing. */
-  merge(news: PurgeNews, now: EpochMillis): { readonly gap: boolean } {
+  merge(delta: PurgeDelta, now: EpochMillis): { readonly gap: boolean } {
     const { version } = this.purges;
-    const merged = this.purges.merge(news, now);
+    const merged = this.purges.merge(delta, now);
     // mutant: acknowledged-before-the-edges
     if (this.purges.version !== version) this.#olderUntil = this.#sentUntil;
     return merged;
@@ -170,7 +170,7 @@ export class IsolatePurgeState {
 
   /** Records that the isolate has all purges that the hub knew at `requestedAt`. */
   heard(requestedAt: EpochMillis, now: EpochMillis): void {
-    this.newsAt = latest(this.newsAt, requestedAt, now);
+    this.syncedAt = latest(this.syncedAt, requestedAt, now);
   }
 
   /**

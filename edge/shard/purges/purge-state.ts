@@ -124,9 +124,9 @@ export class PurgeState {
   }
 
   /** How long ago the hub last answered. */
-  get newsAge(): Millis {
-    const { newsAt } = this.isolate;
-    return millis(newsAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - newsAt);
+  get syncAge(): Millis {
+    const { syncedAt } = this.isolate;
+    return millis(syncedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - syncedAt);
   }
 
   /** The shard confirms a change whose URLs the hub has listed as unshielded. */
@@ -139,9 +139,9 @@ export class PurgeState {
    * The hub sends its list only to isolates that have synced within a lease. So without a later sync, any URL may be on it.
    */
   isUnshielded(url: string): boolean {
-    const { newsAt, unshielded } = this.isolate;
+    const { syncedAt, unshielded } = this.isolate;
     // mutant: unshielded-without-a-hub, with true
-    const isCurrent = newsAt !== undefined && this.#changedAt - newsAt <= LIMITS.leaseMillis;
+    const isCurrent = syncedAt !== undefined && this.#changedAt - syncedAt <= LIMITS.leaseMillis;
     return !isCurrent || (unshielded.length > 0 && unshielded.includes(scopeHash("url", url)));
   }
 
@@ -189,14 +189,14 @@ export class PurgeState {
    * Applies purges that a hub pushed or a caller sent. They do not prolong the lease. `gap`: purges before them are
    * missing.
    */
-  apply(news: ApplyRequest): "whole" | "gap" {
+  apply(delta: ApplyRequest): "whole" | "gap" {
     // A hub that lacks events which this shard knows may also name an outdated version of the configuration.
-    const isCurrent = coversAll(news.vector, this.vector);
-    const { gap } = this.isolate.merge(news, this.#now());
-    if (news.changes !== undefined) this.isolate.mergeChanges(news.changes);
-    if (news.unshielded !== undefined) this.isolate.mergeUnshielded(news.unshielded);
-    if (news.drained !== undefined) this.isolate.drained = news.drained;
-    if (news.versions !== undefined && isCurrent) this.isolate.useVersions(news.versions);
+    const isCurrent = coversAll(delta.vector, this.vector);
+    const { gap } = this.isolate.merge(delta, this.#now());
+    if (delta.changes !== undefined) this.isolate.mergeChanges(delta.changes);
+    if (delta.unshielded !== undefined) this.isolate.mergeUnshielded(delta.unshielded);
+    if (delta.drained !== undefined) this.isolate.drained = delta.drained;
+    if (delta.versions !== undefined && isCurrent) this.isolate.useVersions(delta.versions);
     return gap ? "gap" : "whole";
   }
 
@@ -251,20 +251,21 @@ export class PurgeState {
     const { heard } = this.purges;
     let lease: Millis | undefined;
     try {
-      let news = await this.#ask(this.vector, want, when);
+      let response = await this.#ask(this.vector, want, when);
       // The hub leaves out what another shard of this isolate is still receiving (control-plane/hub/large-answers.ts).
       for (let waited = 0; waited < SHARD_LIMITS.syncTimeoutMillis; waited += PURGE_LIMITS.gapPauseMillis) {
-        if (coversAll(this.vector, news.since ?? EMPTY_VECTOR)) break;
+        if (coversAll(this.vector, response.since ?? EMPTY_VECTOR)) break;
         requestedAt = this.#now();
-        news = await this.#ask(this.vector, want, when);
+        response = await this.#ask(this.vector, want, when);
       }
-      this.isolate.describe(news, requestedAt, this.#now());
+      this.isolate.describe(response, requestedAt, this.#now());
       // An answer that skips purges which this shard lacks is applied, but grants no lease.
-      if (this.apply(news) === "whole") {
+      if (this.apply(response) === "whole") {
         this.isolate.heard(requestedAt, this.#now());
-        if (news.pending !== undefined) return this.#takePending(news.pending, requestedAt);
-        lease = news.leaseMillis;
-        if (lease && news.longLeaseMillis) this.isolate.permitted(news.longLeaseMillis, addMillis(requestedAt, lease));
+        if (response.pending !== undefined) return this.#takePending(response.pending, requestedAt);
+        lease = response.leaseMillis;
+        if (lease && response.longLeaseMillis)
+          this.isolate.permitted(response.longLeaseMillis, addMillis(requestedAt, lease));
         if (lease !== undefined && this.isolate.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
       }
     } catch (cause) {

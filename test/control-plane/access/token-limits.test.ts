@@ -9,7 +9,7 @@ import { parsePrefixScope, parseUrlScope } from "../../../control-plane/purge/sc
 import { Deployment, TOKENS } from "../api/deployment.ts";
 
 const record = (limits: Partial<TokenRecord>): TokenRecord => ({ name: "t", sha256: "", scopes: ["purge"], ...limits });
-const news = record({ prefixes: ["https://a.example/news"] });
+const newsOnly = record({ prefixes: ["https://a.example/news"] });
 
 describe("a token limited to https://a.example/news", () => {
   test.each([
@@ -37,20 +37,20 @@ describe("a token limited to https://a.example/news", () => {
   ])("for the URL %s: %s", (url, allowed) => {
     const parsed = parseUrlScope(url);
     if (parsed.kind === "invalid") throw new Error(parsed.detail);
-    expect(mayPurge(news, parsed.scope)).toBe(allowed);
+    expect(mayPurge(newsOnly, parsed.scope)).toBe(allowed);
     const prefix = url.includes("?") ? undefined : parsePrefixScope(url);
-    if (prefix?.kind === "scope") expect(mayPurge(news, prefix.scope)).toBe(allowed);
-    if (!url.startsWith("//")) expect(mayRead(news, url)).toBe(allowed);
+    if (prefix?.kind === "scope") expect(mayPurge(newsOnly, prefix.scope)).toBe(allowed);
+    if (!url.startsWith("//")) expect(mayRead(newsOnly, url)).toBe(allowed);
   });
 
   test("cannot purge its host, a tag or everything", () => {
-    expect(mayPurge(news, { kind: "host", host: "a.example" })).toBe(false);
-    expect(mayPurge(news, { kind: "tag", tag: "news" })).toBe(false);
-    expect(mayPurge(news, { kind: "everything" })).toBe(false);
+    expect(mayPurge(newsOnly, { kind: "host", host: "a.example" })).toBe(false);
+    expect(mayPurge(newsOnly, { kind: "tag", tag: "news" })).toBe(false);
+    expect(mayPurge(newsOnly, { kind: "everything" })).toBe(false);
   });
 
   test("sees nothing under a text that is no URL", () => {
-    for (const text of ["", "news", "https://", "ftp://a.example/news"]) expect(mayRead(news, text)).toBe(false);
+    for (const text of ["", "news", "https://", "ftp://a.example/news"]) expect(mayRead(newsOnly, text)).toBe(false);
   });
 });
 

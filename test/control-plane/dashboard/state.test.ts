@@ -172,11 +172,11 @@ describe("a purge", () => {
 
   it("shows its progress in the form and in the list, by receipt and by refresh", () => {
     const accepted = stateAfter(signedIn, typed, sent, { kind: "purge-accepted", purge: purge("new") });
-    for (const news of [
+    for (const action of [
       { kind: "receipt", purge: purge("new", "applied") } as const,
       refreshed(5, [purge("new", "applied")]),
     ]) {
-      const state = reduce(accepted, news);
+      const state = reduce(accepted, action);
       expect(state.form.submission).toMatchObject({ kind: "sent", receipt: { state: "applied" } });
       expect(state.purges?.map((known) => known.state)).toEqual(["applied"]);
     }
@@ -222,8 +222,8 @@ it("drops what it learns of a URL after another one was opened", () => {
     { view: "site", url: "https://a/2" } as const,
   ];
   const opened = stateAfter(signedIn, { kind: "opened", address: first }, { kind: "opened", address: second });
-  expect(reduce(opened, { kind: "learned", of: first, news: { purge: "sending" } }).opened).toEqual({});
-  expect(reduce(opened, { kind: "learned", of: second, news: { purge: "sending" } }).opened).toEqual({
+  expect(reduce(opened, { kind: "learned", of: first, opened: { purge: "sending" } }).opened).toEqual({});
+  expect(reduce(opened, { kind: "learned", of: second, opened: { purge: "sending" } }).opened).toEqual({
     purge: "sending",
   });
 });

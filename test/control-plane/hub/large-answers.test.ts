@@ -33,10 +33,10 @@ async function imported(count: number, lost = 0) {
   /** Starts a shard. Returns its verdict on a purged response, or why it has no lease. */
   async function start(isolate: keyof typeof isolates, shard: number): Promise<string> {
     const ask: AskHub = async (vector) => {
-      const news = await network.hub("weur").sync({ v: 1, shard, isolate, vector, takesHashes: true });
-      if (!news.records.some(({ hashed }) => hashed)) return news;
+      const delta = await network.hub("weur").sync({ v: 1, shard, isolate, vector, takesHashes: true });
+      if (!delta.records.some(({ hashed }) => hashed)) return delta;
       if (tablesTo.push(shard) <= lost) throw new Error("no answer");
-      return new Promise((resolve) => network.at(TRANSFER_MILLIS, () => resolve(news)));
+      return new Promise((resolve) => network.at(TRANSFER_MILLIS, () => resolve(delta)));
     };
     const purgeState = new PurgeState(ask, () => epochMillis(network.now), isolates[isolate]);
     const { kind } = await purgeState.ensure({});
@@ -65,9 +65,9 @@ test("if a large table is lost, one other shard gets it before the rest stop wai
 test("shards of 0.20, which do not repeat their request, each get all purges and no hashes", async () => {
   const { network, verdictOn } = await imported(6_500);
   for (const shard of [0, 1]) {
-    const news = await network.finish(network.hub("weur").sync({ v: 1, shard, isolate: "a", vector: {} }));
+    const delta = await network.finish(network.hub("weur").sync({ v: 1, shard, isolate: "a", vector: {} }));
     const purges = new PurgeSet();
-    expect([purges.merge(news).gap, purges.hashBytes]).toEqual([false, 0]);
+    expect([purges.merge(delta).gap, purges.hashBytes]).toEqual([false, 0]);
     expect(verdictOn("p-7", purges)).toBe("hard");
   }
 });
@@ -80,7 +80,7 @@ test("while too many tables are in transit, a further isolate gets its purges wi
   const answers = new LargeAnswers(100_000);
   const verdicts = [0, 0, 1_499, 1_500].map((at, shard) => {
     const purges = new PurgeSet();
-    purges.merge(answers.newsFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
+    purges.merge(answers.deltaFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
     return ["p-7", "p-9999"].map((tag) => verdictOn(tag, purges)).join();
   });
   expect(verdicts).toEqual(["hard,alive", "hard,alive", "hard,hard", "hard,alive"]);
@@ -111,6 +111,6 @@ test("a shard that repeats its request while its table is on its way does not ge
   const request = { v: 1, shard: 0, isolate: "a", vector: {}, takesHashes: true } as const;
   const answers = await network.finish(Promise.all([request, request].map((each) => network.hub("weur").sync(each))));
   const purges = new PurgeSet();
-  for (const news of answers) purges.merge(news);
+  for (const delta of answers) purges.merge(delta);
   expect(["p-7", "p-9999"].map((tag) => verdictOn(tag, purges))).toEqual(["hard", "alive"]);
 });

@@ -47,7 +47,7 @@ test("two listeners get their own requests", () => {
   const buffer = new TailBuffer("a");
   const one = read(buffer, undefined, { path: "/1" }, "one");
   const two = read(buffer, undefined, { path: "/2" }, "two");
-  expect(buffer.news(T0)?.filters).toEqual([{ path: "/1" }, { path: "/2" }]);
+  expect(buffer.watchUpdate(T0)?.filters).toEqual([{ path: "/1" }, { path: "/2" }]);
   buffer.add(report(["/1", "/2"]), T0);
   expect(read(buffer, one.next, { path: "/1" }, "one").paths).toEqual(["/1"]);
   expect(read(buffer, two.next, { path: "/2" }, "two").paths).toEqual(["/2"]);
@@ -57,7 +57,7 @@ test("long filters, such as those of a token with many hosts, are not sent to ed
   const buffer = new TailBuffer("a");
   const host = Array.from({ length: 200 }, (_, index) => `shop-${index}.example`);
   const { next } = read(buffer, undefined, { host });
-  expect(buffer.news(T0)?.filters).toEqual([{}]);
+  expect(buffer.watchUpdate(T0)?.filters).toEqual([{}]);
   buffer.add(report(["/1"]), T0);
   expect(read(buffer, next, { host }).paths).toEqual([]);
 });
@@ -83,15 +83,15 @@ test("after a restart of the meter a listener gets what has arrived since", () =
 test("shards are told at once of a new listener, then every few seconds, and not after the last one has left", () => {
   const buffer = new TailBuffer("a");
   read(buffer);
-  expect(buffer.news(T0)).toEqual({ lasts: 3 * WATCH_RENEWED_MILLIS, filters: [{}] });
-  expect(buffer.news(at(1_000))).toBeUndefined();
+  expect(buffer.watchUpdate(T0)).toEqual({ lasts: 3 * WATCH_RENEWED_MILLIS, filters: [{}] });
+  expect(buffer.watchUpdate(at(1_000))).toBeUndefined();
   read(buffer, undefined, { status: ["5xx"] }, "two", at(1_000));
-  expect(buffer.news(at(1_000))?.filters).toEqual([{}, { status: ["5xx"] }]);
-  expect(buffer.news(at(1_000 + WATCH_RENEWED_MILLIS))).toBeDefined();
+  expect(buffer.watchUpdate(at(1_000))?.filters).toEqual([{}, { status: ["5xx"] }]);
+  expect(buffer.watchUpdate(at(1_000 + WATCH_RENEWED_MILLIS))).toBeDefined();
   expect(buffer.wanted(at(5_000))?.filters).toHaveLength(2);
   expect(buffer.wanted(at(30_000))).toBeUndefined();
   read(buffer, undefined, {}, "three", at(30_000));
-  expect(buffer.news(at(30_000))?.filters).toEqual([{}]);
+  expect(buffer.watchUpdate(at(30_000))?.filters).toEqual([{}]);
 });
 
 test("the more isolates report, the less often and the less each may report", () => {

@@ -30,7 +30,7 @@ function knowing(events: readonly PurgeEvent[], limits = LIMITS, windows = 1_000
   for (const event of events) {
     const since = shard.vector;
     hub.apply(event);
-    shard.merge(hub.newsSince(since), now);
+    shard.merge(hub.deltaSince(since), now);
   }
   return shard;
 }

@@ -45,7 +45,7 @@ test("a fold whose hashes fit invalidates only what was purged, and is not repor
 test("a set that has not folded holds and sends no hashes", () => {
   const set = imported(8);
   expect(set.hashBytes).toBe(0);
-  expect(JSON.stringify(set.newsSince({}))).not.toMatch(/hashed|isFold/);
+  expect(JSON.stringify(set.deltaSince({}))).not.toMatch(/hashed|isFold/);
 });
 
 test("a full table widens the oldest purges, and reports that", () => {
@@ -79,13 +79,13 @@ test("expired hashes take no room, and their purges still hold", () => {
 });
 
 test("a fold applies in full if its hashes are missing, or have another spelling", () => {
-  const news = imported(20).newsSince({});
+  const delta = imported(20).deltaSince({});
   const verdicts = [SPELLING, SPELLING + 1, undefined].map((spelling) => {
-    const records = news.records.map(({ hashed, ...rest }) =>
+    const records = delta.records.map(({ hashed, ...rest }) =>
       hashed && spelling ? { ...rest, hashed: { ...hashed, spelling } } : rest,
     );
     const set = small();
-    set.merge({ ...news, records });
+    set.merge({ ...delta, records });
     return verdictOf(set, "logo");
   });
   expect(verdicts).toEqual(["alive", "hard", "hard"]);
@@ -93,9 +93,9 @@ test("a fold applies in full if its hashes are missing, or have another spelling
 
 test("hashes that fill a gap have entries checked again, although no record changes", () => {
   const [hub, shard] = [imported(40), small()];
-  shard.merge(hub.newsSince({ [HUB]: 10 }));
+  shard.merge(hub.deltaSince({ [HUB]: 10 }));
   const { version } = shard;
-  expect(shard.merge(hub.newsSince({})).scopes).toEqual([]);
+  expect(shard.merge(hub.deltaSince({})).scopes).toEqual([]);
   expect(verdictOf(shard, "7")).toBe("hard");
   expect(shard.version).toBeGreaterThan(version);
 });
@@ -200,7 +200,7 @@ test("no verdict is milder than that of a set that never folds, despite gaps, re
       });
       const set = chance.pick(sets);
       if (chance.is(0.5)) for (const event of log()) set.apply(event);
-      else set.merge(chance.pick(sets).newsSince(chance.pick([set, ...sets]).vector));
+      else set.merge(chance.pick(sets).deltaSince(chance.pick([set, ...sets]).vector));
       if (chance.is(0.1)) set.expireHashes(epochMillis(chance.between(0, step)));
       if (chance.is(0.9)) continue;
       const restarted = start();

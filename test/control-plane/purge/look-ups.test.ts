@@ -136,13 +136,13 @@ describe("changes", () => {
     set.apply(purge("oc.later", 1, [{ kind: "tag", tag: "new" }]));
     let found: readonly unknown[] = [];
     const work = workOf(() => {
-      found = set.newsSince(before).records;
+      found = set.deltaSince(before).records;
     });
     expect(found).toHaveLength(1);
     expect(work.gets).toBe(1);
     // The limit applies to the hubs' lists, not to the scopes.
     expect(work.walks).toBeLessThanOrEqual(1);
-    expect(workOf(() => set.newsSince(set.vector))).toEqual({ gets: 0, walks: 0 });
+    expect(workOf(() => set.deltaSince(set.vector))).toEqual({ gets: 0, walks: 0 });
   });
 
   test("are exactly the records with a dot beyond the known vector, in any order of arrival", () => {
@@ -163,7 +163,7 @@ describe("changes", () => {
           counters.set(hub, counter);
           first.apply({ ...purge(hub, counter, scopes), severity });
         }
-        const all = first.newsSince(EMPTY_VECTOR);
+        const all = first.deltaSince(EMPTY_VECTOR);
         expect(all.records.length).toBe(first.records.length);
         const second = new PurgeSet(undefined, size);
         second.merge({ ...all, records: backwards ? [...all.records].reverse() : all.records });
@@ -172,7 +172,7 @@ describe("changes", () => {
           const expected = all.records.filter(({ soft, hard }) => !coversAll(since, soft) || !coversAll(since, hard));
           const keys = (records: readonly { readonly scope: Scope }[]) =>
             records.map((record) => JSON.stringify(record.scope)).sort();
-          expect(keys(set.newsSince(since).records)).toEqual(keys(expected));
+          expect(keys(set.deltaSince(since).records)).toEqual(keys(expected));
         }
       }),
     );
@@ -189,7 +189,7 @@ describe("changes", () => {
       return add.call(this, value);
     };
     try {
-      expect(set.newsSince(EMPTY_VECTOR).records).toHaveLength(1);
+      expect(set.deltaSince(EMPTY_VECTOR).records).toHaveLength(1);
     } finally {
       Set.prototype.add = add;
     }

@@ -140,7 +140,7 @@ describe("an entry is checked against the purges known when its fetch began", ()
     const version = set.version;
     set.apply(purge(HUBS[0], 1, [tag("t")]));
     set.advance({ [HUBS[1]]: 1 });
-    set.merge(set.newsSince(EMPTY_VECTOR));
+    set.merge(set.deltaSince(EMPTY_VECTOR));
     expect(set.version).toBe(version);
     set.apply(purge(HUBS[0], 2, [tag("t")]));
     expect(set.version).toBeGreaterThan(version);
@@ -229,7 +229,7 @@ function observed(set: PurgeSet): unknown {
 }
 const copy = (set: PurgeSet): PurgeSet => merged(new PurgeSet(), set);
 function merged(into: PurgeSet, from: PurgeSet): PurgeSet {
-  into.merge(from.newsSince(EMPTY_VECTOR));
+  into.merge(from.deltaSince(EMPTY_VECTOR));
   return into;
 }
 
@@ -242,7 +242,7 @@ describe("merging", () => {
         expect(observed(merged(copy(a), b))).toEqual(observed(merged(copy(b), a)));
         expect(observed(merged(merged(copy(a), b), c))).toEqual(observed(merged(copy(a), merged(copy(b), c))));
         expect(observed(merged(copy(a), a))).toEqual(observed(a));
-        expect(merged(copy(a), b).merge(b.newsSince(EMPTY_VECTOR)).changed).toBe(false);
+        expect(merged(copy(a), b).merge(b.deltaSince(EMPTY_VECTOR)).changed).toBe(false);
       }),
     );
   });
@@ -252,11 +252,11 @@ describe("merging", () => {
       fc.property(historyArbitrary, cutsArbitrary, cutsArbitrary, (history, one, two) => {
         const events = eventsOf(history);
         const [a, b] = [knowing(events, one), knowing(events, two)];
-        const byNews = copy(a);
-        const result = byNews.merge(b.newsSince(a.vector));
+        const byDelta = copy(a);
+        const result = byDelta.merge(b.deltaSince(a.vector));
         expect(result.gap).toBe(false);
-        expect(observed(byNews)).toEqual(observed(merged(copy(a), b)));
-        expect(observed(byNews)).toEqual(
+        expect(observed(byDelta)).toEqual(observed(merged(copy(a), b)));
+        expect(observed(byDelta)).toEqual(
           observed(
             knowing(
               events,
@@ -264,7 +264,7 @@ describe("merging", () => {
             ),
           ),
         );
-        expect(byNews.newsSince(join(a.vector, b.vector)).records).toEqual([]);
+        expect(byDelta.deltaSince(join(a.vector, b.vector)).records).toEqual([]);
       }),
     );
   });
@@ -272,7 +272,7 @@ describe("merging", () => {
   test("changes beyond a gap add their records, but never their vector", () => {
     const hub = knowing([purge(HUBS[0], 1, [tag("t")]), purge(HUBS[0], 2, [tag("u")])], [2, 0, 0]);
     const restarted = new PurgeSet();
-    const result = restarted.merge(hub.newsSince({ [HUBS[0]]: 1 }));
+    const result = restarted.merge(hub.deltaSince({ [HUBS[0]]: 1 }));
     expect(result).toMatchObject({ gap: true, changed: true, scopes: [tag("u")] });
     expect(restarted.vector).toEqual(EMPTY_VECTOR);
     expect(restarted.verdict(purgeTarget("https://h/", ["u"]), EMPTY_VECTOR)).toBe("hard");

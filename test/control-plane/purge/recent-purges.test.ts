@@ -57,7 +57,7 @@ function* listsOf(history: History, records: number, listed: number): Generator<
     hub.apply(event);
     if (fate === "lost") continue;
     // A push after a lost one leaves a gap.
-    shard.merge(hub.newsSince(fate === "pushed" ? before : shard.vector));
+    shard.merge(hub.deltaSince(fate === "pushed" ? before : shard.vector));
     if (fate === "fetched") continue;
     const recent = JSON.parse(JSON.stringify(writer.of(shard))) as RecentPurges;
     expect(recent.vector).toEqual(shard.vector);

@@ -36,7 +36,7 @@ function hubWith(...events: readonly PurgeEvent[]): PurgeSet {
 }
 /** A shard that learned everything that a hub knows at this moment. */
 function shardOf(hub: PurgeSet, learnedAt: number, shard = new PurgeSet()): PurgeSet {
-  shard.merge(JSON.parse(JSON.stringify(hub.newsSince(shard.vector))), at(learnedAt));
+  shard.merge(JSON.parse(JSON.stringify(hub.deltaSince(shard.vector))), at(learnedAt));
   return shard;
 }
 
@@ -165,7 +165,7 @@ describe("a node does not store refills", () => {
   test("for no longer if it receives the purge again", () => {
     const hub = hubWith(purge(1, tag, { settleSeconds: 10 }));
     const shard = shardOf(hub, 0);
-    shard.merge(hub.newsSince(EMPTY_VECTOR), at(9_000));
+    shard.merge(hub.deltaSince(EMPTY_VECTOR), at(9_000));
     hub.apply(purge(2, tag, { loggedAt: 9_000 }));
     shardOf(hub, 9_500, shard);
     expect(shard.settles(TAGGED, at(9_900), UNKNOWN)).toEqual({ until: at(10_000) });
@@ -197,11 +197,11 @@ describe("a node does not store refills", () => {
     const hub = hubWith(purge(1, tag, { settleSeconds: 10 }));
     const relayed = shardOf(shardOf(hub, 0), 1_000);
     expect(relayed.settles(TAGGED, at(1_000), UNKNOWN)).toEqual({ until: at(11_000) });
-    const news = hub.newsSince(EMPTY_VECTOR);
+    const delta = hub.deltaSince(EMPTY_VECTOR);
     const shard = new PurgeSet();
-    shard.merge({ ...news, records: news.records.map(({ scope, soft, hard }) => ({ scope, soft, hard })) }, at(0));
+    shard.merge({ ...delta, records: delta.records.map(({ scope, soft, hard }) => ({ scope, soft, hard })) }, at(0));
     expect(shard.settles(TAGGED, at(0), UNKNOWN)).toBeUndefined();
-    expect(shard.merge(news, at(2_000))).toMatchObject({ changed: true });
+    expect(shard.merge(delta, at(2_000))).toMatchObject({ changed: true });
     expect(shard.settles(TAGGED, at(2_000), UNKNOWN)).toEqual({ until: at(12_000) });
   });
 

@@ -11,7 +11,7 @@ import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { mayBePurged, RecentPurgesWriter, scopeHashesOf } from "../../../control-plane/purge/recent-purges.ts";
 import { absoluteUrls, EVERYTHING } from "../../../control-plane/purge/scope.ts";
 import { covers, type Vector } from "../../../control-plane/purge/vector.ts";
-import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+import type { PurgeDelta } from "../../../control-plane/purge/wire.ts";
 
 const PAGE = purgeTarget("https://shop.example/assets/app.js", []);
 const FILE = { ...PAGE, isImmutable: true } as const;
@@ -42,12 +42,12 @@ function setOf(events: readonly PurgeEvent[], set = new PurgeSet()): PurgeSet {
   return set;
 }
 
-const asText = (news: PurgeNews): PurgeNews => JSON.parse(JSON.stringify(news));
+const asText = (delta: PurgeDelta): PurgeDelta => JSON.parse(JSON.stringify(delta));
 
 /** What a node of an earlier release passes on, or stores. */
-const throughEarlierRelease = (news: PurgeNews): PurgeNews => ({
-  ...news,
-  records: news.records.map(({ scope, soft, hard }) => ({ scope, soft, hard })),
+const throughEarlierRelease = (delta: PurgeDelta): PurgeDelta => ({
+  ...delta,
+  records: delta.records.map(({ scope, soft, hard }) => ({ scope, soft, hard })),
 });
 
 /** The verdict by the events themselves. */
@@ -70,10 +70,10 @@ const anyEvents = fc
 const anySeen = fc.record({ [HUBS[0]]: fc.nat(4), [HUBS[1]]: fc.nat(4) });
 
 /** What nodes say that know each hub's log up to each of its events. */
-const statesOf = (events: readonly PurgeEvent[]): PurgeNews[] =>
+const statesOf = (events: readonly PurgeEvent[]): PurgeDelta[] =>
   events.map(({ dot }) =>
     asText(
-      setOf(events.filter((other) => other.dot.hub === dot.hub && other.dot.counter <= dot.counter)).newsSince({}),
+      setOf(events.filter((other) => other.dot.hub === dot.hub && other.dot.counter <= dot.counter)).deltaSince({}),
     ),
   );
 
@@ -85,7 +85,7 @@ test("a file is checked against the purges that do not spare it, however they ar
   fc.assert(
     fc.property(cases, ([events, messages, seen]) => {
       const merged = new PurgeSet();
-      for (const news of messages) merged.merge(news);
+      for (const delta of messages) merged.merge(delta);
       for (const set of [setOf(events), merged]) {
         expect(set.verdict(PAGE, seen)).toBe(expected(events, seen));
         const unsparing = events.filter(({ keepImmutable }) => !keepImmutable);
@@ -98,9 +98,9 @@ test("a file is checked against the purges that do not spare it, however they ar
 test("a node of an earlier release purges files too, and so does a node that hears from it", () => {
   fc.assert(
     fc.property(anyEvents, anySeen, (events, seen) => {
-      const news = throughEarlierRelease(setOf(events).newsSince({}));
+      const delta = throughEarlierRelease(setOf(events).deltaSince({}));
       for (const set of [new PurgeSet(), setOf(events)]) {
-        set.merge(news);
+        set.merge(delta);
         expect(set.verdict(FILE, seen)).toBe(expected(events, seen));
       }
     }),
@@ -109,10 +109,10 @@ test("a node of an earlier release purges files too, and so does a node that hea
 
 test("a repeated delta changes nothing, but the same purge without its sparing does", () => {
   const set = setOf(eventsOf([{ scope: HOST }, { scope: HOST, ...SPARING }]));
-  const news = asText(set.newsSince({}));
-  expect(set.merge(news).changed).toBe(false);
+  const delta = asText(set.deltaSince({}));
+  expect(set.merge(delta).changed).toBe(false);
   const { version } = set;
-  set.merge(throughEarlierRelease(news));
+  set.merge(throughEarlierRelease(delta));
   expect(set.version).toBeGreaterThan(version);
 });
 

@@ -9,10 +9,10 @@ import { changeTo } from "../../../edge/changes/invalidation.ts";
 const CHANGE = changeTo("http://site.test/a");
 const NO_EDGES = { copied: false, leasedFor: millis(0) };
 
-/** Notifies shards whose ring is described by `ring`, while the hub was heard `newsAge` ago. */
+/** Notifies shards whose ring is described by `ring`, while the hub was heard `syncAge` ago. */
 async function notified(
   ring: { shards: number; isChanging: boolean },
-  newsAge = 0,
+  syncAge = 0,
   outcome: "done" | "failed" = "done",
   meanwhile = (): unknown => undefined,
 ) {
@@ -20,7 +20,7 @@ async function notified(
   const result = await forgetInRegion(
     {
       ring,
-      purgeState: { refresh: async () => undefined, newsAge: millis(newsAge) },
+      purgeState: { refresh: async () => undefined, syncAge: millis(syncAge) },
       after: () => () => undefined,
       notify: async (shards): Promise<Notified> => {
         rounds.push(shards);
@@ -66,7 +66,7 @@ test.each([
 ])("a change of unshielded URLs says whether %s", async (_, known, expected) => {
   const region = {
     ring: { shards: 2, isChanging: false },
-    purgeState: { refresh: async () => undefined, newsAge: millis(0) },
+    purgeState: { refresh: async () => undefined, syncAge: millis(0) },
     notify: async () => ({ outcome: "done", edges: known.map((isUnshielded) => ({ ...NO_EDGES, isUnshielded })) }),
   };
   expect(await forgetInRegion(region, { ...CHANGE, isUnshielded: true })).toBe(expected);

@@ -257,6 +257,6 @@ describe("the lease that a response brings while the hub is hearing the others",
     const { facts } = await world.send("/page", {}, { lease: lease.request() });
     lease.take(facts.lease as LeaseGrant, epochMillis(0));
     const routes = ["serve", "revalidate", "refuse"] as const;
-    expect(routes.filter((whenCutOff) => lease.newsFor({ whenCutOff }))).toEqual(["serve"]);
+    expect(routes.filter((whenCutOff) => lease.stateFor({ whenCutOff }))).toEqual(["serve"]);
   });
 });

@@ -98,7 +98,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
             config,
             region: residency[0] ?? expect.unreachable(),
             now: () => now,
-            newsSince: () => ({ v: 1, vector: {}, records: [] }) as never,
+            deltaSince: () => ({ v: 1, vector: {}, records: [] }) as never,
             apply: async () => "applied",
             isAlive,
             request: ask,

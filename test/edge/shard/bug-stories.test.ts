@@ -31,10 +31,10 @@ class TwoTiers {
       config: shard.config,
       region: "weur",
       now: () => shard.now,
-      newsSince: (vector) => shard.purgeState.purges.newsSince(vector),
+      deltaSince: (vector) => shard.purgeState.purges.deltaSince(vector),
       isAlive: async () => true,
       request: (_to, request) => this.#askShield(request),
-      apply: async (_to, news) => (shield.purgeState.apply(news) === "whole" ? "applied" : "failed"),
+      apply: async (_to, delta) => (shield.purgeState.apply(delta) === "whole" ? "applied" : "failed"),
       origin: () => Promise.reject(new Error("only the shield asks the origin")),
     });
     shard.upstream = (request) => asker.ask(request);
@@ -49,7 +49,7 @@ class TwoTiers {
   /** The shield's hub learns all purges, and so does the shield. */
   tellShield(): void {
     const { shard, shield } = this;
-    shield.hub.merge(shard.hub.newsSince(shield.hub.vector), shield.now);
+    shield.hub.merge(shard.hub.deltaSince(shield.hub.vector), shield.now);
     shield.push();
   }
 

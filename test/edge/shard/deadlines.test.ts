@@ -78,7 +78,7 @@ test("a second shield gets the time that the first one has left", async () => {
     config: checked.config,
     region: "apac",
     now: () => epochMillis(now),
-    newsSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
+    deltaSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
     isAlive: async () => true,
     request: async (_to, { context }) => {
       budgets.push(context.budgetMillis);
@@ -108,7 +108,7 @@ test("only the first fetch waits for a lost shield, and the second one after its
     config: checked.config,
     region: "apac",
     now: () => epochMillis(now),
-    newsSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
+    deltaSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
     isAlive: async () => isBack,
     request: async () => {
       askedAt.push(now);

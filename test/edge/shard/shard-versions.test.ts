@@ -47,8 +47,8 @@ class ShardOfVersions {
     this.purges = new PurgeSet(this.known.canonicalUrls);
     const sync = async () => {
       if (this.isHubDown) throw new Error("unreachable");
-      const news = { v: 1, vector: {}, records: [], drained: [] } as const;
-      return { ...news, versions: this.active, leaseMillis: millis(2_000) };
+      const delta = { v: 1, vector: {}, records: [], drained: [] } as const;
+      return { ...delta, versions: this.active, leaseMillis: millis(2_000) };
     };
     const purgeState = new PurgeState(sync, () => epochMillis(this.#now), new IsolatePurgeState(this.purges));
     this.versions = new ShardVersions({

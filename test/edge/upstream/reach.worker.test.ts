@@ -264,7 +264,7 @@ describe("a request that must not arrive twice", () => {
       config,
       region: "apac",
       now,
-      newsSince: () => ({ v: 1, vector: {}, records: [] }) as never,
+      deltaSince: () => ({ v: 1, vector: {}, records: [] }) as never,
       apply: async () => "applied",
       isAlive: async () => {
         probes += 1;

@@ -25,8 +25,8 @@ const ports = edgePorts(config, "weur", {
   readVersion: async () => config,
   async askVersion(_region, { handledUnder }) {
     asked++;
-    const isNews = version !== COMPILED && version !== handledUnder.version;
-    const told = { v: 1, version, ...(isNews && { content: CONTENT }) } as const;
+    const isNewer = version !== COMPILED && version !== handledUnder.version;
+    const told = { v: 1, version, ...(isNewer && { content: CONTENT }) } as const;
     const delayed = delay;
     delay = undefined;
     await delayed;

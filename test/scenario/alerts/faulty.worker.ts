@@ -11,7 +11,7 @@
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
 import { coversAll, EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
-import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+import type { PurgeDelta } from "../../../control-plane/purge/wire.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { Meter as RealMeter } from "../../../edge/local/local.worker.ts";
 import { CONTEXT_FIELD } from "../../../edge/tier/wire.ts";
@@ -24,11 +24,11 @@ Object.assign(EDGE_LIMITS, { selfCheckMillis: 1_000 });
 Object.assign(PURGE_SET_LIMITS, { records: 1_000, hashes: 0 });
 
 const merge = PurgeSet.prototype.merge;
-PurgeSet.prototype.merge = function (this: PurgeSet, news: PurgeNews, ...rest) {
+PurgeSet.prototype.merge = function (this: PurgeSet, delta: PurgeDelta, ...rest) {
   // The set of the check itself has no vector. It must know the purge.
-  const isOfCheck = coversAll(EMPTY_VECTOR, news.vector);
-  const records = news.records.filter(({ scope }) => isOfCheck || scope.kind !== "tag" || scope.tag !== "forgotten");
-  return merge.call(this, { ...news, records }, ...rest);
+  const isOfCheck = coversAll(EMPTY_VECTOR, delta.vector);
+  const records = delta.records.filter(({ scope }) => isOfCheck || scope.kind !== "tag" || scope.tag !== "forgotten");
+  return merge.call(this, { ...delta, records }, ...rest);
 };
 
 /** A region's shards and meter share an isolate. */

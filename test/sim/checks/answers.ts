@@ -19,7 +19,7 @@ import type { LoadChecks } from "./load.ts";
  * When the first version with closed paths arrived at an isolate, or at any of a data centre, in true time. It is seen
  * from outside, so an edge that forgets a version, or fails to record one, has no excuse.
  */
-export interface VersionNews {
+export interface VersionArrival {
   closedAt: number;
 }
 
@@ -30,8 +30,8 @@ export interface Journey {
   readonly visitor: VisitorKind;
   readonly askedAt: number;
   readonly demandsPurge: boolean;
-  readonly isolate: VersionNews;
-  readonly dataCentre: VersionNews;
+  readonly isolate: VersionArrival;
+  readonly dataCentre: VersionArrival;
   /** Whether the isolate had already passed a private response for this page to such a visitor. */
   readonly wasPrivate: boolean;
   /** How its last call to a shard ended: the code of the shard's error, or else the kind of the reply. */

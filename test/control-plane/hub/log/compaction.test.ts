@@ -355,9 +355,9 @@ test("the settle time of a purge also applies in a region that got only a base",
   network.isolate("apac", false);
   await network.run(SETTLING);
   const now = epochMillis(network.now);
-  const news = await network.finish(network.hub("apac").sync({ v: 1, shard: 1, isolate: "a", vector: {} }));
+  const delta = await network.finish(network.hub("apac").sync({ v: 1, shard: 1, isolate: "a", vector: {} }));
   const purges = new PurgeSet();
-  purges.merge(news, now);
+  purges.merge(delta, now);
   expect(purges.settles(PAGE, now, { etag: undefined, lastModified: undefined })).toBeDefined();
 });
 
@@ -454,7 +454,7 @@ describe("the date of a dropped purge", () => {
 
   test("is the latest of the purges with which a full purge set has folded it", () => {
     const small = new PurgeSet(undefined, { records: 30, bytes: 1_000_000 });
-    small.merge(compacted().restarted().purges.newsSince({}), epochMillis(86_400_000));
+    small.merge(compacted().restarted().purges.deltaSince({}), epochMillis(86_400_000));
     const folded = 40 - small.records.filter(({ scope }) => scope.kind === "tag").length;
     expect(folded).toBeGreaterThan(1);
     expect(small.purgedAt(FIRST, {}, NO_VERSION)).toBe(folded * 1_000);

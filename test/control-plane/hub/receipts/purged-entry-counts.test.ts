@@ -31,7 +31,7 @@ describe("a shard", () => {
     await world.settle();
     const count = () =>
       countPurged(
-        addedBy(world.hub.newsSince(world.purgeState.vector), canonicalUrls(world.config.routes)),
+        addedBy(world.hub.deltaSince(world.purgeState.vector), canonicalUrls(world.config.routes)),
         world.entries.of("shard:weur:0"),
         world.purgeState.purges,
       );

@@ -3,17 +3,17 @@
 import { describe, expect, test } from "vitest";
 import { logLine } from "../../../../config/runtime/log-line.ts";
 import {
-  failoverNews,
-  originNews,
+  failoverNotice,
+  originNotice,
   REPEATED_LINE_MILLIS,
   REPEATED_LINES,
   Repetition,
   SCREEN_LINE_CHARACTERS,
   screenText,
-  stallNews,
-  storageNews,
+  stallNotice,
+  storageNotice,
   whyNotStarted,
-  withheldNews,
+  withheldNotice,
 } from "../../../../control-plane/local/supervision/runtime-lines.ts";
 
 describe("a line of a region's runtime", () => {
@@ -64,7 +64,7 @@ describe("a line that names a storage failure", () => {
     ],
     ["jsg.Error: database disk image is malformed: SQLITE_CORRUPT", "damaged"],
   ])("is one sentence with the folder and what to do: %s", (message, words) => {
-    const text = storageNews({ level: "error", message }, "/m/state/weur");
+    const text = storageNotice({ level: "error", message }, "/m/state/weur");
     expect(text).toContain("it cannot store purges");
     expect(text).toContain("/m/state/weur");
     expect(text).toContain(words);
@@ -75,7 +75,7 @@ describe("a line that names a storage failure", () => {
     ["error", "TypeError: x is not a function"],
     ["info", "SQLITE_FULL"],
   ])("is no other: %s, %s", (level, message) => {
-    expect(storageNews({ level, message }, "/m")).toBeUndefined();
+    expect(storageNotice({ level, message }, "/m")).toBeUndefined();
   });
 });
 
@@ -84,7 +84,9 @@ describe("a body that we fail because its origin stalled", () => {
     "is described plainly, and not as an uncaught exception: %s",
     (error) => {
       const message = `Uncaught exception: workerd/jsg/value.h:1511: failed: ${error}`;
-      expect(stallNews({ level: "error", message })).toMatch(/^an origin sent nothing for 3 s in the middle of a body/);
+      expect(stallNotice({ level: "error", message })).toMatch(
+        /^an origin sent nothing for 3 s in the middle of a body/,
+      );
     },
   );
 
@@ -93,7 +95,7 @@ describe("a body that we fail because its origin stalled", () => {
     ["error", "TypeError: the body paused for 3000 ms is what somebody logged"],
     ["info", "Uncaught exception: x: failed: remote.jsg.Error: the origin's body paused for 3000 ms"],
   ])("is nothing else that a runtime writes: %s, %s", (level, message) => {
-    expect(stallNews({ level, message })).toBeUndefined();
+    expect(stallNotice({ level, message })).toBeUndefined();
   });
 });
 
@@ -118,21 +120,21 @@ describe("a breaker that changes", () => {
     ["closed", 'the origin "shop" answers again'],
   ])("is reported with the origin's name if it has %s", (breaker, words) => {
     const message = logLine("a breaker changed", { origin: "shop", breaker });
-    expect(originNews({ level: "warn", message })).toEqual({ origin: "shop", text: expect.stringContaining(words) });
+    expect(originNotice({ level: "warn", message })).toEqual({ origin: "shop", text: expect.stringContaining(words) });
   });
 
   test.each([logLine("a breaker changed", { origin: "shop", breaker: "half-open" }), logLine("other"), "{}", "text"])(
     "is nothing else that a runtime writes: %s",
     (message) => {
-      expect(originNews({ level: "warn", message })).toBeUndefined();
+      expect(originNotice({ level: "warn", message })).toBeUndefined();
     },
   );
 });
 
 test("a request that another origin served is reported with both names", () => {
   const message = logLine("a request went to another origin", { requestId: "r", origin: "shop", instead: "copy" });
-  expect(failoverNews({ level: "warn", message })).toBe('the origin "shop" fails: "copy" answers in its place');
-  expect(failoverNews({ level: "warn", message: logLine("other", { origin: "shop" }) })).toBeUndefined();
+  expect(failoverNotice({ level: "warn", message })).toBe('the origin "shop" fails: "copy" answers in its place');
+  expect(failoverNotice({ level: "warn", message: logLine("other", { origin: "shop" }) })).toBeUndefined();
 });
 
 describe("a repeated line", () => {
@@ -140,18 +142,18 @@ describe("a repeated line", () => {
     const said = new Repetition();
     const later = REPEATED_LINE_MILLIS;
     expect([
-      said.isNews("a", 0),
-      said.isNews("a", later - 1),
-      said.isNews("b", later - 1),
-      said.isNews("a", later),
+      said.shouldPrint("a", 0),
+      said.shouldPrint("a", later - 1),
+      said.shouldPrint("b", later - 1),
+      said.shouldPrint("a", later),
     ]).toEqual([true, false, true, true]);
   });
 
   test("is not printed beyond a number of different ones, which bounds memory", () => {
     const said = new Repetition();
-    for (let index = 0; index < REPEATED_LINES; index++) expect(said.isNews(`${index}`, 0)).toBe(true);
-    expect(said.isNews("one more", 1)).toBe(false);
-    expect(said.isNews("one more", REPEATED_LINE_MILLIS)).toBe(true);
+    for (let index = 0; index < REPEATED_LINES; index++) expect(said.shouldPrint(`${index}`, 0)).toBe(true);
+    expect(said.shouldPrint("one more", 1)).toBe(false);
+    expect(said.shouldPrint("one more", REPEATED_LINE_MILLIS)).toBe(true);
   });
 });
 
@@ -164,18 +166,18 @@ describe("a request header that an origin varies on and is not sent", () => {
     ],
     [["user-agent"], /^route "pages": its origin varies on User-Agent.*key\.device/],
   ])("is reported with its route and advice: %s", (varyWithheld, words) => {
-    expect(withheldNews(line({ route: "pages", varyWithheld }))).toMatch(words);
+    expect(withheldNotice(line({ route: "pages", varyWithheld }))).toMatch(words);
   });
 
   test.each([{ route: "pages" }, { route: "pages", varyWithheld: [] }, { origin: "shop", breaker: "opened" }])(
     "is in no other line: %j",
-    (value) => expect(withheldNews(line(value))).toBeUndefined(),
+    (value) => expect(withheldNotice(line(value))).toBeUndefined(),
   );
 });
 
 test("a file that a full disk refuses is reported without the runtime's source line", () => {
   const message = "e = workerd/server/server/services/disk.rs:534: overloaded: No space left on device (os error 28)";
-  expect(storageNews({ level: "error", message }, "/m")).toBe(
+  expect(storageNotice({ level: "error", message }, "/m")).toBe(
     "it cannot write a file: its disk is full; free space (/m)",
   );
 });
@@ -185,5 +187,5 @@ test.each([
   "Uncaught exception: workerd/jsg/value.h:1480: failed: jsg.Error: Disk quota exceeded",
 ])("a team's own error about another disk is shown as it is: %s", (message) => {
   const line = { level: "error", message };
-  expect(storageNews(line, "/m") ?? screenText(line)).toBe(message);
+  expect(storageNotice(line, "/m") ?? screenText(line)).toBe(message);
 });

@@ -1,7 +1,7 @@
 // The supervisor with a child that tests can make exit: when it is restarted, and what is reported.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { SupervisionNews } from "../../../../control-plane/local/supervision/restart-policy.ts";
+import type { SupervisionEvent } from "../../../../control-plane/local/supervision/restart-policy.ts";
 import { RESTART_PAUSE_MILLIS, RESTARTS_IN_A_ROW } from "../../../../control-plane/local/supervision/restart-policy.ts";
 import { type Child, Supervised } from "../../../../control-plane/local/supervision/supervised.node.ts";
 
@@ -21,13 +21,13 @@ class FakeChild implements Child {
 }
 
 let child: FakeChild;
-let news: SupervisionNews[];
+let events: SupervisionEvent[];
 let supervised: Supervised;
 beforeEach(async () => {
   vi.useFakeTimers();
   child = new FakeChild();
-  news = [];
-  supervised = new Supervised(child, (one) => news.push(one));
+  events = [];
+  supervised = new Supervised(child, (one) => events.push(one));
   await supervised.start();
 });
 afterEach(() => {
@@ -41,14 +41,14 @@ test("a child that exits is restarted after its pause, and not before", async ()
   expect(child.starts).toBe(1);
   await vi.advanceTimersByTimeAsync(1);
   expect([child.starts, supervised.state]).toEqual([2, "running"]);
-  expect(news).toEqual([{ kind: "lost", why: "killed", pause: RESTART_PAUSE_MILLIS }, { kind: "restarted" }]);
+  expect(events).toEqual([{ kind: "lost", why: "killed", pause: RESTART_PAUSE_MILLIS }, { kind: "restarted" }]);
 });
 
 test("a child that its user stopped is not restarted", async () => {
   await supervised.stop();
   supervised.lost("its end");
   await vi.runAllTimersAsync();
-  expect([child.starts, supervised.state, news]).toEqual([1, "stopped", []]);
+  expect([child.starts, supervised.state, events]).toEqual([1, "stopped", []]);
 });
 
 test("a stop cancels the pause", async () => {
@@ -74,7 +74,7 @@ test("a child that never starts again fails with its own message, after a clean-
   expect(supervised.state).toBe("failed");
   expect(child.starts).toBe(1 + RESTARTS_IN_A_ROW);
   expect(child.stops).toBe(RESTARTS_IN_A_ROW);
-  expect(news.at(-1)).toEqual({ kind: "failed", why: "no memory", losses: RESTARTS_IN_A_ROW + 1 });
+  expect(events.at(-1)).toEqual({ kind: "failed", why: "no memory", losses: RESTARTS_IN_A_ROW + 1 });
   child.fault = undefined;
   await supervised.start();
   expect(supervised.state).toBe("running");

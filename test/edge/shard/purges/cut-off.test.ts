@@ -163,7 +163,7 @@ test("a purge known behind a gap does not invalidate later fetches", async () =>
   world.purge({ kind: "tag", tag: "before" });
   const since = world.hub.vector;
   world.purge({ kind: "everything" });
-  expect(world.purgeState.apply(world.hub.newsSince(since))).toBe("gap");
+  expect(world.purgeState.apply(world.hub.deltaSince(since))).toBe("gap");
   const answer = world.send("/page");
   (await world.only()).answer(200, { "cache-control": "max-age=60" }, "new");
   expect(await textOf(await answer)).toBe("new");
@@ -172,8 +172,8 @@ test("a purge known behind a gap does not invalidate later fetches", async () =>
 test("purges missing behind a gap are given up once a hub that grants leases has lacked them for long", async () => {
   const world = new ShardWorld(CONFIG);
   const lost = { hub: "weur.lost", counter: 3 };
-  const news = { v: 1, since: { [lost.hub]: 2 }, vector: { [lost.hub]: lost.counter }, records: [] } as const;
-  expect(world.purgeState.apply(news)).toBe("gap");
+  const delta = { v: 1, since: { [lost.hub]: 2 }, vector: { [lost.hub]: lost.counter }, records: [] } as const;
+  expect(world.purgeState.apply(delta)).toBe("gap");
   await world.purgeState.ensure({});
   expect(world.purgeState.vector[lost.hub]).toBeUndefined();
   await world.pass(LIMITS.hearingMillis + LIMITS.leaseMillis + 1);

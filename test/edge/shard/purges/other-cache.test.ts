@@ -188,8 +188,8 @@ test.each([
   const world = new ShardWorld().joined();
   world.purge(URL);
   await world.pass(DISTRUST);
-  const news = world.hub.newsSince({});
-  world.purgeState.apply({ ...news, records: news.records.map((record) => ({ ...record, at })) });
+  const delta = world.hub.deltaSince({});
+  world.purgeState.apply({ ...delta, records: delta.records.map((record) => ({ ...record, at })) });
   expect(await stores(world, HIT)).toBe(false);
   await world.pass(DISTRUST);
   expect(await stores(world, HIT)).toBe(true);
@@ -200,7 +200,7 @@ test("a hit is not stored while a purge that another one overtook is missing", a
   await filled(world, MISS, "for a lease", "/b");
   const overtaken = world.purge(URL);
   world.purge({ kind: "tag", tag: "u" });
-  world.purgeState.apply(world.hub.newsSince(overtaken));
+  world.purgeState.apply(world.hub.deltaSince(overtaken));
   await filled(world, HIT, "old");
   world.push();
   expect(await isStored(world)).toBe(false);

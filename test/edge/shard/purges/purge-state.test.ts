@@ -23,9 +23,9 @@ class World {
     (_, want) =>
       new Promise<SyncResponse>((resolve, reject) => {
         this.wants.push(want);
-        const news = { ...this.hub.newsSince({}), drained: [] };
+        const delta = { ...this.hub.deltaSince({}), drained: [] };
         this.questions.push({
-          grant: (lease = true) => resolve({ ...news, ...(lease ? { leaseMillis: millis(LIMITS.leaseMillis) } : {}) }),
+          grant: (lease = true) => resolve({ ...delta, ...(lease ? { leaseMillis: millis(LIMITS.leaseMillis) } : {}) }),
           refuse: (cause = new Error("unreachable")) => reject(cause),
         });
       }),

@@ -16,7 +16,7 @@ import type { EventLog } from "../log/log.ts";
 const BATCH = { events: HUB_LIMITS.gossipBatchEvents, bytes: HUB_LIMITS.gossipBatchBytes };
 
 /** Whether an exchange covers only new events, or all that either side has. */
-export type ExchangeScope = "news" | "all";
+export type ExchangeScope = "recent" | "all";
 
 /**
  * The events to send to other hubs. With few hubs, the accepting hub sends an event to all, so each hub pushes only its
@@ -29,14 +29,14 @@ export function vectorToSend(
 ): Vector {
   if (!areFew(others.length)) return vector;
   const own = { [hub]: vector[hub] ?? 0 };
-  return scope === "news" ? own : { ...settled, ...own };
+  return scope === "recent" ? own : { ...settled, ...own };
 }
 
 /**
  * The events up to `upTo` that a hub with the vector `known` lacks, preceded by `base` if some were dropped from the
  * log.
  */
-export function newsFor(ledger: Ledger, log: EventLog, upTo: Vector, known: Vector): Batch & { readonly base?: Base } {
+export function deltaFor(ledger: Ledger, log: EventLog, upTo: Vector, known: Vector): Batch & { readonly base?: Base } {
   const dropped = ledger.base?.vector ?? EMPTY_VECTOR;
   const read = (hub: string, after: number, limit: number) => log.read(hub, after, limit);
   const batch = lacking(read, upTo, join(known, dropped), BATCH);

@@ -19,7 +19,7 @@ const DELAY_MILLIS = 500;
 const FINDING: Finding = { kind: "cacheable", outline: { status: 200, allowsOrigins: false, vary: [] } };
 
 /** `source` has answered the request. Regions that are lost, drained or outside the residency get no report. */
-export async function reportNews(
+export async function sendWarmHints(
   { serving, keyed }: { readonly serving: AdmittedRequest; readonly keyed: CacheKey },
   source: RegionId,
   { regions, now }: EdgeIsolate,

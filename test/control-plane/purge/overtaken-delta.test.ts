@@ -27,24 +27,24 @@ function purge(hub: PurgeSet, counter: number): void {
 test("once the overtaken purges arrive, the vector covers both", () => {
   const hub = hubWith(2);
   const shard = new PurgeSet();
-  const first = hub.newsSince({});
+  const first = hub.deltaSince({});
   purge(hub, 3);
-  const second = hub.newsSince({ [HUB]: 2 });
+  const second = hub.deltaSince({ [HUB]: 2 });
   expect(shard.merge(second).gap).toBe(true);
   expect(shard.vector).toEqual({});
   expect(shard.verdict(TARGET, { [HUB]: 2 })).toBe("hard");
   expect(shard.merge(first).gap).toBe(false);
   expect(shard.vector).toEqual({ [HUB]: 3 });
-  expect(shard.newsSince({ [HUB]: 2 }).records).toHaveLength(1);
+  expect(shard.deltaSince({ [HUB]: 2 }).records).toHaveLength(1);
 });
 
 test("several consecutive ones are added to the vector together", () => {
   const hub = hubWith(1);
   const shard = new PurgeSet();
-  const first = hub.newsSince({});
+  const first = hub.deltaSince({});
   for (const counter of [2, 3]) {
     purge(hub, counter);
-    shard.merge(hub.newsSince({ [HUB]: counter - 1 }));
+    shard.merge(hub.deltaSince({ [HUB]: counter - 1 }));
   }
   shard.merge(first);
   expect(shard.vector).toEqual({ [HUB]: 3 });
@@ -53,26 +53,26 @@ test("several consecutive ones are added to the vector together", () => {
 test("while a purge is missing, the vector covers nothing beyond it", () => {
   const hub = hubWith(4);
   const shard = new PurgeSet();
-  const late = hub.newsSince({ [HUB]: 3 });
+  const late = hub.deltaSince({ [HUB]: 3 });
   shard.merge(late);
-  shard.merge(hubWith(2).newsSince({}));
+  shard.merge(hubWith(2).deltaSince({}));
   expect(shard.vector).toEqual({ [HUB]: 2 });
-  shard.merge({ ...hubWith(3).newsSince({ [HUB]: 2 }) });
+  shard.merge({ ...hubWith(3).deltaSince({ [HUB]: 2 }) });
   expect(shard.vector).toEqual({ [HUB]: 4 });
 });
 
 test("purges beyond a new gap are not joined to an unrelated older gap", () => {
   const shard = new PurgeSet();
   const hub = hubWith(9);
-  shard.merge({ ...hubWith(4).newsSince({ [HUB]: 3 }) });
-  shard.merge(hub.newsSince({ [HUB]: 7 }));
-  shard.merge(hubWith(3).newsSince({}));
+  shard.merge({ ...hubWith(4).deltaSince({ [HUB]: 3 }) });
+  shard.merge(hub.deltaSince({ [HUB]: 7 }));
+  shard.merge(hubWith(3).deltaSince({}));
   expect(shard.vector).toEqual({ [HUB]: 3 });
 });
 
 test("a fetch that begins after a purge beyond a gap is known is not invalidated by it", () => {
   const shard = new PurgeSet();
-  shard.merge(hubWith(3).newsSince({ [HUB]: 2 }));
+  shard.merge(hubWith(3).deltaSince({ [HUB]: 2 }));
   expect(shard.vector).toEqual({});
   expect(shard.verdict(TARGET, shard.vector)).toBe("hard");
   expect(shard.verdict(TARGET, shard.heard)).toBe("alive");
@@ -81,9 +81,9 @@ test("a fetch that begins after a purge beyond a gap is known is not invalidated
 test("purges from a node that has them beyond a gap count as known too", () => {
   const teller = new PurgeSet();
   teller.merge({ v: 1, vector: { "enam.test01": 1 }, records: [] });
-  teller.merge(hubWith(3).newsSince({ [HUB]: 2 }));
+  teller.merge(hubWith(3).deltaSince({ [HUB]: 2 }));
   const shard = new PurgeSet();
-  shard.merge(teller.newsSince({}));
+  shard.merge(teller.deltaSince({}));
   expect(shard.verdict(TARGET, shard.heard)).toBe("alive");
   expect(shard.heard).toEqual({ [HUB]: 3, "enam.test01": 1 });
 });
@@ -94,11 +94,11 @@ test("permanently missing events count as a purge of everything, which is passed
   const shard = new PurgeSet();
   const other = "enam.test01";
   shard.merge({ v: 1, vector: { [other]: 1 }, records: [] });
-  shard.merge(hubWith(3).newsSince({ [HUB]: 2 }));
+  shard.merge(hubWith(3).deltaSince({ [HUB]: 2 }));
   shard.giveUpGap(epochMillis(0));
   expect(shard.vector).toEqual({ [HUB]: 3, [other]: 1 });
   const shield = new PurgeSet();
-  expect(shield.merge(shard.newsSince({})).gap).toBe(false);
+  expect(shield.merge(shard.deltaSince({})).gap).toBe(false);
   for (const set of [shard, shield]) {
     expect(set.verdict(purgeTarget("https://site.test/b", []), { [HUB]: 2, [other]: 1 })).toBe("hard");
     expect(set.verdict(TARGET, set.vector)).toBe("alive");
