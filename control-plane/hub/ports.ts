@@ -18,8 +18,8 @@ import type {
 } from "../purge/wire.ts";
 import type { LogLimits } from "./log/compaction.ts";
 import type { EventLog } from "./log/log.ts";
+import type { CountsByRegion } from "./rollout/canary.ts";
 import type { Usable } from "./rollout/messages.ts";
-import type { CountsByRegion } from "./rollout/trial.ts";
 
 /** A timer that can be cancelled, so that it does not keep an idle object awake. */
 export interface Timer {

@@ -55,7 +55,10 @@ export const activationsOf = (state: Events): Decisions<ActivationEvent> => deci
 export const activationForAll = ({ events }: Events): ActivationEvent | undefined =>
   events
     .filter((event): event is ActivationEvent => event.kind === "activation")
-    .filter(({ trialSeconds, endsTrial }) => trialSeconds === undefined && endsTrial === undefined)
+    .filter(
+      ({ trialSeconds: canarySeconds, endsTrial: endsCanary }) =>
+        canarySeconds === undefined && endsCanary === undefined,
+    )
     .sort(newestFirst)[0];
 
 /** The decisions of these kinds that are in effect. */

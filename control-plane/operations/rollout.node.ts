@@ -34,7 +34,7 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
  * Why these settings need no canary; undefined if they do, or if the API does not respond. A canary without visitors
  * waits for three minutes and fails.
  */
-export async function whyNoTrial(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
+export async function whyNoCanary(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
   const [state, health] = await Promise.all([client.ask(ROUTES.config, {}), client.ask(ROUTES.health, {})]);
   if (state.kind === "answer" && (await hasSettings(client, state.value.version, settings)))
     return "these routes and origins are already in effect";
@@ -80,5 +80,5 @@ export async function awaitRollout(
   return answer;
 }
 
-const isUnderWay = ({ trial, regions }: ConfigState): boolean =>
-  trial !== undefined || regions.some(({ state }) => state === "changing");
+const isUnderWay = ({ trial: canary, regions }: ConfigState): boolean =>
+  canary !== undefined || regions.some(({ state }) => state === "changing");

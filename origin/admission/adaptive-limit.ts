@@ -1,14 +1,14 @@
 // How many of a shard's requests may wait for an origin's headers at a time. An origin that keeps up has no adaptive limit. It is
 // *behind* when its headers take much longer than its own time (own-time.ts). It then gets a few requests, and as many
 // more as it has answered in the last seconds. By Little's law its queue stays that many seconds long, whatever its size.
-// While requests wait, trials (trial.ts) check the diagnosis. If fewer requests are answered sooner, the origin's queue
+// While requests wait, trials (experiment.ts) check the diagnosis. If fewer requests are answered sooner, the origin's queue
 // is shortened further. If they take as long, that time is its own, and the adaptive limit grows until nobody waits.
 // It keeps no timer and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Answer, Answers } from "./answers.ts";
+import { Experiment } from "./experiment.ts";
 import { FEW, OwnTime } from "./own-time.ts";
-import { Trial } from "./trial.ts";
 
 /** An answer is late if it takes this many times the own time, and so much longer. One late answer shows nothing. */
 const LATE = { times: 1.5, millis: 300, answers: 2 } as const;
@@ -25,11 +25,11 @@ const SLOW_PAGES = 5;
 /** A call that has waited so long may be a long poll. */
 const POLL_MILLIS = 10_000;
 /** The round times of trials: at first, after one that has helped, and after one that has not. Each divides the next. */
-const TRIAL_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
+const EXPERIMENT_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
 /** How long the limiter's queue must have lasted for a trial, and for all other shards to be taking part. */
-const QUEUED_MILLIS = { forTrial: 3_000, forAll: 10_000 } as const;
+const QUEUED_MILLIS = { forExperiment: 3_000, forAll: 10_000 } as const;
 /** A trial sends a quarter of the earlier requests, and at most so many. */
-const TRIAL_MAX = 4;
+const EXPERIMENT_MAX = 4;
 
 /** A request whose header is awaited. `release` frees its place, if it turns out not to wait for a worker. */
 interface Sent {
@@ -39,7 +39,7 @@ interface Sent {
 }
 
 interface Running {
-  readonly run: Trial<Sent>;
+  readonly run: Experiment<Sent>;
   /** Whether all other shards with a queue are taking part. */
   readonly isJoint: boolean;
 }
@@ -57,8 +57,8 @@ export class AdaptiveLimit {
   #sentAt = 0;
   #lookedAt = 0;
   #queuedSince: EpochMillis | undefined;
-  #trial: Running | undefined;
-  #verdict: keyof typeof TRIAL_EVERY_MILLIS = "open";
+  #experiment: Running | undefined;
+  #verdict: keyof typeof EXPERIMENT_EVERY_MILLIS = "open";
 
   isBehind(now: EpochMillis): boolean {
     return now < this.#behindUntil;
@@ -69,8 +69,8 @@ export class AdaptiveLimit {
     return this.isBehind(now) || waited < STAY.times * this.#answers.quickest;
   }
 
-  get isInTrial(): boolean {
-    return this.#trial !== undefined;
+  get isInExperiment(): boolean {
+    return this.#experiment !== undefined;
   }
 
   /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the limiter. */
@@ -79,10 +79,10 @@ export class AdaptiveLimit {
     // An adaptive limit lasts while the limiter has a queue, or all of that would go at once.
     if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
-    this.#advanceTrial(now, running);
+    this.#advanceExperiment(now, running);
     // mutant: hanging-pages-count, with 0
     const probe = now - this.#sentAt >= SILENCE_MILLIS ? this.#pending.size + this.#probes(now) : 0;
-    return Math.max(probe, this.#trial?.run.max ?? this.#byAnswers(now));
+    return Math.max(probe, this.#experiment?.run.max ?? this.#byAnswers(now));
   }
 
   /** Records that a request is sent. */
@@ -93,7 +93,7 @@ export class AdaptiveLimit {
       ? Number.POSITIVE_INFINITY
       : this.#own.shownAbove(among, this.#answers.slowest);
     this.#sentAt = request.at;
-    this.#trial?.run.sent(request, request.at);
+    this.#experiment?.run.sent(request, request.at);
     return (result, now) => {
       if (!this.#pending.has(request)) return;
       const took = Math.max(1, now - request.at);
@@ -164,33 +164,33 @@ export class AdaptiveLimit {
 
   #forget(request: Sent, took: number): void {
     this.#pending.delete(request);
-    this.#trial?.run.ended(request, took);
+    this.#experiment?.run.ended(request, took);
   }
 
-  #advanceTrial(now: EpochMillis, running: number): void {
-    const every = TRIAL_EVERY_MILLIS[this.#verdict];
+  #advanceExperiment(now: EpochMillis, running: number): void {
+    const every = EXPERIMENT_EVERY_MILLIS[this.#verdict];
     const isRoundTime = Math.floor(now / every) > Math.floor(this.#lookedAt / every);
     this.#lookedAt = now;
-    if (this.#queuedSince === undefined) this.#trial = undefined;
-    else if (this.#trial?.run.isOver(now)) this.#endTrial(this.#trial, now);
-    else if (isRoundTime) this.#trial ??= this.#newTrial(now - this.#queuedSince, running, now);
+    if (this.#queuedSince === undefined) this.#experiment = undefined;
+    else if (this.#experiment?.run.isOver(now)) this.#endExperiment(this.#experiment, now);
+    else if (isRoundTime) this.#experiment ??= this.#newExperiment(now - this.#queuedSince, running, now);
   }
 
   /** An origin that shares its cores delays the first requests of a burst like the others. Only a lasting queue shows that. */
-  #newTrial(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
+  #newExperiment(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
     // Slots that downloads hold, and an adaptive limit that is still growing, explain a queue without an overload.
     const { size } = this.#pending;
-    const isBusy = size > Math.max(TRIAL_MAX, running / 2) && this.#byAnswers(now) > size + FEW;
+    const isBusy = size > Math.max(EXPERIMENT_MAX, running / 2) && this.#byAnswers(now) > size + FEW;
     const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#answers.slowest > this.#lateAbove);
-    const isDue = isLate ? queuedFor >= QUEUED_MILLIS.forTrial : isJoint && isBusy;
+    const isDue = isLate ? queuedFor >= QUEUED_MILLIS.forExperiment : isJoint && isBusy;
     if (!isDue) return undefined;
-    const max = Math.max(FEW, Math.min(TRIAL_MAX, size >> 2));
-    return { run: new Trial(this.#pending, { max, before: this.#answers.slowest }), isJoint };
+    const max = Math.max(FEW, Math.min(EXPERIMENT_MAX, size >> 2));
+    return { run: new Experiment(this.#pending, { max, before: this.#answers.slowest }), isJoint };
   }
 
-  #endTrial({ run: { slowest, before }, isJoint }: Running, now: EpochMillis): void {
-    this.#trial = undefined;
+  #endExperiment({ run: { slowest, before }, isJoint }: Running, now: EpochMillis): void {
+    this.#experiment = undefined;
     if (slowest > 0 && LATE.times * slowest < before) {
       this.#verdict = "helps";
       this.#own.millis = Math.min(this.#own.millis, slowest);

@@ -11,7 +11,7 @@ import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
 import { startNginx, startVarnish } from "./caches/debian.node.ts";
 import { startMeridian } from "./caches/meridian.node.ts";
-import { tryCache } from "./caches/trial.node.ts";
+import { tryCache } from "./caches/try-cache.node.ts";
 import { failuresIn } from "./checks/failures.ts";
 import { tableOf } from "./checks/table.ts";
 import { type Run, seedsFrom } from "./play.ts";

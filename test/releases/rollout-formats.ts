@@ -1,7 +1,7 @@
 // The formats of messages about versions of the configuration, which are a part of those in formats.ts.
 
 import type {
-  EndTrialCommand,
+  EndCanaryCommand,
   KnownVersion,
   RolloutRefusal,
   RolloutState,
@@ -16,7 +16,7 @@ export interface RolloutMessages {
   "/versions": VersionCommand;
   "/versions refusal": RolloutRefusal;
   "/versions/id answer": KnownVersion;
-  "/rollout/end": EndTrialCommand;
+  "/rollout/end": EndCanaryCommand;
   "/rollout answer": RolloutState;
 }
 

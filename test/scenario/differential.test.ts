@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { startMeridian } from "../differential/caches/meridian.node.ts";
-import { tryCache } from "../differential/caches/trial.node.ts";
+import { tryCache } from "../differential/caches/try-cache.node.ts";
 import { failuresIn } from "../differential/checks/failures.ts";
 import { seedsFrom } from "../differential/play.ts";
 import { API_CYCLE, apiSiteOf } from "../differential/sites/apis.ts";

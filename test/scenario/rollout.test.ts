@@ -65,8 +65,9 @@ async function serveUntil(until: (state: ConfigState) => boolean, path: string):
 const apply = (routes: object[], how: object = {}) =>
   cdn.api("/v1/config/versions", { ...settings, routes, trialSeconds: 5, canary: "weur", ...how });
 
-const isEverywhere = ({ regions, trial }: ConfigState): boolean =>
-  trial === undefined && regions.every(({ state, version }) => state === "in-force" && version === regions[0]?.version);
+const isEverywhere = ({ regions, trial: canary }: ConfigState): boolean =>
+  canary === undefined &&
+  regions.every(({ state, version }) => state === "in-force" && version === regions[0]?.version);
 
 test("a bad route is tried in one region, found bad there, and rolled back by itself", async () => {
   await serveUntil(isEverywhere, "/shop");

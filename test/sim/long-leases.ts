@@ -60,8 +60,8 @@ export function longLeases(chance: Chance): Partial<Plan> {
   // The shard and the edge still have the setting, long after the hub has stopped permitting it.
   if (change === "ended-permit") steps.push({ ...asks(4_000), object: 6 }, deploy(8_000, NEAR, 1));
   if (change === "version") {
-    const trial = chance.is(0.5) ? { trial: NEAR, for: at - 3_000 } : {};
-    steps.push({ ...version(3_000, seconds), ...trial }, version(at, chance.pick([1, 2])));
+    const canary = chance.is(0.5) ? { trial: NEAR, for: at - 3_000 } : {};
+    steps.push({ ...version(3_000, seconds), ...canary }, version(at, chance.pick([1, 2])));
   }
   const purgedAt = at + chance.pick([10, 500, 2_000]);
   const ends = leasedAt + length / (1 - MAX_DRIFT);

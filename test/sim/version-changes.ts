@@ -18,8 +18,8 @@ export function versionChanges(chance: Chance): Partial<Plan> {
   };
   for (let at = BEGINS; at < LASTS - 10_000; at += chance.pick([1_500, 4_000, 9_000, 13_000])) {
     const next = chance.is(0.3) ? bypassed : [0, 1, 2].filter(() => chance.is(0.4));
-    const trial = chance.is(0.25) ? { trial: NEAR, for: chance.pick([3_000, 12_000]) } : {};
-    steps.push({ at, kind: "version", via: chance.pick([NEAR, FAR]), bypassed: next, ...trial });
+    const canary = chance.is(0.25) ? { trial: NEAR, for: chance.pick([3_000, 12_000]) } : {};
+    steps.push({ at, kind: "version", via: chance.pick([NEAR, FAR]), bypassed: next, ...canary });
     const object = anyObject();
     requests(3, at, at + 9_000, object);
     for (const after of [chance.between(0, 8_000), chance.between(0, 13_000)]) {

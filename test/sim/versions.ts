@@ -51,7 +51,7 @@ export const specialRoutes = (bypassed: readonly number[], closed: ClosedPaths |
   ...bypassing(bypassed.filter((object) => !closed?.objects.includes(object))),
 ];
 
-/** Applies a version like the control API. `trial`: one region uses it alone, until `endTrial`. */
+/** Applies a version like the control API. `trial`: one region uses it alone, until `endCanary`. */
 export async function applyVersion(
   { rollout }: HubCore,
   compiled: Config,
@@ -59,7 +59,7 @@ export async function applyVersion(
     bypassed,
     closed,
     edgeLease: edgeLeaseSeconds = 1,
-    trial,
+    trial: canary,
   }: {
     readonly bypassed: readonly number[];
     readonly closed?: ClosedPaths;
@@ -82,5 +82,13 @@ export async function applyVersion(
   if (next.kind === "invalid") throw new Error(JSON.stringify(next.errors));
   const kept = keptRoutes(config, next.config);
   const neverCached = neverCachedRoutes(config, next.config);
-  await rollout.apply({ v: 1, settings, kept, neverCached, replaces, by: "simulator", ...(trial && { trial }) });
+  await rollout.apply({
+    v: 1,
+    settings,
+    kept,
+    neverCached,
+    replaces,
+    by: "simulator",
+    ...(canary && { trial: canary }),
+  });
 }

@@ -4,8 +4,8 @@
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import { type VersionId, versionIn } from "../../../config/runtime/version.ts";
+import type { RequestCounts } from "../../hub/rollout/canary.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
-import type { RequestCounts } from "../../hub/rollout/trial.ts";
 import type { ConfigState } from "./schemas.ts";
 
 /** A hub's response, or why there is none. */
@@ -18,16 +18,16 @@ export function configState(answers: readonly HubsRollout[], first: RegionId): C
   const states = answers.flatMap((answer) => ("state" in answer ? [answer.state] : []));
   const state = states.find(({ region }) => region === first) ?? states[0];
   if (state === undefined) return undefined;
-  const trial = states.find((other) => other.trial?.region === other.region)?.trial ?? state.trial;
+  const canary = states.find((other) => other.trial?.region === other.region)?.trial ?? state.trial;
   return {
     version: state.settled,
     regions: answers.map((answer) => regionOf(answer, versionIn(state.active, answer.region))),
-    trial: trial && {
-      region: trial.region,
-      version: trial.version,
-      since: instant(trial.since),
-      seconds: trial.seconds,
-      counted: trial.counts && { region: sharesOf(trial.counts.region), others: sharesOf(trial.counts.others) },
+    trial: canary && {
+      region: canary.region,
+      version: canary.version,
+      since: instant(canary.since),
+      seconds: canary.seconds,
+      counted: canary.counts && { region: sharesOf(canary.counts.region), others: sharesOf(canary.counts.others) },
     },
     versions: state.versions.map((version) => ({ ...version, at: instant(version.at) })),
     changes: state.activations.map((activation) => ({ ...activation, at: instant(activation.at) })),

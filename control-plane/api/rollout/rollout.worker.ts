@@ -22,7 +22,7 @@ import {
 } from "../../../config/version/settings.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
-import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
+import type { EndCanaryCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
@@ -116,7 +116,7 @@ async function stateAnswer(
 async function applyVersion(ports: ControlPorts, { context }: Call<unknown>): Promise<Response> {
   const body = await readAs(versionBodySchema, context.req.raw, API_SETTINGS_BODY_BYTES);
   if (body.kind === "problem") return problemResponse(body.problem);
-  const { comment, canary, trialSeconds } = body.value;
+  const { comment, canary, trialSeconds: canarySeconds } = body.value;
   const regions = regionsOf(ports.config);
   if (canary !== undefined && canary !== "none" && !regions.includes(canary)) {
     const detail = `must be one of the configured regions: ${regions.join(", ")}`;
@@ -132,8 +132,8 @@ async function applyVersion(ports: ControlPorts, { context }: Call<unknown>): Pr
   });
   if (command.kind === "problem") return problemResponse(command.problem);
   const region = canary === "none" ? undefined : (canary ?? (await quietRegion(ports)));
-  const trial = region === undefined ? {} : { trial: { region, seconds: seconds(trialSeconds) } };
-  return send(ports, { ...command.value, ...trial });
+  const canaryOption = region === undefined ? {} : { trial: { region, seconds: seconds(canarySeconds) } };
+  return send(ports, { ...command.value, ...canaryOption });
 }
 
 /** A script that knows only origins and routes must not remove the guards of the site. */
@@ -146,14 +146,14 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
   let state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
   if (state.kind !== "answer") return problemResponse(problemOf(state));
   const { to, comment } = body.value;
-  const { trial } = state.body;
-  if (trial !== undefined) {
+  const { trial: canary } = state.body;
+  if (canary !== undefined) {
     const reason = comment ?? `rolled back by ${token.name}`;
-    const command = { v: 1, ...requesterOf(ports, context), reason } satisfies EndTrialCommand;
+    const command = { v: 1, ...requesterOf(ports, context), reason } satisfies EndCanaryCommand;
     state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout/end", command });
     if (state.kind !== "answer") return problemResponse(problemOf(state));
     // If it has passed meanwhile, all regions use its version, and that is still to be undone.
-    const hasPassed = state.body.settled === trial.version;
+    const hasPassed = state.body.settled === canary.version;
     if (!hasPassed && (to === undefined || to === state.body.settled)) return acceptedAnswer(ports, state);
   }
   const { settled, versions } = state.body;
@@ -261,7 +261,7 @@ async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
     requests: answer.kind === "answer" ? answer.body.samples.reduce((sum, { requests }) => sum + requests, 0) : 0,
   }));
   const inOrder = busy.sort((a, b) => a.requests - b.requests);
-  const enough = inOrder.find(({ requests }) => requests >= ROLLOUT_LIMITS.trialRequests);
+  const enough = inOrder.find(({ requests }) => requests >= ROLLOUT_LIMITS.canaryRequests);
   return (enough ?? inOrder.at(-1))?.region ?? regionsOf(ports.config)[0];
 }
 

@@ -23,7 +23,7 @@ const settings = {
 };
 // The audit log shows it, so a line feed in it would look like another entry.
 const comment = z.string().min(1).max(200).refine(isPlain, "must be one line without control characters").optional();
-const { min, max, default: usual } = ROLLOUT_LIMITS.trialSeconds;
+const { min, max, default: usual } = ROLLOUT_LIMITS.canarySeconds;
 
 export const versionBodySchema = z
   .strictObject({

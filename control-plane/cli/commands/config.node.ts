@@ -24,7 +24,7 @@ import {
   hasSiteActions,
   isOvertakenBySave,
   isSaved,
-  whyNoTrial,
+  whyNoCanary,
 } from "../../operations/rollout.node.ts";
 import { checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
 import { CONFIG_NAME, PROJECT } from "../../package/locations.node.ts";
@@ -89,8 +89,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option(
       "--watch <seconds>",
       "duration of the canary",
-      wholeNumber(ROLLOUT_LIMITS.trialSeconds.min, ROLLOUT_LIMITS.trialSeconds.max),
-      ROLLOUT_LIMITS.trialSeconds.default,
+      wholeNumber(ROLLOUT_LIMITS.canarySeconds.min, ROLLOUT_LIMITS.canarySeconds.max),
+      ROLLOUT_LIMITS.canarySeconds.default,
     )
     .option("--dry-run", "change nothing; show URLs whose route, key, TTL or origin would change")
     .option("--urls <file>", "with --dry-run: a list of URLs or paths (default: the most requested ones)")
@@ -221,7 +221,7 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
     return state.kind === "failed" ? state : withUnapplied(shown, read, state.value);
   }
   const isChosen = region !== undefined || command.getOptionValueSource("watch") !== "default";
-  const reason = isChosen ? undefined : await whyNoTrial(client, settings);
+  const reason = isChosen ? undefined : await whyNoCanary(client, settings);
   if (reason !== undefined) terminal.err(`No canary: ${reason}.`);
   const body = { ...settings, trialSeconds: watch, comment, canary: reason === undefined ? region : ("none" as const) };
   let answer = await client.ask(ROUTES.applyVersion, { body });

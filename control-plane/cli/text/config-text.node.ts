@@ -64,17 +64,17 @@ export function previewText({ checked, changed }: Preview, terminal: Screen): st
 }
 
 /** How far a change is, in one line. */
-export function progressText({ trial, regions, version, versions, changes }: ConfigState): string {
-  if (trial !== undefined) {
-    const { counted } = trial;
-    const start = `Canary of ${trial.version} in ${trial.region} for ${trial.seconds} s`;
-    const lost = regions.find(({ region, state }) => region === trial.region && state === "unreachable");
+export function progressText({ trial: canary, regions, version, versions, changes }: ConfigState): string {
+  if (canary !== undefined) {
+    const { counted } = canary;
+    const start = `Canary of ${canary.version} in ${canary.region} for ${canary.seconds} s`;
+    const lost = regions.find(({ region, state }) => region === canary.region && state === "unreachable");
     if (lost !== undefined) return `${start}, but ${lost.reason}`;
     if (counted === undefined) return start;
     const { region, others } = counted;
     if (region.requests === 0) {
       const remedy = "Without traffic: npx meridian config rollback, then config apply --canary none";
-      return `${start}: no requests yet, and it needs ${ROLLOUT_LIMITS.trialRequests}. ${remedy}`;
+      return `${start}: no requests yet, and it needs ${ROLLOUT_LIMITS.canaryRequests}. ${remedy}`;
     }
     const errors = (ratio: number | null): string => (ratio === null ? "no requests" : `${formatShare(ratio)} errors`);
     return `${start}: ${region.requests} requests, ${errors(region.errorRatio)}; other regions: ${errors(others.errorRatio)}`;
@@ -125,11 +125,11 @@ export function historyText(state: ConfigState, terminal: Screen): string {
     "",
     drawTable(
       ["SINCE (UTC)", "REGION", "VERSION", "REASON"],
-      changes.map(({ at, region, version: used, by, reason, isTrial }) => [
+      changes.map(({ at, region, version: used, by, reason, isTrial: isCanary }) => [
         minute(at),
         region,
         used,
-        reason ?? (isTrial ? `${by} started a canary` : `${by} applied it`),
+        reason ?? (isCanary ? `${by} started a canary` : `${by} applied it`),
       ]),
       terminal,
     ),

@@ -21,7 +21,7 @@ const PAUSE_MILLIS = 2_000 as Millis;
 const PROGRESS_MILLIS = 20_000;
 
 /** The trial that is checked. `site` and `control` are URLs without a path. */
-export interface SoughtTrial {
+export interface ExpectedTrial {
   readonly site: string;
   readonly control: string;
   readonly version: string;
@@ -46,7 +46,7 @@ interface Finding {
 }
 
 /** Checks a trial in rounds. It starts no new attempt after `TIMEOUT_MILLIS`, but completes a steady one. */
-export async function awaitTrial(trial: SoughtTrial, ports: TrialPorts): Promise<TrialReadiness> {
+export async function awaitTrial(trial: ExpectedTrial, ports: TrialPorts): Promise<TrialReadiness> {
   const startedAt = ports.now();
   for (let reportedAt = Number.NEGATIVE_INFINITY; ; await ports.pause(PAUSE_MILLIS)) {
     const result = (await steadyFinding(trial, ports)) ?? (await seekSteadyHit(trial.site, ports));
@@ -61,7 +61,7 @@ export async function awaitTrial(trial: SoughtTrial, ports: TrialPorts): Promise
 }
 
 /** The result on which `STEADY_ROUNDS` rounds agree. Otherwise the trial is still pending. */
-async function steadyFinding(trial: SoughtTrial, ports: TrialPorts): Promise<Finding | undefined> {
+async function steadyFinding(trial: ExpectedTrial, ports: TrialPorts): Promise<Finding | undefined> {
   const first = await checkOnce(trial, ports.ask);
   if (first?.kind === "pending") return first;
   for (let round = 1; round < STEADY_ROUNDS; round += 1) {
@@ -74,7 +74,7 @@ async function steadyFinding(trial: SoughtTrial, ports: TrialPorts): Promise<Fin
 }
 
 /** One round: queries both hosts for their version, and then requests the site's first page. */
-async function checkOnce({ site, control, version }: SoughtTrial, ask: AskHost): Promise<Finding | undefined> {
+async function checkOnce({ site, control, version }: ExpectedTrial, ask: AskHost): Promise<Finding | undefined> {
   for (const url of [site, control]) {
     const response = await ask(`${url}/`, { [DEPLOYMENT_FIELD]: version });
     const match = "fields" in response ? (response.fields[DEPLOYMENT_FIELD] as DeploymentMatch | undefined) : undefined;

@@ -2,12 +2,12 @@
 
 export const ROLLOUT_LIMITS = {
   /** How long a region tries a version by default. In a deployment, counts arrive half a minute late. */
-  trialSeconds: { min: 5, default: 60, max: 3_600 },
+  canarySeconds: { min: 5, default: 60, max: 3_600 },
   /** A canary with fewer requests than this proves nothing. */
-  trialRequests: 20,
+  canaryRequests: 20,
   /**
    * Without enough requests, a canary ends after this many times its duration, and the region returns to the earlier
    * version.
    */
-  trialExtensions: 3,
+  canaryExtensions: 3,
 } as const;

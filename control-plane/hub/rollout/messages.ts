@@ -4,19 +4,19 @@
 //   GET  /rollout                          -> RolloutState
 //   GET  /versions/{id}                    -> KnownVersion, or 404
 //   POST /versions        VersionCommand   -> RolloutState with the new version, or RolloutRefusal
-//   POST /rollout/end     EndTrialCommand  -> RolloutState
+//   POST /rollout/end     EndCanaryCommand  -> RolloutState
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import type { ActiveVersions, VersionContent, VersionId } from "../../../config/runtime/version.ts";
 import type { Message } from "../messages.ts";
-import type { RequestCounts } from "./trial.ts";
+import type { RequestCounts } from "./canary.ts";
 
 /** Writes a version, and has regions use it. */
 export type VersionCommand = Message<"versions">;
 
 /** Ends a canary: every region returns to the version before. */
-export type EndTrialCommand = Message<"rollout/end">;
+export type EndCanaryCommand = Message<"rollout/end">;
 
 export interface VersionSummary {
   readonly id: VersionId;
@@ -40,7 +40,7 @@ export interface ActivationSummary {
 }
 
 /** A canary under way, as the region's own hub sees it. */
-export interface TrialState {
+export interface CanaryState {
   readonly region: RegionId;
   readonly version: VersionId;
   readonly since: EpochMillis;
@@ -75,7 +75,7 @@ export interface RolloutState {
   /** The known versions, newest first. */
   readonly versions: readonly VersionSummary[];
   readonly activations: readonly ActivationSummary[];
-  readonly trial?: TrialState;
+  readonly trial?: CanaryState;
   /** The largest version that this hub accepts. Absent up to release 0.3.0. */
   readonly versionBytes?: number;
 }

@@ -11,8 +11,8 @@ import type { After } from "../../../config/runtime/time/timers.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { nameOfCompiled, withSettings } from "../../../config/version/settings.ts";
+import { type CountsByRegion, countsIn, type RequestCounts } from "./canary.ts";
 import type { Usable } from "./messages.ts";
-import { type CountsByRegion, countsIn, type RequestCounts } from "./trial.ts";
 
 /**
  * How late the regions' counts may be, in a deployment and in the local run: until then, they may be of requests from

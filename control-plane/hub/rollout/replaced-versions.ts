@@ -53,14 +53,19 @@ export function endReplacedVersions(
 
 /** The decisions for an applied version that no later one overrides: one for all regions, and a canary in each. */
 function activeDecisions(membership: MembershipState): readonly ActivationEvent[] {
-  const trials = [...activationsOf(membership).values()].filter(({ trialSeconds }) => trialSeconds !== undefined);
+  const canaries = [...activationsOf(membership).values()].filter(
+    ({ trialSeconds: canarySeconds }) => canarySeconds !== undefined,
+  );
   const forAll = activationForAll(membership);
-  return forAll === undefined || forAll.version === COMPILED ? trials : [forAll, ...trials];
+  return forAll === undefined || forAll.version === COMPILED ? canaries : [forAll, ...canaries];
 }
 
 /** Dated right after the decision, its end loses against later ones, which this hub may not have received yet. */
-function end(ledger: Ledger, { at, region, compiled, by, trialSeconds }: ActivationEvent): ActivationEvent {
-  const how = { by, reason: REPLACED_REASON, ...(trialSeconds !== undefined && { endsTrial: true as const }) };
+function end(
+  ledger: Ledger,
+  { at, region, compiled, by, trialSeconds: canarySeconds }: ActivationEvent,
+): ActivationEvent {
+  const how = { by, reason: REPLACED_REASON, ...(canarySeconds !== undefined && { endsTrial: true as const }) };
   const endedAt = epochMillis(at + 1);
   return ledger.append<ActivationEvent>({ kind: "activation", region, version: COMPILED, compiled, ...how }, endedAt);
 }

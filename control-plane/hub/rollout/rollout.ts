@@ -29,32 +29,32 @@ import { formatDot } from "../../purge/vector.ts";
 import type { LongLeases } from "../leases/long-leases.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
+import {
+  type Canary,
+  type CanaryCounts,
+  type CanaryVerdict,
+  type CountsByRegion,
+  countsOfCanary,
+  evaluateCanary,
+} from "./canary.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 import type {
   ActivationSummary,
-  EndTrialCommand,
+  CanaryState,
+  EndCanaryCommand,
   KnownVersion,
   RolloutRefusal,
   RolloutState,
-  TrialState,
   VersionCommand,
   VersionSummary,
 } from "./messages.ts";
 import { type DecidedVersions, decidedVersions, OwnVersionKeeper } from "./own-version.ts";
 import { endReplacedVersions } from "./replaced-versions.ts";
-import {
-  type CountsByRegion,
-  countsOfTrial,
-  judgeTrial,
-  type Trial,
-  type TrialCounts,
-  type TrialVerdict,
-} from "./trial.ts";
 
 /** How long after a canary's latest end any hub ends it, if its region is silent: enough for a hub to restart. */
-const TRIAL_LOST_MILLIS = 30_000;
+const CANARY_LOST_MILLIS = 30_000;
 /** The pause between two looks at the regions' counts. */
-const TRIAL_LOOK_MILLIS = 1_000;
+const CANARY_LOOK_MILLIS = 1_000;
 /** Activations that the history lists, newest first. */
 const ACTIVATIONS_LISTED = 50;
 
@@ -72,13 +72,13 @@ export interface RolloutContext {
 /** What follows from the logged decisions. */
 interface Decided extends DecidedVersions {
   readonly from: MembershipState;
-  readonly trial: Trial | undefined;
+  readonly canary: Canary | undefined;
 }
 
 export class Rollout {
   readonly #context: RolloutContext;
   readonly #own: OwnVersionKeeper;
-  readonly #watch: TrialWatch;
+  readonly #watch: CanaryWatch;
   #decided: Decided | undefined;
   #longLease: { readonly version: VersionId; readonly length: Millis | undefined } | undefined;
 
@@ -86,7 +86,7 @@ export class Rollout {
     const { setup, ports, longLeases } = context;
     this.#context = context;
     this.#own = new OwnVersionKeeper({ setup, ports, longLeases });
-    this.#watch = new TrialWatch(ports);
+    this.#watch = new CanaryWatch(ports);
   }
 
   /** The hub starts, or begins another log. */
@@ -137,7 +137,7 @@ export class Rollout {
     void this.#evaluate();
     const { region } = this.#context.setup;
     const { membership } = this.#context.ledger;
-    const { versions, trial, settled } = this.#read();
+    const { versions, canary, settled } = this.#read();
     const activations = membership.events.filter((event): event is ActivationEvent => event.kind === "activation");
     return {
       v: 1,
@@ -150,15 +150,15 @@ export class Rollout {
         .sort((a, b) => b.at - a.at)
         .slice(0, ACTIVATIONS_LISTED)
         .map(activationOf),
-      trial: trial && this.#stateOf(trial),
+      trial: canary && this.#stateOf(canary),
       versionBytes: LIMITS.versionBytes,
     };
   }
 
   /** Logs a version, and which regions use it. Returns once another hub has both, or none is reachable. */
-  async apply({ v: _version, trial, ...version }: VersionCommand): Promise<RolloutRefusal | undefined> {
+  async apply({ v: _version, trial: canary, ...version }: VersionCommand): Promise<RolloutRefusal | undefined> {
     const { setup, ledger } = this.#context;
-    const { trial: present, settled } = this.#read();
+    const { canary: present, settled } = this.#read();
     if (present !== undefined) {
       return {
         code: "trial-under-way",
@@ -172,8 +172,8 @@ export class Rollout {
     const requester = { by: version.by, ...(version.client !== undefined && { client: version.client }) };
     const written = ledger.append<VersionEvent>({ kind: "version", ...version });
     const id = formatDot(written.dot);
-    const activations = trial
-      ? [this.#activate(trial.region, id, { ...requester, trialSeconds: trial.seconds })]
+    const activations = canary
+      ? [this.#activate(canary.region, id, { ...requester, trialSeconds: canary.seconds })]
       : setup.regions.map((region) => this.#activate(region, id, requester));
     await this.#context.logged([written, ...activations]);
     return undefined;
@@ -184,16 +184,16 @@ export class Rollout {
    * first. Then there is none to end, and the version is in use everywhere. A hub that is cut off ends the canary
    * nevertheless, which has no effect if it has passed.
    */
-  async endTrial(how: Omit<EndTrialCommand, "v">): Promise<void> {
+  async endCanary(how: Omit<EndCanaryCommand, "v">): Promise<void> {
     await this.#context.isCurrent();
     await this.#returnToSettled(how);
   }
 
   /** Has the region that tries a version return to the one that is decided for all. */
-  async #returnToSettled(how: Omit<EndTrialCommand, "v">): Promise<void> {
-    const { trial, settled } = this.#read();
-    if (trial === undefined) return;
-    await this.#context.logged([this.#activate(trial.region, settled, { ...how, endsTrial: true })]);
+  async #returnToSettled(how: Omit<EndCanaryCommand, "v">): Promise<void> {
+    const { canary, settled } = this.#read();
+    if (canary === undefined) return;
+    await this.#context.logged([this.#activate(canary.region, settled, { ...how, endsTrial: true })]);
   }
 
   #read(): Decided {
@@ -202,12 +202,14 @@ export class Rollout {
     if (this.#decided?.from === membership) return this.#decided;
     const { settled, versions } = decidedVersions(membership, setup.regions, setup.usable?.compiled ?? "");
     // Two, if two users have applied versions in regions that did not reach each other.
-    const trials = [...activationsOf(membership).values()].flatMap(({ trialSeconds, ...activation }): Trial[] => {
-      const isInEffect = versionIn(versions, activation.region) === activation.version;
-      return trialSeconds === undefined || !isInEffect ? [] : [{ ...activation, seconds: trialSeconds }];
-    });
-    const [trial] = trials;
-    this.#decided = { from: membership, versions, trial, settled };
+    const canaries = [...activationsOf(membership).values()].flatMap(
+      ({ trialSeconds: canarySeconds, ...activation }): Canary[] => {
+        const isInEffect = versionIn(versions, activation.region) === activation.version;
+        return canarySeconds === undefined || !isInEffect ? [] : [{ ...activation, seconds: canarySeconds }];
+      },
+    );
+    const [canary] = canaries;
+    this.#decided = { from: membership, versions, canary, settled };
     return this.#decided;
   }
 
@@ -223,41 +225,41 @@ export class Rollout {
     return ledger.append<ActivationEvent>({ kind: "activation", region, version, compiled, ...how }, at);
   }
 
-  #stateOf(trial: Trial): TrialState {
-    const { region, version, at: since, seconds } = trial;
-    return { region, version, since, seconds, counts: this.#watch.countsOf(trial) };
+  #stateOf(canary: Canary): CanaryState {
+    const { region, version, at: since, seconds } = canary;
+    return { region, version, since, seconds, counts: this.#watch.countsOf(canary) };
   }
 
   /** If the own region tries a version, decides whether all regions use it, or none. */
   async #evaluate(): Promise<void> {
     const { setup, ports, ledger } = this.#context;
-    const { trial, versions } = this.#read();
-    if (trial === undefined) return;
-    const by = trial.by;
+    const { canary, versions } = this.#read();
+    if (canary === undefined) return;
+    const by = canary.by;
     // The region may be lost, perhaps because of the version. Any hub may end its canary. They take turns, to log that
     // once.
-    const turn = 2 * TRIAL_LOOK_MILLIS * setup.regions.indexOf(setup.region);
-    if (between(trial.at, ports.now()) > longestTrial(trial.seconds) + turn)
-      return this.#returnToSettled({ by, reason: `${trial.region} has reported no result` });
-    if (trial.region !== setup.region) return;
+    const turn = 2 * CANARY_LOOK_MILLIS * setup.regions.indexOf(setup.region);
+    if (between(canary.at, ports.now()) > longestCanary(canary.seconds) + turn)
+      return this.#returnToSettled({ by, reason: `${canary.region} has reported no result` });
+    if (canary.region !== setup.region) return;
     const { problem } = this.#own.state(versions, ledger.membership);
     if (problem !== undefined)
-      return this.#returnToSettled({ by, reason: `${trial.region} cannot use it: ${problem}` });
+      return this.#returnToSettled({ by, reason: `${canary.region} cannot use it: ${problem}` });
     // The first look comes before the shards use the version, so that its errors do not count as usual.
-    const verdict = await this.#watch.evaluate(trial);
+    const verdict = await this.#watch.evaluate(canary);
     if (verdict === undefined || verdict.kind === "continues") return;
     // Others may have ended the canary while this region did not reach them. That must not bring the version back.
     if (verdict.kind === "passed" && !(await this.#context.isCurrent())) return;
-    if (this.#read().trial?.dot !== trial.dot) return;
+    if (this.#read().canary?.dot !== canary.dot) return;
     if (verdict.kind === "failed") return this.#returnToSettled({ by, reason: verdict.reason });
-    const reason = `it passed a canary of ${trial.seconds} seconds in ${trial.region}`;
-    await this.#context.logged(setup.regions.map((region) => this.#activate(region, trial.version, { by, reason })));
+    const reason = `it passed a canary of ${canary.seconds} seconds in ${canary.region}`;
+    await this.#context.logged(setup.regions.map((region) => this.#activate(region, canary.version, { by, reason })));
   }
 }
 
 /** After this time, a region that reports no result is lost. */
-const longestTrial = (duration: Seconds): Millis =>
-  millis(toMillis(duration) * ROLLOUT_LIMITS.trialExtensions + TRIAL_LOST_MILLIS);
+const longestCanary = (duration: Seconds): Millis =>
+  millis(toMillis(duration) * ROLLOUT_LIMITS.canaryExtensions + CANARY_LOST_MILLIS);
 
 const summaryOf = ({ dot, at, by, comment, replaces }: VersionEvent): VersionSummary => ({
   id: formatDot(dot),
@@ -267,20 +269,27 @@ const summaryOf = ({ dot, at, by, comment, replaces }: VersionEvent): VersionSum
   replaces,
 });
 
-const activationOf = ({ at, region, version, by, reason, trialSeconds }: ActivationEvent): ActivationSummary => ({
+const activationOf = ({
   at,
   region,
   version,
   by,
   reason,
-  isTrial: trialSeconds === undefined ? undefined : true,
+  trialSeconds: canarySeconds,
+}: ActivationEvent): ActivationSummary => ({
+  at,
+  region,
+  version,
+  by,
+  reason,
+  isTrial: canarySeconds === undefined ? undefined : true,
 });
 
 // Watches a canary: remembers what the meters had counted when it began, which survives a restart of the hub, and looks
 // at them again while the hub is in use.
 
 /** When a canary began to count, and what had been counted until then. */
-interface TrialBeginning {
+interface CanaryBeginning {
   readonly activation: string;
   readonly at: EpochMillis;
   readonly counts: CountsByRegion;
@@ -291,44 +300,44 @@ interface TrialBeginning {
   readonly settled?: CountsByRegion;
 }
 
-class TrialWatch {
+class CanaryWatch {
   readonly #ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">;
   #lookedAt = epochMillis(0);
-  #latest: { readonly activation: string; readonly counts: TrialCounts } | undefined;
+  #latest: { readonly activation: string; readonly counts: CanaryCounts } | undefined;
 
   constructor(ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">) {
     this.#ports = ports;
   }
 
   /** What was counted since a canary began; undefined if this instance has not looked yet. */
-  countsOf({ dot }: Trial): TrialCounts | undefined {
+  countsOf({ dot }: Canary): CanaryCounts | undefined {
     return this.#latest?.activation === formatDot(dot) ? this.#latest.counts : undefined;
   }
 
   /** Looks at the meters, at most once a second. Undefined if there is nothing to evaluate yet. */
-  async evaluate({ dot, region, seconds }: Trial): Promise<TrialVerdict | undefined> {
+  async evaluate({ dot, region, seconds }: Canary): Promise<CanaryVerdict | undefined> {
     const { log, now, counts, countsLate = 0 } = this.#ports;
-    if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < TRIAL_LOOK_MILLIS) return undefined;
+    if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < CANARY_LOOK_MILLIS) return undefined;
     this.#lookedAt = now();
     const counted = await counts();
     // Without its own counts a region proves nothing.
     if (counted[region] === undefined) return undefined;
     const activation = formatDot(dot);
     const stored = log.remembered("trial");
-    const beginning = stored === undefined ? undefined : (JSON.parse(stored) as TrialBeginning);
+    const beginning = stored === undefined ? undefined : (JSON.parse(stored) as CanaryBeginning);
     if (beginning?.activation !== activation) {
-      log.remember("trial", JSON.stringify({ activation, at: now(), counts: counted } satisfies TrialBeginning));
+      log.remember("trial", JSON.stringify({ activation, at: now(), counts: counted } satisfies CanaryBeginning));
       return undefined;
     }
-    const latest = countsOfTrial(region, counted, beginning.counts);
+    const latest = countsOfCanary(region, counted, beginning.counts);
     this.#latest = { activation, counts: latest };
-    const before = countsOfTrial(region, beginning.counts);
+    const before = countsOfCanary(region, beginning.counts);
     const elapsed = between(beginning.at, now());
     if (beginning.settled === undefined && elapsed >= countsLate) {
-      log.remember("trial", JSON.stringify({ ...beginning, settled: counted } satisfies TrialBeginning));
+      log.remember("trial", JSON.stringify({ ...beginning, settled: counted } satisfies CanaryBeginning));
     }
     const { settled = counted } = beginning;
-    const proven = countsOfTrial(region, counted, settled).region.requests;
-    return judgeTrial(before, latest, { elapsed, duration: seconds, proven });
+    const proven = countsOfCanary(region, counted, settled).region.requests;
+    return evaluateCanary(before, latest, { elapsed, duration: seconds, proven });
   }
 }

@@ -62,7 +62,7 @@ async function differing(client: ApiClient, id: string, settings: WrittenSetting
 }
 
 /** Ends a canary that began before the file was saved. */
-async function withoutOlderTrial(client: ApiClient, savedAt: number): Promise<ConfigState> {
+async function withoutOlderCanary(client: ApiClient, savedAt: number): Promise<ConfigState> {
   const state = answered(await client.ask(ROUTES.config, {}, NO_TIMEOUT));
   if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;
   const body = { to: state.version, comment: "the file was saved" };
@@ -80,7 +80,7 @@ const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnsw
 export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSettings): Promise<SaveOutcome> =>
   withClient(cluster, async (client): Promise<SaveOutcome> => {
     for (let attempt = 1; ; attempt++) {
-      const state = await withoutOlderTrial(client, savedAt);
+      const state = await withoutOlderCanary(client, savedAt);
       const id = state.trial?.version ?? state.version;
       const paths = await differing(client, id, settings);
       if (paths.length === 0) return { kind: "applied", paths };
@@ -97,7 +97,7 @@ export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSetting
 /** Decides between the file and an applied version at a start, and returns the notices. Never rejects. */
 export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: LastStart): Promise<readonly string[]> =>
   withClient(cluster, async (client) => {
-    const state = await withoutOlderTrial(client, file.savedAt);
+    const state = await withoutOlderCanary(client, file.savedAt);
     const holding = holdingAtStart(state, file.savedAt, start, readLastStart(cluster.stateFolder));
     const hasVersions = state.versions.length > 0 && state.trial === undefined;
     const paths = hasVersions ? await differing(client, holding?.id ?? state.version, file.settings) : [];

@@ -36,6 +36,6 @@ export function holdingAtStart(
   if (state.version !== COMPILED) return appliedAfter(state, state.version, isSaved ? savedAt : 0);
   // The hubs void a version when a run starts with other routes, even if it was applied after those were saved.
   if (!isSaved || last.startedWith !== start.startedWith) return undefined;
-  const latest = state.changes.find(({ isTrial, reason }) => !isTrial && reason !== REPLACED_REASON);
+  const latest = state.changes.find(({ isTrial: isCanary, reason }) => !isCanary && reason !== REPLACED_REASON);
   return appliedAfter(state, latest?.version, savedAt);
 }

@@ -25,7 +25,7 @@ export class FakeRollout {
         .then((refusal) => (refusal ? Response.json(refusal, { status: 409 }) : Response.json(rollout.state())));
     }
     if (path === "/rollout/end") {
-      return rollout.endTrial(messages["rollout/end"].parse(command)).then(() => Response.json(rollout.state()));
+      return rollout.endCanary(messages["rollout/end"].parse(command)).then(() => Response.json(rollout.state()));
     }
     if (!path.startsWith("/versions/")) return undefined;
     const version = rollout.version(path.slice("/versions/".length));

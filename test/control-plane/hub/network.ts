@@ -12,7 +12,7 @@ import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
 import { answers, messages } from "../../../control-plane/hub/messages.ts";
 import type { HubMemory, HubNote, HubPorts, HubSetup, Timer } from "../../../control-plane/hub/ports.ts";
-import type { CountsByRegion } from "../../../control-plane/hub/rollout/trial.ts";
+import type { CountsByRegion } from "../../../control-plane/hub/rollout/canary.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";

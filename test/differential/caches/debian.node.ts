@@ -8,7 +8,7 @@ import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 import { requirePackages } from "../../sites/debian.node.ts";
 import { serve } from "../../sites/program.node.ts";
 import { send } from "./client.node.ts";
-import type { StartCache } from "./trial.node.ts";
+import type { StartCache } from "./try-cache.node.ts";
 
 interface Place {
   readonly port: number;

@@ -7,7 +7,7 @@ import { ROUTES } from "../sites/routes.ts";
 import type { Site } from "../sites/site.ts";
 import { send } from "./client.node.ts";
 import { settingsFromInit } from "./init.node.ts";
-import type { StartCache } from "./trial.node.ts";
+import type { StartCache } from "./try-cache.node.ts";
 
 const LIMITED = fileURLToPath(new URL("./limited.worker.ts", import.meta.url));
 

@@ -12,9 +12,9 @@ type VersionChange = ConfigVersions["changes"][number];
 
 /** A region's version, with a remark unless it is simply in force. */
 export function versionIn(id: string, { answers: { config } }: PageState): ComponentChildren {
-  const { regions = [], trial } = config?.kind === "value" ? config.value : {};
+  const { regions = [], trial: canary } = config?.kind === "value" ? config.value : {};
   const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
-  const remarks = [id === trial?.region && "canary", (state === "changing" || state === "kept") && (reason ?? state)];
+  const remarks = [id === canary?.region && "canary", (state === "changing" || state === "kept") && (reason ?? state)];
   return [version === "0" ? "deployed" : version, <small key="remark">{remarks.filter(Boolean).join(", ")}</small>];
 }
 
@@ -41,12 +41,12 @@ export function versionsPanel(state: PageState): JSX.Element {
 
 /** The version's comment, and what the hub says of the change. */
 function whyOf(change: VersionChange, changes: readonly VersionChange[], versions: ConfigVersions["versions"]): string {
-  const { region, version, reason, isTrial } = change;
+  const { region, version, reason, isTrial: isCanary } = change;
   const before = changes.slice(changes.indexOf(change) + 1).find((earlier) => earlier.region === region);
   // After a failed canary the region returns to an old version, whose comment does not say why.
   const isReturn = before?.isTrial === true && before.version !== version && reason !== undefined;
   const comment = isReturn ? undefined : versions.find(({ id }) => id === version)?.comment;
-  const remark = reason ?? (isTrial ? "canary" : undefined);
+  const remark = reason ?? (isCanary ? "canary" : undefined);
   if (comment === undefined) return remark ?? "applied without a comment";
   return remark === undefined ? comment : `${comment} (${remark})`;
 }

@@ -21,7 +21,7 @@ afterEach(() => api.stop());
 
 const SETTINGS = { origins: { shop: { url: "https://b.example" } }, routes: [{ name: "pages", origin: "shop" }] };
 const ID = "weur.k3f9x2.18";
-const { trial, ...state } = EXAMPLES.configState;
+const { trial: exampleCanary, ...state } = EXAMPLES.configState;
 
 function fileWith(settings: object): string {
   const file = join(mkdtempSync(join(tmpdir(), "meridian-")), "settings.json");
@@ -67,13 +67,13 @@ describe("meridian config", () => {
         : { status: 200, body: { ...state, regions: [], changes } };
     const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "weur", "--watch", "30");
     expect(api.asked[0]).toMatchObject({ method: "POST", url: "/v1/config/versions" });
-    expect(shown.err).toContain(`Canary of ${ID} in weur for ${trial.seconds} s: 310 requests, 0.3 % errors`);
+    expect(shown.err).toContain(`Canary of ${ID} in weur for ${exampleCanary.seconds} s: 310 requests, 0.3 % errors`);
     expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0 after the canary of ${ID} in weur: ${reason}` });
   });
 
   test("apply says at once what to do about a canary without requests", async () => {
     const none = { requests: 0, errorRatio: null };
-    const quiet = { ...state, trial: { ...trial, counted: { region: none, others: none } } };
+    const quiet = { ...state, trial: { ...exampleCanary, counted: { region: none, others: none } } };
     const answering: Answering = ({ method }) =>
       method === "POST" ? { status: 202, body: quiet } : { status: 200, body: state };
     const { err } = await run(answering, "apply", fileWith(SETTINGS));
@@ -134,7 +134,7 @@ describe("meridian config", () => {
   test("a rollback that ends a canary succeeds, although a hub may report the canary for a moment longer", async () => {
     const answering: Answering = ({ method }) =>
       method === "POST"
-        ? { status: 202, body: { ...state, version: "0", trial } }
+        ? { status: 202, body: { ...state, version: "0", trial: exampleCanary } }
         : { status: 200, body: { ...state, version: "0" } };
     expect(await run(answering, "rollback")).toMatchObject({ exit: 0 });
   });

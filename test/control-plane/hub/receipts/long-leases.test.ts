@@ -341,7 +341,7 @@ describe("a version of the configuration", () => {
     await apply(network, ASKED_SECONDS, { trial: { region: "apac", seconds: seconds(600) } });
     expect([await permitted(network, "weur"), await permitted(network, "apac")]).toEqual([undefined, LONG]);
     const from = network.now;
-    await network.finish(network.hub("weur").rollout.endTrial({ by: "tester", reason: "errors" }));
+    await network.finish(network.hub("weur").rollout.endCanary({ by: "tester", reason: "errors" }));
     await untilComplete(network);
     expect(network.now - from).toBeGreaterThan(VALID);
   });

@@ -6,9 +6,9 @@ import { LIMITS } from "../../../../config/limits.ts";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { epochMillis, seconds } from "../../../../config/runtime/units.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/leases/lease-times.ts";
+import type { RequestCounts } from "../../../../control-plane/hub/rollout/canary.ts";
 import type { VersionCommand } from "../../../../control-plane/hub/rollout/messages.ts";
 import { decidedVersions } from "../../../../control-plane/hub/rollout/own-version.ts";
-import type { RequestCounts } from "../../../../control-plane/hub/rollout/trial.ts";
 import { Network } from "../network.ts";
 
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
@@ -29,7 +29,7 @@ const command = (how: Partial<VersionCommand> = {}): VersionCommand => ({
   by: "tester",
   ...how,
 });
-const TRIAL = { trial: { region: "weur", seconds: seconds(10) } } as const;
+const CANARY = { trial: { region: "weur", seconds: seconds(10) } } as const;
 
 /** Applies a version at one hub, and returns its id. */
 async function apply(network: Network, how: Partial<VersionCommand> = {}, at: RegionId = "enam"): Promise<string> {
@@ -125,7 +125,7 @@ describe("a version and a deployment", () => {
 
   test.each([
     ["version", {}],
-    ["trial", TRIAL],
+    ["trial", CANARY],
   ])("a replaced %s does not return, even to hubs that slept through the deployment", async (_, how) => {
     const network = await joined();
     await apply(network, how);
@@ -181,7 +181,7 @@ describe("a canary", () => {
   test("ends in its region alone if errors rise there", async () => {
     const network = await joined();
     network.counts = { weur: none, enam: good, apac: good };
-    const id = await apply(network, TRIAL);
+    const id = await apply(network, CANARY);
     expect(used(network)).toEqual([id, "0", "0"]);
     const refusal = await network.finish(network.hub("apac").rollout.apply(command()));
     expect(refusal).toMatchObject({ code: "trial-under-way" });
@@ -196,7 +196,7 @@ describe("a canary", () => {
   test("leads to all regions if they do not", async () => {
     const network = await joined();
     network.counts = { weur: none, enam: good, apac: good };
-    const id = await apply(network, TRIAL);
+    const id = await apply(network, CANARY);
     await serve(network, 5_000);
     network.counts = { ...network.counts, weur: good };
     await serve(network, 5_000);
@@ -209,12 +209,12 @@ describe("a canary", () => {
   test("continues after a restart of the region's hub, and ends by a command at any hub", async () => {
     const network = await joined();
     network.counts = { weur: good, enam: good, apac: good };
-    await apply(network, TRIAL);
+    await apply(network, CANARY);
     await serve(network, 4_000);
     network.kill("weur");
     network.start("weur");
     expect(network.hub("weur").rollout.state().trial).toMatchObject({ region: "weur" });
-    await network.finish(network.hub("apac").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.finish(network.hub("apac").rollout.endCanary({ by: "tester", reason: "enough" }));
     await network.run(200);
     expect(used(network)).toEqual(["0", "0", "0"]);
   });
@@ -222,11 +222,11 @@ describe("a canary", () => {
   test("that was ended elsewhere never spreads, although its region has not heard of that", async () => {
     const network = await joined();
     network.counts = { weur: none, enam: good, apac: good };
-    await apply(network, TRIAL);
+    await apply(network, CANARY);
     await serve(network, 6_000);
     network.counts = { ...network.counts, weur: good };
     network.isolate("weur");
-    await network.finish(network.hub("apac").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.finish(network.hub("apac").rollout.endCanary({ by: "tester", reason: "enough" }));
     await serve(network, 8_000);
     network.isolate("weur", false);
     await serve(network, 5_000);
@@ -235,7 +235,7 @@ describe("a canary", () => {
 
   test("whose region is lost is ended by the others", async () => {
     const network = await joined();
-    await apply(network, TRIAL);
+    await apply(network, CANARY);
     network.kill("weur");
     await network.run(59_000);
     expect(network.hub("enam").rollout.state().trial).toBeDefined();
@@ -243,8 +243,8 @@ describe("a canary", () => {
       await network.run(1_000);
       for (const region of ["enam", "apac"] as const) network.hub(region).rollout.state();
     }
-    const { trial, activations } = network.hub("apac").rollout.state();
-    expect(trial).toBeUndefined();
+    const { trial: canary, activations } = network.hub("apac").rollout.state();
+    expect(canary).toBeUndefined();
     expect(activations.map(({ reason }) => reason)).toEqual(["weur has reported no result", undefined]);
     network.start("weur");
     await serve(network, 5_000);
@@ -254,10 +254,10 @@ describe("a canary", () => {
   test("that failed in a region without contact returns that region to what the others use by then", async () => {
     const network = await joined();
     network.counts = { weur: none, enam: good, apac: good };
-    await apply(network, TRIAL);
+    await apply(network, CANARY);
     await serve(network, 2_000);
     network.isolate("weur");
-    await network.finish(network.hub("apac").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.finish(network.hub("apac").rollout.endCanary({ by: "tester", reason: "enough" }));
     const id = await apply(network, {}, "apac");
     network.counts = { ...network.counts, weur: bad };
     await serve(network, 4_000);
@@ -271,14 +271,14 @@ describe("a canary", () => {
     const network = await joined();
     network.isolate("apac");
     const id = await apply(network);
-    const { seconds: tried } = TRIAL.trial;
-    const trial = { region: "apac", seconds: tried } as const;
-    await network.finish(network.hub("apac").rollout.apply(command({ trial })));
+    const { seconds: tried } = CANARY.trial;
+    const canary = { region: "apac", seconds: tried } as const;
+    await network.finish(network.hub("apac").rollout.apply(command({ trial: canary })));
     network.isolate("apac", false);
     await network.run(30_000);
     expect(used(network).slice(0, 2)).toEqual([id, id]);
     expect(used(network)[2]).not.toBe(id);
-    await network.finish(network.hub("weur").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.finish(network.hub("weur").rollout.endCanary({ by: "tester", reason: "enough" }));
     await network.run(200);
     expect(used(network)).toEqual([id, id, id]);
   });
@@ -288,20 +288,20 @@ describe("a canary", () => {
     const network = new Network(regions);
     await network.run(5_000);
     network.isolate("enam");
-    const { seconds: tried } = TRIAL.trial;
+    const { seconds: tried } = CANARY.trial;
     await network.finish(network.hub("enam").rollout.apply(command({ trial: { region: "enam", seconds: tried } })));
     const common = await apply(network, {}, "weur");
-    await network.finish(network.hub("enam").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.finish(network.hub("enam").rollout.endCanary({ by: "tester", reason: "enough" }));
     network.isolate("enam", false);
     await network.run(30_000);
-    const id = await apply(network, { replaces: common, ...TRIAL }, "weur");
+    const id = await apply(network, { replaces: common, ...CANARY }, "weur");
     expect(regions.map((region) => network.hub(region).rollout.state().own.version)).toEqual([id, common]);
   });
 
   test("that has passed is not ended by a hub that has not heard of that", async () => {
     const network = await joined();
     network.counts = { weur: none, enam: good, apac: good };
-    const id = await apply(network, TRIAL);
+    const id = await apply(network, CANARY);
     await serve(network, 6_000);
     network.counts = { ...network.counts, weur: good };
     network.isolate("apac");
@@ -310,7 +310,7 @@ describe("a canary", () => {
     await network.run(2_000);
     const { rollout } = network.hub("apac");
     expect(rollout.state().trial).toBeDefined();
-    await network.finish(rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.finish(rollout.endCanary({ by: "tester", reason: "enough" }));
     expect(rollout.state()).toMatchObject({ settled: id, trial: undefined });
     expect(rollout.state().activations.map(({ reason }) => reason)).not.toContain("enough");
   });

@@ -10,12 +10,12 @@ import type { Dot } from "../../purge/vector.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 
 /** The fewest errors that can end a canary: a few always occur. */
-export const TRIAL_ERRORS = 5;
+export const CANARY_ERRORS = 5;
 /** How much the share of errors may rise: to twice the usual share, plus this. */
-const TRIAL_ERROR_SHARE = 0.02;
+const CANARY_ERROR_SHARE = 0.02;
 
 /** A region that tries a version. */
-export interface Trial {
+export interface Canary {
   readonly dot: Dot;
   readonly at: EpochMillis;
   readonly region: RegionId;
@@ -36,12 +36,12 @@ export interface RequestCounts {
 export type CountsByRegion = Readonly<Partial<Record<RegionId, RequestCounts>>>;
 
 /** The counts of the region that tries the version, and the sum of all others. */
-export interface TrialCounts {
+export interface CanaryCounts {
   readonly region: RequestCounts;
   readonly others: RequestCounts;
 }
 
-export type TrialVerdict =
+export type CanaryVerdict =
   | { readonly kind: "continues" | "passed" }
   /** `reason` completes "rolled back because". */
   | { readonly kind: "failed"; readonly reason: string };
@@ -79,7 +79,7 @@ function combined(one: RequestCounts, other: RequestCounts, sign: 1 | -1): Reque
 }
 
 /** The counts of `region` and of all others. With `before`: what was counted since, by the regions that are in both. */
-export function countsOfTrial(region: RegionId, now: CountsByRegion, before?: CountsByRegion): TrialCounts {
+export function countsOfCanary(region: RegionId, now: CountsByRegion, before?: CountsByRegion): CanaryCounts {
   const sum = { region: NO_COUNTS, others: NO_COUNTS };
   for (const [id, counts] of Object.entries(now) as [RegionId, RequestCounts][]) {
     const earlier = before === undefined ? NO_COUNTS : before[id];
@@ -93,11 +93,11 @@ export function countsOfTrial(region: RegionId, now: CountsByRegion, before?: Co
  * Evaluates a canary of `duration` that has lasted for `elapsed`. `before` was counted until it began, and `counts`
  * since. Errors end it as soon as there are enough of them. `proven`: the requests that certainly came after it began.
  */
-export function judgeTrial(
-  before: TrialCounts,
-  counts: TrialCounts,
+export function evaluateCanary(
+  before: CanaryCounts,
+  counts: CanaryCounts,
   { elapsed, duration, proven }: { readonly elapsed: Millis; readonly duration: Seconds; readonly proven: number },
-): TrialVerdict {
+): CanaryVerdict {
   const { region, others } = counts;
   const usual = Math.max(share(others.errors, others.requests), share(before.region.errors, before.region.requests));
   if (hasRisen(region.errors, region.requests, usual)) {
@@ -111,15 +111,15 @@ export function judgeTrial(
     return { kind: "failed", reason: `${errors}, and ${percent(usualAtOrigins, 1)} are usual` };
   }
   if (elapsed < toMillis(duration)) return { kind: "continues" };
-  if (proven >= ROLLOUT_LIMITS.trialRequests) return { kind: "passed" };
-  if (elapsed < toMillis(duration) * ROLLOUT_LIMITS.trialExtensions) return { kind: "continues" };
-  const few = `it had only ${proven} requests, and ${ROLLOUT_LIMITS.trialRequests} are needed to judge it`;
+  if (proven >= ROLLOUT_LIMITS.canaryRequests) return { kind: "passed" };
+  if (elapsed < toMillis(duration) * ROLLOUT_LIMITS.canaryExtensions) return { kind: "continues" };
+  const few = `it had only ${proven} requests, and ${ROLLOUT_LIMITS.canaryRequests} are needed to judge it`;
   return { kind: "failed", reason: `${few}. Without traffic, use config apply --canary none` };
 }
 
 /** Whether errors are frequent enough to be no coincidence, and clearly more frequent than usual. */
 const hasRisen = (errors: number, requests: number, usual: number): boolean =>
-  errors >= TRIAL_ERRORS && errors / requests > 2 * usual + TRIAL_ERROR_SHARE;
+  errors >= CANARY_ERRORS && errors / requests > 2 * usual + CANARY_ERROR_SHARE;
 
 const share = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
 const percent = (part: number, whole: number): string => `${Math.round(1000 * share(part, whole)) / 10} %`;

@@ -11,7 +11,7 @@ const TIMED_MILLIS = 2_000;
 const LINGER_MILLIS = 500;
 
 /** One trial. `Sent` identifies a request at the origin. */
-export class Trial<Sent> {
+export class Experiment<Sent> {
   /** The most requests at a time. */
   readonly max: number;
   /** The slowest answer before the trial, and the slowest that it has timed, in milliseconds. */

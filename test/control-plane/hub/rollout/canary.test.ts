@@ -3,14 +3,14 @@
 import { describe, expect, test } from "vitest";
 import { seriesKey } from "../../../../config/runtime/metrics/counters.ts";
 import { millis, seconds } from "../../../../config/runtime/units.ts";
-import { ROLLOUT_LIMITS } from "../../../../control-plane/hub/rollout/limits.ts";
 import {
+  CANARY_ERRORS,
   countsIn,
-  countsOfTrial,
-  judgeTrial,
+  countsOfCanary,
+  evaluateCanary,
   type RequestCounts,
-  TRIAL_ERRORS,
-} from "../../../../control-plane/hub/rollout/trial.ts";
+} from "../../../../control-plane/hub/rollout/canary.ts";
+import { ROLLOUT_LIMITS } from "../../../../control-plane/hub/rollout/limits.ts";
 
 const counted = (requests: number, errors: number, originRequests = 0, originErrors = 0): RequestCounts => ({
   requests,
@@ -19,7 +19,7 @@ const counted = (requests: number, errors: number, originRequests = 0, originErr
   originErrors,
 });
 
-interface Trial {
+interface CanaryCase {
   readonly region: RequestCounts;
   readonly others?: RequestCounts;
   /** Counts of the region from before the canary. */
@@ -27,21 +27,21 @@ interface Trial {
   readonly after?: number;
 }
 
-const evaluate = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), after = 60 }: Trial) =>
-  judgeTrial(
+const evaluate = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), after = 60 }: CanaryCase) =>
+  evaluateCanary(
     { region: earlier, others: counted(1000, 0, 1000, 0) },
     { region, others },
     { elapsed: millis(after * 1000), duration: seconds(60), proven: region.requests },
   ).kind;
 
-const { trialRequests: enough, trialExtensions } = ROLLOUT_LIMITS;
+const { canaryRequests: enough, canaryExtensions } = ROLLOUT_LIMITS;
 
 describe("a canary", () => {
-  test.each<[string, Trial, string]>([
+  test.each<[string, CanaryCase, string]>([
     ["passes after its time without errors", { region: counted(enough, 0) }, "passed"],
     ["continues until then", { region: counted(enough, 0), after: 59 }, "continues"],
     ["ends at once if errors rise", { region: counted(100, 10), after: 1 }, "failed"],
-    ["bears a TRIAL_ERRORS errors", { region: counted(enough, TRIAL_ERRORS - 1) }, "passed"],
+    ["bears fewer than CANARY_ERRORS errors", { region: counted(enough, CANARY_ERRORS - 1) }, "passed"],
     ["bears as many errors as other regions have", { region: counted(100, 10), others: counted(1000, 100) }, "passed"],
     [
       "bears as many errors as the region had before",
@@ -54,15 +54,15 @@ describe("a canary", () => {
       "failed",
     ],
     ["waits longer for enough requests", { region: counted(enough - 1, 0) }, "continues"],
-    ["ends without them after a while", { region: counted(enough - 1, 0), after: 60 * trialExtensions }, "failed"],
-  ])("%s", (_what, trial, verdict) => {
-    expect(evaluate(trial)).toBe(verdict);
+    ["ends without them after a while", { region: counted(enough - 1, 0), after: 60 * canaryExtensions }, "failed"],
+  ])("%s", (_what, canary, verdict) => {
+    expect(evaluate(canary)).toBe(verdict);
   });
 
   test("counts what was counted since it began, by the regions that responded both times", () => {
     const before = { weur: counted(10, 1), enam: counted(20, 2) };
     const now = { weur: counted(15, 4), enam: counted(21, 2), apac: counted(500, 500) };
-    expect(countsOfTrial("weur", now, before)).toEqual({ region: counted(5, 3), others: counted(1, 0) });
+    expect(countsOfCanary("weur", now, before)).toEqual({ region: counted(5, 3), others: counted(1, 0) });
   });
 });
 
@@ -83,6 +83,6 @@ test("errors are statuses from 400 on, and of origins those from 500 on and fail
 test("a canary that fails for lack of requests says how to apply a version without one", () => {
   const reason = expect.stringMatching(/only 0 requests.*--canary none/);
   const none = { region: counted(0, 0), others: counted(0, 0) };
-  const time = { elapsed: millis(60_000 * trialExtensions), duration: seconds(60), proven: 0 };
-  expect(judgeTrial(none, none, time)).toEqual({ kind: "failed", reason });
+  const time = { elapsed: millis(60_000 * canaryExtensions), duration: seconds(60), proven: 0 };
+  expect(evaluateCanary(none, none, time)).toEqual({ kind: "failed", reason });
 });
