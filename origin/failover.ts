@@ -86,12 +86,12 @@ export async function askWithFailover<Answer>(
     const mayMove = kind === "safe" ? elsewhere !== "none" : kind === "resendable" && elsewhere === "all";
     left = left.filter(({ readiness }) => readiness() !== "resting");
     const given = { answer, by: candidate.name };
-    const [kept, unused] =
+    const [chosen, unused] =
       best !== undefined && isResponse(best.answer) && !isResponse(answer) ? [best, given] : [given, best];
     if (unused !== undefined) discard(unused.answer);
-    best = kept;
-    if (left.length === 0 && !isResponse(kept.answer)) left = [...unasked];
-    if (!mayMove || left.length === 0 || !hasTime()) return kept;
+    best = chosen;
+    if (left.length === 0 && !isResponse(chosen.answer)) left = [...unasked];
+    if (!mayMove || left.length === 0 || !hasTime()) return chosen;
   }
 }
 

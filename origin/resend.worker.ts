@@ -14,7 +14,7 @@ export function resendable(
 ): (() => ReadableStream<Uint8Array>) | undefined {
   if (!/^[0-9]+$/.test(contentLength ?? "") || Number(contentLength) > LIMITS.uploadHeadBytes) return undefined;
   const reader = source.getReader();
-  let kept = new Uint8Array(0);
+  let buffer = new Uint8Array(0);
   let size = 0;
   let hasEnded = false;
   // An attempt that has failed may still wait for the client, so all attempts share one read.
@@ -22,12 +22,12 @@ export function resendable(
   const read = async (): Promise<void> => {
     const { done, value = new Uint8Array(0) } = await reader.read();
     // Memory is taken for bytes that have arrived, not for those that a client announces.
-    if (size + value.byteLength > kept.byteLength) {
+    if (size + value.byteLength > buffer.byteLength) {
       const larger = new Uint8Array(Math.min(Number(contentLength), 2 * (size + value.byteLength)));
-      larger.set(kept);
-      kept = larger;
+      larger.set(buffer);
+      buffer = larger;
     }
-    kept.set(value, size);
+    buffer.set(value, size);
     size += value.byteLength;
     hasEnded = done;
     reading = undefined;
@@ -40,7 +40,7 @@ export function resendable(
         await reading;
       }
       if (sent === size) return controller.close();
-      controller.enqueue(kept.slice(sent, size));
+      controller.enqueue(buffer.slice(sent, size));
       sent = size;
     };
     return new ReadableStream({ pull }, { highWaterMark: 0 });

@@ -15,7 +15,7 @@ type Lines = OriginRequest<never>["fields"];
 type Bucket = NonNullable<Origin["s3"]>;
 
 /** The fields that select an object's bytes, its conditions, and those to which the bucket's CORS rules answer. */
-const KEPT: ReadonlySet<string> = new Set([
+const FORWARDED_HEADERS: ReadonlySet<string> = new Set([
   "range",
   "accept-encoding",
   "if-range",
@@ -32,8 +32,8 @@ const KEPT: ReadonlySet<string> = new Set([
 export function bucketFields({ fields, configured = [] }: OriginRequest<unknown>): Lines {
   const own = [...configured];
   const replaced = new Set(own.map(([name]) => name.toLowerCase()));
-  const kept = [...fields].filter(([name]) => KEPT.has(name.toLowerCase()));
-  const usual: (readonly [string, string])[] = [["user-agent", USER_AGENT], ...kept];
+  const forwarded = [...fields].filter(([name]) => FORWARDED_HEADERS.has(name.toLowerCase()));
+  const usual: (readonly [string, string])[] = [["user-agent", USER_AGENT], ...forwarded];
   return [...usual.filter(([name]) => !replaced.has(name.toLowerCase())), ...own];
 }
 

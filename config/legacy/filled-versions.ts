@@ -42,15 +42,16 @@ export function earlierDefaultsIn(version: {
   const { storeSetCookie, targets, websocket } = EARLIER_DEFAULTS.route;
   const cached = routes.filter(([, { mode }]) => mode === "cache");
   // Only release 35d78f91 had a default for these two.
-  if (!allHave(routes, "websocket") || !allHave(origins, "queueTimeoutSeconds")) return kept({ targets }, cached);
+  if (!allHave(routes, "websocket") || !allHave(origins, "queueTimeoutSeconds"))
+    return defaultsInUse({ targets }, cached);
   return [
-    ...kept({ storeSetCookie, targets }, cached),
-    ...kept({ websocket }, routes),
-    ...kept(EARLIER_DEFAULTS.origin, origins),
+    ...defaultsInUse({ storeSetCookie, targets }, cached),
+    ...defaultsInUse({ websocket }, routes),
+    ...defaultsInUse(EARLIER_DEFAULTS.origin, origins),
   ];
 }
 
-const kept = (defaults: object, named: Named): EarlierDefault[] =>
+const defaultsInUse = (defaults: object, named: Named): EarlierDefault[] =>
   Object.entries(defaults).flatMap(([setting, value]) => {
     const having = named.filter(([, members]) => JSON.stringify(members[setting]) === JSON.stringify(value));
     const risk = RISKS[setting];

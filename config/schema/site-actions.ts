@@ -106,9 +106,9 @@ function joinRedirects(site: Both<"redirect">, own: Both<"redirect">): Both<"red
 /** The site's values for the `dropped` names, and for those that the route sets, are left out. */
 function joinFields(site: FieldRules, own: FieldRules, dropped: readonly string[]): FieldRules {
   const replaced = new Set([...dropped, ...Object.keys(own.set ?? {})].map((name) => name.toLowerCase()));
-  const kept = (values: FieldRules["set"] = {}) =>
+  const inherited = (values: FieldRules["set"] = {}) =>
     Object.entries(values).filter(([name]) => !replaced.has(name.toLowerCase()));
-  const added = new Map(kept(site.add).map((line) => [line[0].toLowerCase(), line]));
+  const added = new Map(inherited(site.add).map((line) => [line[0].toLowerCase(), line]));
   for (const [name, value] of Object.entries(own.add ?? {})) {
     const [, before = value] = added.get(name.toLowerCase()) ?? [];
     // RFC 9110 section 5.3: several lines of a header mean the same as one list.
@@ -116,7 +116,7 @@ function joinFields(site: FieldRules, own: FieldRules, dropped: readonly string[
   }
   return {
     remove: [...(site.remove ?? []), ...(own.remove ?? [])],
-    set: { ...Object.fromEntries(kept(site.set)), ...own.set },
+    set: { ...Object.fromEntries(inherited(site.set)), ...own.set },
     add: Object.fromEntries(added.values()),
   };
 }

@@ -132,15 +132,15 @@ export function neverCachedRoutes(before: Config, next: Config): string[] {
 }
 
 /** `VersionContent.kept` of a version `next` that replaces `before`. */
-export function keptRoutes(before: Config, next: Config): Record<string, VersionId> {
+export function unchangedRoutes(before: Config, next: Config): Record<string, VersionId> {
   const earlier = new Map(before.routes.map((route) => [route.name, route]));
-  const kept = next.routes.flatMap((route) => {
+  const unchanged = next.routes.flatMap((route) => {
     const same = earlier.get(route.name);
     if (same === undefined || rulesOf(same, before) !== rulesOf(route, next) || hasMoved(route, before, next))
       return [];
     return [[route.name, same.changedIn ?? COMPILED] as const];
   });
-  return Object.fromEntries(kept);
+  return Object.fromEntries(unchanged);
 }
 
 /**

@@ -81,20 +81,20 @@ const mapped = (shapes: JsonMembers): Record<string, Shape> =>
   Object.fromEntries(Object.entries(shapes).map(([name, shape]) => [name, reduced(shape as JsonMembers)]));
 
 function reduced(schema: JsonMembers): Shape {
-  const kept: Record<string, unknown> = {};
+  const retained: Record<string, unknown> = {};
   for (const [keyword, value] of Object.entries(schema)) {
     if (LEFT_OUT.has(keyword) || keyword === "required") continue;
     if (!CHECKED.has(keyword)) throw new Error(`the page cannot check the keyword ${keyword} of the API's schemas`);
-    if (keyword === "properties") kept[keyword] = mapped(value as JsonMembers);
+    if (keyword === "properties") retained[keyword] = mapped(value as JsonMembers);
     // Alternatives exclude each other by a constant, so one of them matching is enough.
-    else if (keyword === "anyOf" || keyword === "oneOf") kept.anyOf = (value as JsonMembers[]).map(reduced);
-    else if (keyword === "items") kept[keyword] = reduced(value as JsonMembers);
+    else if (keyword === "anyOf" || keyword === "oneOf") retained.anyOf = (value as JsonMembers[]).map(reduced);
+    else if (keyword === "items") retained[keyword] = reduced(value as JsonMembers);
     // The page treats closed objects as open: a newer API may add members.
-    else if (keyword !== "additionalProperties") kept[keyword] = value;
-    else if (typeof value === "object") kept[keyword] = reduced(value as JsonMembers);
+    else if (keyword !== "additionalProperties") retained[keyword] = value;
+    else if (typeof value === "object") retained[keyword] = reduced(value as JsonMembers);
   }
   // Most members are required, so a list of the others keeps the page smaller.
   const { properties = {}, required = [] } = schema as { properties?: JsonMembers; required?: readonly string[] };
   const optional = Object.keys(properties).filter((name) => !required.includes(name));
-  return optional.length > 0 ? { ...kept, optional } : kept;
+  return optional.length > 0 ? { ...retained, optional } : retained;
 }

@@ -46,8 +46,8 @@ export function addSample(recent: Recent, sample: Sample): Recent {
   if (latest && instantOf(sample.at) <= instantOf(latest.at)) return recent;
   const from = instantOf(sample.at) - DASHBOARD_LIMITS.dashboardRecentMillis;
   const firstWithin = recent.findIndex(({ at }) => instantOf(at) >= from);
-  const kept = firstWithin === -1 ? recent.slice(-1) : recent.slice(firstWithin);
-  return [...kept, sample];
+  const retained = firstWithin === -1 ? recent.slice(-1) : recent.slice(firstWithin);
+  return [...retained, sample];
 }
 
 /** When the gap before the latest sample began, if it exceeds the window. The rates are then averages over that gap. */

@@ -59,8 +59,8 @@ export class UnshieldedUrls {
   /** Adds URLs, and sends the list to the lease holders. Changes nothing if the list is full. */
   async add({ scopes }: UnshieldRequest): Promise<UnshieldResponse> {
     const at = this.#ports.now();
-    const keptFor = retentionOf(this.#setup) + LONGEST_FETCH_MILLIS;
-    const others = this.#list.urls.filter((url) => !scopes.includes(url.scope) && at - url.at < keptFor);
+    const retainedFor = retentionOf(this.#setup) + LONGEST_FETCH_MILLIS;
+    const others = this.#list.urls.filter((url) => !scopes.includes(url.scope) && at - url.at < retainedFor);
     // A hub that has just started does not know who has its predecessor's leases.
     // mutant: unshielded-after-a-restart, with true
     const knowsHolders = this.#holders.areLeasesOver();

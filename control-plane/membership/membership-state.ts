@@ -21,8 +21,8 @@ import { replacedHubs } from "./membership.ts";
 import { tokenEventsInEffect } from "./tokens.ts";
 
 /** Versions that hubs keep besides those in use, and their characters together: a hub has all of them in memory. */
-export const VERSIONS_KEPT = 6;
-export const VERSIONS_KEPT_CHARACTERS = 6 * MiB;
+export const RETAINED_VERSIONS = 6;
+export const RETAINED_VERSION_CHARACTERS = 6 * MiB;
 
 export interface MembershipState {
   readonly events: readonly MembershipEvent[];
@@ -85,13 +85,13 @@ function withoutOldVersions(events: readonly MembershipEvent[]): readonly Member
   const versions = versionsOf({ events });
   const decisions = [...activationsOf({ events }).values(), activationForAll({ events })];
   const used = decisions.flatMap((decision) => decision?.version ?? []);
-  const kept = new Set([...used, ...used.map((id) => versions.get(id)?.replaces)]);
+  const retained = new Set([...used, ...used.map((id) => versions.get(id)?.replaces)]);
   let characters = 0;
-  for (const [id, { settings }] of [...versions].slice(-VERSIONS_KEPT).reverse()) {
+  for (const [id, { settings }] of [...versions].slice(-RETAINED_VERSIONS).reverse()) {
     characters += settings.length;
-    if (characters <= VERSIONS_KEPT_CHARACTERS) kept.add(id);
+    if (characters <= RETAINED_VERSION_CHARACTERS) retained.add(id);
   }
-  return events.filter((event) => event.kind !== "version" || kept.has(formatDot(event.dot)));
+  return events.filter((event) => event.kind !== "version" || retained.has(formatDot(event.dot)));
 }
 
 /**
@@ -147,11 +147,11 @@ export type CoveredState = MembershipState & { readonly vector: Vector };
 export function mergedState(mine: CoveredState, theirs: CoveredState, own: HubId): MembershipState {
   const named = new Set(theirs.events.map(({ dot }) => formatDot(dot)));
   const isOwnJoin = (event: MembershipEvent): boolean => event.kind === "join" && event.dot.hub === own;
-  const kept = mine.events.filter(
+  const retained = mine.events.filter(
     (event) => !covers(theirs.vector, event.dot) || named.has(formatDot(event.dot)) || isOwnJoin(event),
   );
   const added = theirs.events.filter(({ dot }) => !covers(mine.vector, dot));
-  return { events: [...kept, ...added], replaced: [...new Set([...mine.replaced, ...theirs.replaced])].sort() };
+  return { events: [...retained, ...added], replaced: [...new Set([...mine.replaced, ...theirs.replaced])].sort() };
 }
 
 // Decisions about a region that replace each other: whether it is drained, among how many shards its keys are divided,

@@ -59,18 +59,18 @@ export function tokenEventsInEffect(
   now: EpochMillis,
 ): ReadonlySet<MembershipEvent> {
   const revoked = revocations(events);
-  const kept = new Set<MembershipEvent>();
+  const retained = new Set<MembershipEvent>();
   const names = new Set<string>();
   for (const event of events) {
     if (event.kind !== "token" || isOver(event, revoked, now)) continue;
-    kept.add(event);
+    retained.add(event);
     names.add(formatDot(event.dot));
   }
   for (const event of events) {
     if (event.kind === "revoke" && (!covers(dropped, event.token) || names.has(formatDot(event.token))))
-      kept.add(event);
+      retained.add(event);
   }
-  return kept;
+  return retained;
 }
 
 type Revocations = ReadonlyMap<string, readonly RevokeEvent[]>;

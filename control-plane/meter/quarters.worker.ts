@@ -15,7 +15,7 @@ import {
 } from "./history.ts";
 
 /** Sums that are cached, each of up to 350 URLs: one for each period and set of hosts that a dashboard shows. */
-const KEPT_SUMS = 32;
+const CACHED_SUMS = 32;
 
 const PREFIX = "quarter ";
 /** Keys sort by time. */
@@ -33,13 +33,13 @@ export class StoredQuarters {
   /** Stores a quarter that has ended, and deletes those that the history does not reach any more. */
   async add(quarter: Quarter, now: EpochMillis): Promise<void> {
     const countOf = ({ tops }: Traffic): number => Object.keys(tops.paths ?? {}).length;
-    let kept = quarterToStore(quarter);
+    let stored = quarterToStore(quarter);
     // A page with one visit in a quarter is like those of a crawler, except that earlier quarters know it.
-    if (countOf(kept) < countOf(quarter)) {
+    if (countOf(stored) < countOf(quarter)) {
       const day = await this.traffic(HISTORY_HOURS, { ...quarter, tops: {} }, now);
-      kept = quarterToStore(quarter, day.tops.paths);
+      stored = quarterToStore(quarter, day.tops.paths);
     }
-    await this.#storage.put(keyOf(quarter.at), kept);
+    await this.#storage.put(keyOf(quarter.at), stored);
     await this.#deleteOld(now);
   }
 
@@ -74,7 +74,7 @@ export class StoredQuarters {
       const parts = [...quarters.values()].map((quarter) => trafficOfHosts(quarter, hosts));
       sum = { range: start + end, traffic: sumTraffic(parts, now) };
     }
-    setLatest(this.#sums, key, sum, KEPT_SUMS);
+    setLatest(this.#sums, key, sum, CACHED_SUMS);
     return sumTraffic([sum.traffic, trafficOfHosts(own, hosts)], now);
   }
 }

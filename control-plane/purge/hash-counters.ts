@@ -77,10 +77,10 @@ export class HashCounters {
 
   /** The hashes with a greater counter than this. */
   beyond(counter: number): HashCounters {
-    let kept = 0;
-    for (let index = 0; index < this.size; index++) if (this.#counterAt(index) > counter) kept++;
-    if (kept === this.size) return this;
-    const pairs = new Uint32Array(2 * kept);
+    let remaining = 0;
+    for (let index = 0; index < this.size; index++) if (this.#counterAt(index) > counter) remaining++;
+    if (remaining === this.size) return this;
+    const pairs = new Uint32Array(2 * remaining);
     for (let index = 0, end = 0; end < pairs.length; index++) {
       if (this.#counterAt(index) <= counter) continue;
       pairs[end++] = this.#hashAt(index);

@@ -66,14 +66,14 @@ export class Backlog {
   #count = 0;
   #characters = 0;
 
-  /** `kept`: the purges of an earlier run, which have waited since `keptAt`. */
+  /** `stored`: the purges of an earlier run, which have waited since `storedAt`. */
   constructor(
     widen: (scope: Scope) => readonly Scope[],
-    kept: readonly Purge[] = [],
-    keptAt: EpochMillis = epochMillis(0),
+    stored: readonly Purge[] = [],
+    storedAt: EpochMillis = epochMillis(0),
   ) {
     this.#widen = widen;
-    for (const purge of kept) this.#put(purge, keptAt);
+    for (const purge of stored) this.#put(purge, storedAt);
   }
 
   /** All purges, including those under way and refused ones. */

@@ -126,11 +126,11 @@ class Relay {
     if (damaged > 0) {
       log({ kind: "warning", text: `${file} has ${damaged} damaged lines. Purging ${summaryOf(instead)} instead.` });
     }
-    const kept = purges.flatMap(({ scope, severity }) =>
+    const stored = purges.flatMap(({ scope, severity }) =>
       onSites(sites, scope).map((one) => ({ scope: one, severity })),
     );
-    const keptAt = epochMillis(now() - ageOfJournal(file));
-    const backlog = new Backlog((scope) => widened(sites, scope), [...instead, ...kept], keptAt);
+    const storedAt = epochMillis(now() - ageOfJournal(file));
+    const backlog = new Backlog((scope) => widened(sites, scope), [...instead, ...stored], storedAt);
     this.#backlog = backlog;
     this.#journal = new Journal(file, backlog, () => backlog.oldestAge(now()));
     const { signal } = this.#stopping;

@@ -35,8 +35,8 @@ export function withoutZoneCache(response: Head): Head["fields"] {
   const { age: _age, ...fields } = response.fields;
   if (!hasBrowserTtl(response)) return fields;
   const { "cache-control": _control, expires: _expires, ...others } = fields;
-  const kept = directivesOf(response).filter((directive) => !FOUR_HOURS.test(directive));
-  return kept.length === 0 ? others : { ...others, "cache-control": kept.join(",").trim() };
+  const remaining = directivesOf(response).filter((directive) => !FOUR_HOURS.test(directive));
+  return remaining.length === 0 ? others : { ...others, "cache-control": remaining.join(",").trim() };
 }
 
 /** The signs in a response. */

@@ -296,8 +296,8 @@ async function checkJwt(
     const detail = `The token's claim "${claim}" does not permit this.`;
     return refuse(403, "token-claims", detail, [...said, challenge("insufficient_scope")]);
   }
-  const kept = admitted.handling === "lookup" ? withoutUnkeyedToken(admitted.route, fields) : fields;
-  return { kind: "on", admitted, fields: kept, said };
+  const remaining = admitted.handling === "lookup" ? withoutUnkeyedToken(admitted.route, fields) : fields;
+  return { kind: "on", admitted, fields: remaining, said };
 }
 
 /** `also`: what is not usual for a refusal of this status. */

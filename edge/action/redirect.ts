@@ -107,8 +107,11 @@ export function redirectOf(
   const target = rule && targetOf(rule, pathname);
   if (rule !== undefined && target !== undefined) {
     const base = target.startsWith("/") ? `${scheme}//${site}${target}` : target;
-    const kept = rule.query === "keep" ? written.replace(/^[^?]*/, "") : "";
-    const query = rule.search !== "" && kept.length > 1 ? `${rule.search}&${kept.slice(1)}` : rule.search || kept;
+    const clientQuery = rule.query === "keep" ? written.replace(/^[^?]*/, "") : "";
+    const query =
+      rule.search !== "" && clientQuery.length > 1
+        ? `${rule.search}&${clientQuery.slice(1)}`
+        : rule.search || clientQuery;
     return { status: rule.status, location: base + query + rule.hash };
   }
   if (scheme === protocol && site === host) return undefined;

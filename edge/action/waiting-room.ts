@@ -90,15 +90,15 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   if (shown?.kind === "pass" && shown.at > now)
     return between(now, shown.at) > stay ? { kind: "open", fields, said: [] } : open();
   // A turn that was missed for as long as a visit is lost, so turns cannot be collected.
-  const kept = shown?.kind === "turn" && between(shown.at, now) < stay ? { turn: shown.at } : undefined;
-  const given: TurnGiven | undefined = kept ?? (await ports.turn());
+  const existingTurn = shown?.kind === "turn" && between(shown.at, now) < stay ? { turn: shown.at } : undefined;
+  const given: TurnGiven | undefined = existingTurn ?? (await ports.turn());
   // mutant: room-opens-without-turns, with if (given === undefined) return open();
   if (given === undefined) return { kind: "wait", wait: seconds(WAITING_PAGE_SECONDS), said: [] };
   // Not every rate divides a minute into whole milliseconds, but the cookie has whole ones.
   const turn = epochMillis(Math.ceil(given.turn));
   if (turn <= now) return open();
   const wait = between(now, turn);
-  const isNew = kept === undefined && given.isFull !== true;
+  const isNew = existingTurn === undefined && given.isFull !== true;
   const said = isNew ? await saidOf({ kind: "turn", at: turn }, millis(wait + stay), visitor, ports) : [];
   return { kind: "wait", wait: seconds(Math.ceil(wait / 1000)), said };
 }

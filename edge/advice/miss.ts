@@ -69,7 +69,7 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
       (name) => !["accept-encoding", "cookie", "user-agent"].includes(name) && kindOfField(name) !== "credential",
     );
   const keyedCookies = [keyCookieField(request, route), ...localeCookies(request, route, url)];
-  const kept = [...CACHING_FIELDS, ...targetsOf(route)].filter((name) => response.has(name));
+  const recorded = [...CACHING_FIELDS, ...targetsOf(route)].filter((name) => response.has(name));
   const miss: Miss = {
     url: printed(shortUrl(url, route)),
     route: route.name,
@@ -81,7 +81,7 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
     variant: shortHash(variantKey(selecting, request) + keyedCookies.join()),
     status,
     fields: {
-      ...Object.fromEntries(kept.map((name) => [name, printed(response.get(name) ?? "")])),
+      ...Object.fromEntries(recorded.map((name) => [name, printed(response.get(name) ?? "")])),
       ...(hasNonce(response) && { "content-security-policy": "script-src 'nonce-1'" }),
     },
     setCookies: namesOf(cookiesSetBy(response, at)),

@@ -36,10 +36,12 @@ export function withoutConflicts(ttl: Ttl, setting: LifetimeSetting): Ttl {
 
 /** The names of the TTLs that a route loses when it gets `pageSeconds`. */
 export function conflictsOfPageSeconds(ttl: Ttl): string[] {
-  const kept = withoutConflicts(ttl, "pageSeconds");
+  const remaining = withoutConflicts(ttl, "pageSeconds");
   return [
-    ...(["defaultSeconds", "staleWhileRevalidateSeconds"] as const).filter((name) => kept[name] !== ttl[name]),
-    ...PAGE_STATUSES.filter((status) => kept.byStatus[status] !== ttl.byStatus[status]).map((one) => `byStatus.${one}`),
+    ...(["defaultSeconds", "staleWhileRevalidateSeconds"] as const).filter((name) => remaining[name] !== ttl[name]),
+    ...PAGE_STATUSES.filter((status) => remaining.byStatus[status] !== ttl.byStatus[status]).map(
+      (one) => `byStatus.${one}`,
+    ),
   ];
 }
 

@@ -125,7 +125,7 @@ export function isUnlikeAssets({ miss, route }: RoutedMiss, { misses, hitUrls, r
 }
 
 /** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
-const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
+const isExcludedByOrigin = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
   (miss.cookies.length > 0 &&
     miss.cause !== "stale" &&
@@ -136,7 +136,7 @@ const CACHE_BUSTER = /[?&]_=\d{10}/;
 
 /** Whether it is safe to advise a lifetime. A request with a credential expects a personal response. */
 const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
-  !isKeptOut(one, evidence) &&
+  !isExcludedByOrigin(one, evidence) &&
   one.unshared === undefined &&
   !hasUnsharedQuery(one.miss.url) &&
   !CACHE_BUSTER.test(one.miss.url) &&

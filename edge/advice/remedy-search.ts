@@ -81,9 +81,9 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   const all = [fitting.filter((remedy) => !isAtOrigin(remedy)), fitting.filter(suitsOrigin)].find((some) =>
     givesHit(some),
   );
-  const fewest = all?.reduce((kept, remedy) => {
-    const others = kept.filter((other) => other !== remedy);
-    return givesHit(others) ? others : kept;
+  const fewest = all?.reduce((remaining, remedy) => {
+    const others = remaining.filter((other) => other !== remedy);
+    return givesHit(others) ? others : remaining;
   }, all);
   return fewest && { one, remedies: guarded(fewest, one, evidence) };
 }

@@ -135,9 +135,9 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   // mutant: passed-changes-unreported, with undefined
   const change =
     extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
-  const kept = { url: keyOfAdmitted(admitted, fields).url, regions: facts?.keptIn ?? [] };
+  const stored = { url: keyOfAdmitted(admitted, fields).url, regions: facts?.keptIn ?? [] };
   // If the route says `everywhere`, the tier that contacted the origin has seen to that.
-  const failure = change && (await invalidate(serving, { change, extent: "region", kept }, edge, ports));
+  const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));
   const detail = (await purgeAnnounced(serving, answer, edge, ports)) ?? failure;
   if (detail === undefined || facts === undefined) return answer;
   const own = cacheStatusMember("meridian-edge", {

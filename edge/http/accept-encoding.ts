@@ -24,12 +24,12 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
   const weightOf = (encoding: string): number => weights.get(encoding) ?? weights.get("*") ?? 0;
   // An identity that is not mentioned is the last resort: every accepted encoding is preferred to it.
   const identity = weights.get("identity") ?? 0;
-  const kept = ENCODINGS.filter((encoding, index) => {
+  const accepted = ENCODINGS.filter((encoding, index) => {
     const weight = weightOf(encoding);
     return weight > 0 && weight >= identity && ENCODINGS.slice(index + 1).every((later) => weightOf(later) <= weight);
   });
   // A client that accepts br and zstd equally gets br from us, and at most br or gzip from an origin.
-  const told = kept.includes("br") ? kept.filter((encoding) => encoding !== "zstd") : kept;
+  const told = accepted.includes("br") ? accepted.filter((encoding) => encoding !== "zstd") : accepted;
   return told.sort().join(", ") as AcceptedForm;
 });
 

@@ -183,9 +183,9 @@ export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update:
  * 15.4.5 allows that), but none that describe the missing body.
  */
 export function notModifiedFields(fields: Fields): Fields {
-  const kept = new Fields();
-  for (const [name, value] of fields) if (!isOfBytes(fields, name)) kept.append(name, value);
-  return kept;
+  const remaining = new Fields();
+  for (const [name, value] of fields) if (!isOfBytes(fields, name)) remaining.append(name, value);
+  return remaining;
 }
 
 /**

@@ -21,7 +21,7 @@ export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: fal
  * The headers that a request for a rendition keeps, besides those that its route names. A date or a range may refer to
  * the original, which the client may have got under the same URL.
  */
-const KEPT = ["cookie", "user-agent", "sec-ch-ua-mobile", "if-none-match", "cache-control", "pragma", "cdn-loop"];
+const FORWARDED = ["cookie", "user-agent", "sec-ch-ua-mobile", "if-none-match", "cache-control", "pragma", "cdn-loop"];
 /** With `forward: "all"`, it keeps all but these. No scout shows there whether the origin needs a `Referer`. */
 const OF_THE_ORIGINAL = /^(?:accept|accept-encoding|range|if-.*)$/;
 
@@ -43,10 +43,10 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
   const visitor = visitorOf(fields, { ...original.admitted, logins: serving.sharing?.logins }, route);
   const reason = isAsked ? objectionTo(original, visitor) : "not-asked";
   if (reason !== undefined) return { ...original, image: { kind: "original", reason } };
-  const kept = [...KEPT, ...ownNames(route), ...route.key.headers.map((name) => name.toLowerCase())];
-  const isKept = (name: string): boolean =>
-    kept.includes(name) || (route.forward === "all" && !OF_THE_ORIGINAL.test(name));
-  const sent = withoutCredentials(fields, route, url).only(isKept);
+  const forwarded = [...FORWARDED, ...ownNames(route), ...route.key.headers.map((name) => name.toLowerCase())];
+  const isForwarded = (name: string): boolean =>
+    forwarded.includes(name) || (route.forward === "all" && !OF_THE_ORIGINAL.test(name));
+  const sent = withoutCredentials(fields, route, url).only(isForwarded);
   sent.set(IMAGE_FIELD, [width, format, route.images.quality].join("."));
   const needsNoScout = route.sameForAll && equalsFill(visitor);
   const sharing = { ...serving.sharing, logins: undefined, fill: needsNoScout ? { cookies: [] } : IMAGE_FILL };

@@ -164,9 +164,9 @@ class HookRun {
     return result;
   }
 
-  #end(kept?: Received): void {
+  #end(retained?: Received): void {
     this.#isOver = true;
-    for (const received of this.#received) if (received !== kept) discard(received.response);
+    for (const received of this.#received) if (received !== retained) discard(received.response);
   }
 
   /** Once Meridian has cancelled the attempt, the hook's reads fail through no fault of its own. */

@@ -63,9 +63,9 @@ const queryOf = (url: string): string => (url.includes("?") ? url.slice(url.inde
 export function withoutParameters(parameter: RegExp, url: string): string {
   const start = url.indexOf("?");
   if (start < 0) return url;
-  const kept = url
+  const remaining = url
     .slice(start + 1)
     .split("&")
     .filter((text) => !parameter.test(text));
-  return url.slice(0, start) + (kept.length === 0 ? "" : `?${kept.join("&")}`);
+  return url.slice(0, start) + (remaining.length === 0 ? "" : `?${remaining.join("&")}`);
 }

@@ -61,7 +61,9 @@ function isSetHere(route: Route, name: string): boolean {
 
 /** Whether a shared fill and a whole request give the origin the same value of a header other than Cookie. */
 export const isSentByRoute = (route: Route, name: string): boolean =>
-  route.forward === "all" ? !isOwnCredential(route, name) : keptOf(route).includes(name) || isSetHere(route, name);
+  route.forward === "all"
+    ? !isOwnCredential(route, name)
+    : alwaysSentOf(route).includes(name) || isSetHere(route, name);
 
 /** The headers in `vary` that a fill may send and by which its response may be stored; lower-case. */
 export function learnable(route: Route, vary: readonly string[]): string[] {
@@ -98,7 +100,7 @@ export function unlistedIn(route: Route, vary: readonly string[], request: Field
   if (route.forward === "all") return [];
   const learned = learnable(route, vary);
   const isSent = (name: string) =>
-    keptOf(route).includes(name) || (learned.includes(name) && !isTooLong(request, name));
+    alwaysSentOf(route).includes(name) || (learned.includes(name) && !isTooLong(request, name));
   const isUnlisted = (name: string) =>
     selects(route, name) && !isCredential(route, name) && !isSent(name) && request.has(name);
   return vary.filter((name) => clientFieldsOf(route).includes(name) || isUnlisted(name));
@@ -116,20 +118,20 @@ export function withheldFrom(
 ): Withheld {
   if (route.forward === "all") return { learned: [], unlisted: [], constant: [] };
   const unlisted = unlistedIn(route, vary, request);
-  const known = [...sent, ...keptOf(route)];
+  const known = [...sent, ...alwaysSentOf(route)];
   const learned = learnable(route, vary).filter((name) => !known.includes(name) && request.has(name));
   const isConstant = vary.includes("user-agent") && request.has("user-agent") && !knowsAgent(route);
   return { learned, unlisted, constant: isConstant ? ["user-agent"] : [] };
 }
 
 /** Headers in the key and in the route's variants, which every fill sends. */
-const keptOf = memoizedFor((route: Route): readonly string[] => [
+const alwaysSentOf = memoizedFor((route: Route): readonly string[] => [
   ...candidateNames(route),
   ...route.key.headers.map((name) => name.toLowerCase()),
 ]);
 
 const knowsAgent = (route: Route): boolean =>
-  route.key.device || isSetHere(route, "user-agent") || keptOf(route).includes("user-agent");
+  route.key.device || isSetHere(route, "user-agent") || alwaysSentOf(route).includes("user-agent");
 
 /** A request with credentials is personal, or its credentials are in the key. */
 const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);

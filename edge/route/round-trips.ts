@@ -17,7 +17,7 @@ export const TRIP_MEASURED_MILLIS = 60_000;
 /** A region's round trip is that of the fastest among so many responses: an overload delays some of them less. */
 const TRIP_RESPONSES = 8;
 /** A measured round trip is dropped after this time without a response: most network trouble is over by then. */
-export const TRIP_KEPT_MILLIS = 1_800_000;
+export const TRIP_RETENTION_MILLIS = 1_800_000;
 /** A region overtakes another only if it is faster by more than this, because a switch causes misses. */
 const FASTER_BY_MILLIS = 20;
 /** The relative part of the same margin, which decides for distant regions. */
@@ -83,7 +83,7 @@ function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
 
 /** A region that was slow gets no requests, so its recovery would never be measured. */
 const isOutdated = ({ measuredAt }: KnownTrip, now: EpochMillis): boolean =>
-  measuredAt !== undefined && between(measuredAt, now) > TRIP_KEPT_MILLIS;
+  measuredAt !== undefined && between(measuredAt, now) > TRIP_RETENTION_MILLIS;
 
 /** The trips in their previous order, except that none follows a clearly slower one. */
 export function inOrder<Known extends Trip>(trips: readonly Known[]): readonly Known[] {

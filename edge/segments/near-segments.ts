@@ -82,7 +82,7 @@ export class NearSegments {
     if (this.#seen.get(index) !== false || !bodyMemory.hasRoom({ byteLength }, now())) return source;
     const reservation = bodyMemory.reserveFor({ byteLength }, new Uint8Array(byteLength), this.#ports);
     const collected = collecting(source, reservation, (body) => {
-      const put = store.put(this.#nameOf(index), { head: "", body }, this.#keptFor);
+      const put = store.put(this.#nameOf(index), { head: "", body }, this.#storedFor);
       this.#inBackground(put.then((isWritten) => this.#seen.set(index, isWritten)));
     });
     // A range may end within the segment. Its owner is sending the rest anyway.
@@ -108,7 +108,7 @@ export class NearSegments {
     for (const [index, isStored] of this.#seen) listed[isStored ? "add" : "delete"](index);
     this.#listed = listed;
     const head = JSON.stringify([...listed].slice(-SHARD_LIMITS.heldAsked));
-    await this.#ports.store.put(this.#nameOf("list"), { head, body: NO_BYTES }, this.#keptFor);
+    await this.#ports.store.put(this.#nameOf("list"), { head, body: NO_BYTES }, this.#storedFor);
   }
 
   async #readList(): Promise<Set<number>> {
@@ -123,7 +123,7 @@ export class NearSegments {
     this.#ports.waitUntil(ended);
   }
 
-  get #keptFor(): Millis {
+  get #storedFor(): Millis {
     return millis(Math.max(0, between(this.#ports.now(), this.#until)));
   }
 

@@ -6,18 +6,18 @@ import { between, millis } from "../../config/runtime/units.ts";
 import { isManifest } from "../store/entry.ts";
 import { atLeast, fetchedAt, wasFetchedAfter } from "../tier/overtaken.ts";
 import type { TierResponse } from "../tier/tier.ts";
-import type { Kept, Unkept } from "./fetch/flight.ts";
+import type { StoredResult, UnstoredResult } from "./fetch/flight.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 
 /** Whether a request may take an overtaken response. `overtaken`: how many earlier fetches it has waited for in vain. */
 export function takesOvertaken(
   { request, arrivedAt }: ShardRequest,
-  result: Kept | Unkept,
+  result: StoredResult | UnstoredResult,
   overtaken: number,
 ): boolean {
   const { tier, takesOvertaken: isOffered, waitedFor, isPrefetch } = request.context;
   // The owners of segments check the manifest again, and a prefetch is sent only to have its response stored.
-  if ((result.kind === "kept" && isManifest(result.entry)) || isPrefetch) return false;
+  if ((result.kind === "stored" && isManifest(result.entry)) || isPrefetch) return false;
   // A shard of an earlier release would give the response to later requests too.
   if (tier === "shield") return isOffered === true;
   // mutant: overtaken-without-repetition
@@ -26,14 +26,14 @@ export function takesOvertaken(
 }
 
 /** Whether this tier or the next has already repeated the fetch, after a purge had overtaken its 304. */
-const isRepetition = (result: Kept | Unkept): boolean =>
-  (result.kind === "kept" && result.isRepetition === true) || result.answer.facts?.overtaken === "again";
+const isRepetition = (result: StoredResult | UnstoredResult): boolean =>
+  (result.kind === "stored" && result.isRepetition === true) || result.answer.facts?.overtaken === "again";
 
 /** Adds when the origin was asked. A shard needs that of every fetch, since it may learn a purge before its shield. */
 export function withFetchTime(
   { arrivedAt }: ShardRequest,
   response: TierResponse,
-  { answer }: Kept | Unkept,
+  { answer }: StoredResult | UnstoredResult,
 ): TierResponse {
   const at = fetchedAt(answer);
   return at === undefined
@@ -42,7 +42,11 @@ export function withFetchTime(
 }
 
 /** Marks a response as overtaken. An edge of an earlier release knows only the limit in `share`. */
-export function asOvertaken(asked: ShardRequest, response: TierResponse, result: Kept | Unkept): TierResponse {
+export function asOvertaken(
+  asked: ShardRequest,
+  response: TierResponse,
+  result: StoredResult | UnstoredResult,
+): TierResponse {
   const { facts } = withFetchTime(asked, response, result);
   const latest = Math.max(0, facts.fetchedAfter ?? 0);
   const share = facts.share && { ...facts.share, joinableFor: millis(Math.min(facts.share.joinableFor, latest)) };

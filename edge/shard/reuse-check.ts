@@ -17,7 +17,7 @@ import { mayAnswer } from "../sharing/recipient.ts";
 import { suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
-import type { Kept, Unkept } from "./fetch/flight.ts";
+import type { StoredResult, UnstoredResult } from "./fetch/flight.ts";
 import { answersFromPart } from "./fetch/part-wanted.ts";
 import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
@@ -154,7 +154,7 @@ export class ReuseCheck {
   /**
    * The check at release: by now the tags are known, purges may have arrived, and the response may be another variant.
    */
-  mayRelease(shardRequest: ShardRequest, result: Kept): boolean {
+  mayRelease(shardRequest: ShardRequest, result: StoredResult): boolean {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
     // mutant: followers-check-no-tags, with this.#ports.purgeState.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
     if (this.isOutdated(shardRequest, result)) return false;
@@ -162,7 +162,7 @@ export class ReuseCheck {
   }
 
   /** Whether a fetched response has the bytes and the variant that a request asks for. */
-  #fits(shardRequest: ShardRequest, result: Kept): boolean {
+  #fits(shardRequest: ShardRequest, result: StoredResult): boolean {
     if (result.buffer !== undefined && !result.buffer.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
     // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
@@ -171,15 +171,15 @@ export class ReuseCheck {
   }
 
   /** Whether a fetched response has been purged, or was fetched without a lease and is past `releasableUntil`. */
-  isOutdated(shardRequest: ShardRequest, result: Kept): boolean {
+  isOutdated(shardRequest: ShardRequest, result: StoredResult): boolean {
     const isPurged = result.answer.facts?.overtaken !== undefined || this.entryVerdict(result.entry) === "hard";
     return isPurged || this.#isTooOld(shardRequest, result);
   }
 
   /** Whether an outdated response may answer all the same. `overtaken`: see `takesOvertaken`. */
-  mayTakeOutdated(shardRequest: ShardRequest, result: Kept | Unkept, overtaken: number): boolean {
+  mayTakeOutdated(shardRequest: ShardRequest, result: StoredResult | UnstoredResult, overtaken: number): boolean {
     if (this.#isTooOld(shardRequest, result) || !takesOvertaken(shardRequest, result, overtaken)) return false;
-    return result.kind === "unkept" || this.#fits(shardRequest, result);
+    return result.kind === "unstored" || this.#fits(shardRequest, result);
   }
 
   /**
@@ -192,12 +192,12 @@ export class ReuseCheck {
    *
    * A 304 counts only with a strong ETag, which proves that the stored body is still the origin's.
    */
-  releasableUntil(shardRequest: ShardRequest, result: Kept | Unkept): EpochMillis | undefined {
+  releasableUntil(shardRequest: ShardRequest, result: StoredResult | UnstoredResult): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
     const { answer } = result;
     const { purgeState, now } = this.#ports;
     const isNew =
-      answer.status !== 304 || (result.kind === "kept" && isProvenByConfirmation(result.entry.response.fields));
+      answer.status !== 304 || (result.kind === "stored" && isProvenByConfirmation(result.entry.response.fields));
     if (!isNew) return epochMillis(0);
     const wasLeasedFor = answer.facts?.validFor ?? LIMITS.leaseMillis;
     // mutant: sync-with-a-hub-that-is-cut-off, with now() - purgeState.syncAge
@@ -213,7 +213,7 @@ export class ReuseCheck {
     return valid === undefined ? undefined : millis(Math.max(0, between(arrivedAt, now()) + valid));
   }
 
-  #isTooOld(shardRequest: ShardRequest, result: Kept | Unkept): boolean {
+  #isTooOld(shardRequest: ShardRequest, result: StoredResult | UnstoredResult): boolean {
     const until = this.releasableUntil(shardRequest, result);
     return until !== undefined && this.#ports.now() > until;
   }
@@ -230,7 +230,7 @@ export class ReuseCheck {
   }
 
   /** Whether an unstored response may be older than a purge. Purges do not apply to one client's own response. */
-  isPurgedUnkept(shardRequest: ShardRequest, result: Unkept): boolean {
+  isPurgedUnstored(shardRequest: ShardRequest, result: UnstoredResult): boolean {
     const { answer, seen, shared, reason } = result;
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
@@ -245,7 +245,7 @@ export class ReuseCheck {
   }
 
   /** The stamp of an unkept response for the requesting tier. */
-  stampOfUnkept({ url, request }: ShardRequest, { answer, seen }: Unkept): Vector {
+  stampOfUnstored({ url, request }: ShardRequest, { answer, seen }: UnstoredResult): Vector {
     return stampFor(request.context, this.#ports.purgeState.purges, purgeTargetOf(url, answer), seen);
   }
 }

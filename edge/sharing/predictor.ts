@@ -59,7 +59,7 @@ export interface Evidence {
   readonly vary?: readonly string[] | undefined;
 }
 
-interface Kept<Value> extends Omit<Evidence, "vary"> {
+interface Stored<Value> extends Omit<Evidence, "vary"> {
   readonly value: Value;
   readonly at: EpochMillis;
 }
@@ -85,7 +85,7 @@ const NO_FIELDS = { vary: [], selecting: [] } as const;
 export class Predictor {
   readonly #items = new LRUCache<string, Item>({ maxSize: PREDICTOR_BYTES });
   /** The last record that was read, because the steps of a request read the same one. */
-  #last: { readonly text: string; readonly kept: Kept<unknown> } | undefined;
+  #last: { readonly text: string; readonly stored: Stored<unknown> } | undefined;
 
   get held(): number {
     return this.#items.calculatedSize;
@@ -131,8 +131,8 @@ export class Predictor {
   expectLongPolls(request: Predicted, outline: ResponseOutline, present: Present): void {
     const pathId = pathIdOf(request, present);
     const { now, purges } = present;
-    const kept = { value: longPollPath(request.url, outline, now), seen: purges.vector, tags: [], at: now };
-    if (pathId !== undefined) this.#write(pathId, withVary(undefined, request.route), 0, kept);
+    const stored = { value: longPollPath(request.url, outline, now), seen: purges.vector, tags: [], at: now };
+    if (pathId !== undefined) this.#write(pathId, withVary(undefined, request.route), 0, stored);
   }
 
   /** Whether any variant of this key was observed within `KNOWN_MILLIS`. */
@@ -147,10 +147,18 @@ export class Predictor {
     const item = this.#items.peek(idOf(request, present));
     if (item === undefined) return undefined;
     const variant = variantOf(item, request);
-    const kept = this.#read<Known>(item.records.get(variant));
-    if (kept?.value.fills.kind !== "scouted" || !kept.value.isFillDue) return undefined;
-    const { scout, cookies } = kept.value.fills;
-    return { vary: item.vary, selecting: item.selecting, variant, scout, cookies, seen: kept.seen, tags: kept.tags };
+    const stored = this.#read<Known>(item.records.get(variant));
+    if (stored?.value.fills.kind !== "scouted" || !stored.value.isFillDue) return undefined;
+    const { scout, cookies } = stored.value.fills;
+    return {
+      vary: item.vary,
+      selecting: item.selecting,
+      variant,
+      scout,
+      cookies,
+      seen: stored.seen,
+      tags: stored.tags,
+    };
   }
 
   /** Replaces what is known of a key by a note. */
@@ -168,10 +176,10 @@ export class Predictor {
 
   #knownIn(item: Item, request: Predicted, present: Present): Known {
     const own = this.#read<Known>(item.records.get(variantOf(item, request)));
-    const kept = own ?? this.#read<Known>([...item.records.values()].at(-1));
-    if (kept === undefined || present.now - kept.at >= KNOWN_MILLIS) return NOTHING_KNOWN;
-    // mutant: markers-for-ever, with kept.value
-    const known = afterPurges(kept, request, present);
+    const stored = own ?? this.#read<Known>([...item.records.values()].at(-1));
+    if (stored === undefined || present.now - stored.at >= KNOWN_MILLIS) return NOTHING_KNOWN;
+    // mutant: markers-for-ever, with stored.value
+    const known = afterPurges(stored, request, present);
     if (own !== undefined) return known;
     // A new variant, such as French after English, needs no scout. A redirect does: each language may have its own
     // target.
@@ -185,18 +193,18 @@ export class Predictor {
   }
 
   #pathOf(request: Predicted, present: Present): KnownPath | undefined {
-    const kept = this.#read<KnownPath>(this.#items.get(pathIdOf(request, present) ?? "")?.records.get(0));
-    return kept?.value.kind === "private" && isPurged(kept, request, present) ? undefined : kept?.value;
+    const stored = this.#read<KnownPath>(this.#items.get(pathIdOf(request, present) ?? "")?.records.get(0));
+    return stored?.value.kind === "private" && isPurged(stored, request, present) ? undefined : stored?.value;
   }
 
-  #read<Value>(text: string | undefined): Kept<Value> | undefined {
+  #read<Value>(text: string | undefined): Stored<Value> | undefined {
     if (text === undefined) return undefined;
-    if (this.#last?.text !== text) this.#last = { text, kept: JSON.parse(text) as Kept<unknown> };
-    return this.#last.kept as Kept<Value>;
+    if (this.#last?.text !== text) this.#last = { text, stored: JSON.parse(text) as Stored<unknown> };
+    return this.#last.stored as Stored<Value>;
   }
 
-  #write(id: string, { vary, selecting, records }: Item, variant: number, kept: Kept<unknown>): void {
-    setLatest(records, variant, JSON.stringify(kept), MAX_VARIANTS);
+  #write(id: string, { vary, selecting, records }: Item, variant: number, stored: Stored<unknown>): void {
+    setLatest(records, variant, JSON.stringify(stored), MAX_VARIANTS);
     const texts = [...records.values(), ...vary, ...selecting];
     const size = texts.reduce((sum, text) => sum + sizeOf(text), ITEM_BYTES + sizeOf(id));
     this.#items.set(ownCopy(id), { vary, selecting, records }, { size });
@@ -218,16 +226,16 @@ const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: P
   hash32(variantKey([...ownNames(route), ...selecting], request.fields));
 
 /** Compares the vectors first, because building a purge target is costly. */
-const isPurged = ({ seen, tags }: Kept<unknown>, { url }: Predicted, { purges }: Present): boolean =>
+const isPurged = ({ seen, tags }: Stored<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 
 /** Applies the purges since a record was made. A save purges by tags that Meridian adds to those of the origin. */
-function afterPurges(kept: Kept<Known>, request: Predicted, present: Present): Known {
-  const known = kept.value;
-  if (coversAll(kept.seen, present.purges.heard)) return known;
-  if (isPurged(kept, request, present)) return learn(known, { kind: "purged" }, present.now);
+function afterPurges(stored: Stored<Known>, request: Predicted, present: Present): Known {
+  const known = stored.value;
+  if (coversAll(stored.seen, present.purges.heard)) return known;
+  if (isPurged(stored, request, present)) return learn(known, { kind: "purged" }, present.now);
   const outline = known.page ?? expectedOf(known);
-  const isSaved = outline && isPurged({ ...kept, tags: purgeTagsOf(request.url, headOf(outline)) }, request, present);
+  const isSaved = outline && isPurged({ ...stored, tags: purgeTagsOf(request.url, headOf(outline)) }, request, present);
   return isSaved ? learn(known, { kind: "saved" }, present.now) : known;
 }
 

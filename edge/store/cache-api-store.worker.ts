@@ -123,9 +123,9 @@ class CacheApiStore implements DataCentreStore {
     return typeof result === "string" ? undefined : result;
   }
 
-  async put(name: string, record: StoreRecord, keptFor: Millis): Promise<boolean> {
+  async put(name: string, record: StoreRecord, storedFor: Millis): Promise<boolean> {
     const { health, writing, now } = this.#isolate;
-    const [size, seconds] = [sealedSize(record), Math.floor(keptFor / 1000)];
+    const [size, seconds] = [sealedSize(record), Math.floor(storedFor / 1000)];
     const isWanted = !health.isFailing && seconds > 0 && size <= STORE_RECORD_BYTES && this.#takeCall();
     // It is held as plain text and as cipher text.
     const held = isWanted ? writing.reserve(2 * size + STORE_CALL_BYTES, now()) : undefined;

@@ -17,7 +17,7 @@ export interface StoreRecord {
 export interface DataCentreStore {
   /** Undefined if there is none, or if the store does not answer soon. */
   get(name: string): Promise<StoreRecord | undefined>;
-  /** Keeps a record for at most `keptFor`. False if it is known to be lost. */
-  put(name: string, record: StoreRecord, keptFor: Millis): Promise<boolean>;
+  /** Keeps a record for at most `storedFor`. False if it is known to be lost. */
+  put(name: string, record: StoreRecord, storedFor: Millis): Promise<boolean>;
   delete(name: string): Promise<void>;
 }

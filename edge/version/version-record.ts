@@ -9,7 +9,7 @@ import { type DataCentreStore, STORE_RECORD_BYTES } from "../store/data-centre-s
 
 const NAME = "version";
 /** Even an old record's rules are newer than the deployed ones. */
-const KEPT_MILLIS = millis(365 * 86_400_000);
+const RETENTION_MILLIS = millis(365 * 86_400_000);
 /** The pause between an isolate's writes. The first is short, because another isolate may be writing the version before. */
 const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
@@ -61,5 +61,5 @@ function put(store: DataCentreStore, { content, ...head }: VersionRecord): Promi
   const whole = new TextEncoder().encode(content && JSON.stringify(content));
   // A version that is too large for the store must still replace the one before.
   const body = whole.byteLength > CONTENT_BYTES ? new Uint8Array() : whole;
-  return store.put(NAME, { head: JSON.stringify(head), body }, KEPT_MILLIS);
+  return store.put(NAME, { head: JSON.stringify(head), body }, RETENTION_MILLIS);
 }

@@ -16,39 +16,39 @@ export interface Answer {
 }
 
 export class Answers {
-  readonly #kept: Answer[] = [];
+  readonly #samples: Answer[] = [];
   /** The longest time that one of them took; 0 without any. */
   slowest = 0;
 
   add(answer: Answer): void {
-    const kept = this.#kept;
-    kept.push(answer);
-    const old = kept.findIndex(({ at }) => answer.at - at <= this.#span);
-    kept.splice(0, Math.max(kept.length - KEPT_ANSWERS.max, Math.min(old, kept.length - KEPT_ANSWERS.min)));
-    this.slowest = kept.reduce((max, { took }) => Math.max(max, took), 0);
+    const samples = this.#samples;
+    samples.push(answer);
+    const old = samples.findIndex(({ at }) => answer.at - at <= this.#span);
+    samples.splice(0, Math.max(samples.length - KEPT_ANSWERS.max, Math.min(old, samples.length - KEPT_ANSWERS.min)));
+    this.slowest = samples.reduce((max, { took }) => Math.max(max, took), 0);
   }
 
   /** When the latest one came; 0 without any. */
   get latestAt(): number {
-    return this.#kept.at(-1)?.at ?? 0;
+    return this.#samples.at(-1)?.at ?? 0;
   }
 
   /** The shortest time that one of them took; 0 without any. */
   get quickest(): number {
-    return this.#kept.reduce((min, { took }) => Math.min(min, took), this.slowest);
+    return this.#samples.reduce((min, { took }) => Math.min(min, took), this.slowest);
   }
 
   /** How many took longer than so many milliseconds. */
   slowerThan(millis: number): number {
-    return this.#kept.filter(({ took }) => took > millis).length;
+    return this.#samples.filter(({ took }) => took > millis).length;
   }
 
   /** The mean number of requests at the origin, by Little's law, if each stays there for the time that `stayOf` gives. */
   loadAt(now: EpochMillis, stayOf: (took: number) => number): number {
-    const [oldest] = this.#kept;
-    const isFull = oldest !== undefined && this.#kept.length === KEPT_ANSWERS.max;
+    const [oldest] = this.#samples;
+    const isFull = oldest !== undefined && this.#samples.length === KEPT_ANSWERS.max;
     const span = isFull ? Math.max(1, Math.min(this.#span, now - oldest.at)) : this.#span;
-    return this.#kept.reduce((sum, { at, took }) => sum + (now - at <= span ? stayOf(took) : 0), 0) / span;
+    return this.#samples.reduce((sum, { at, took }) => sum + (now - at <= span ? stayOf(took) : 0), 0) / span;
   }
 
   get #span(): number {

@@ -187,9 +187,9 @@ export class Limiter {
   #release(id: number, shares: readonly Share[]): void {
     const held = this.#running.get(id);
     if (held === undefined) return;
-    const kept = held.filter((share) => !shares.includes(share));
+    const remaining = held.filter((share) => !shares.includes(share));
     this.#turnsHeld.add(held, -1);
-    this.#admit(id, kept);
+    this.#admit(id, remaining);
   }
 
   #hasRoom(share: Share): boolean {

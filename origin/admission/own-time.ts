@@ -29,10 +29,10 @@ export class OwnTime {
 
   /** Learns from an answer, which `slowest` includes. */
   add({ at, took }: Answer, { shownAbove, slowest }: { readonly shownAbove: number; readonly slowest: number }): void {
-    const kept = 0.5 ** (Math.max(0, at - this.#learnedAt) / HALF_LIFE_MILLIS);
+    const decay = 0.5 ** (Math.max(0, at - this.#learnedAt) / HALF_LIFE_MILLIS);
     this.#learnedAt = at;
-    this.#load = kept * this.#load + (Math.min(took, this.millis) * Math.LN2) / HALF_LIFE_MILLIS;
+    this.#load = decay * this.#load + (Math.min(took, this.millis) * Math.LN2) / HALF_LIFE_MILLIS;
     const shown = took > shownAbove || this.millis === 0 ? took : 0;
-    this.millis = Math.max(Math.min(this.millis, slowest), kept * this.millis, shown);
+    this.millis = Math.max(Math.min(this.millis, slowest), decay * this.millis, shown);
   }
 }

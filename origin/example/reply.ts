@@ -39,7 +39,7 @@ const fieldOf = (reply: Reply, name: string): string | undefined =>
 /**
  * Fields that a 304 repeats from the 200 that it stands for (RFC 9110 section 15.4.5), and the tags that go with them.
  */
-const KEPT_IN_304 = new Set([
+const REPEATED_IN_304 = new Set([
   "cache-control",
   "content-location",
   "etag",
@@ -52,7 +52,7 @@ const KEPT_IN_304 = new Set([
 /** The reply, or 304 when the client has this version already (RFC 9110 section 13.2.2). */
 export function conditional(reply: Reply, request: RequestFields): Reply {
   if (reply.status !== 200 || !isCurrent(reply, request)) return reply;
-  return { status: 304, fields: reply.fields.filter(([name]) => KEPT_IN_304.has(name.toLowerCase())), body: "" };
+  return { status: 304, fields: reply.fields.filter(([name]) => REPEATED_IN_304.has(name.toLowerCase())), body: "" };
 }
 
 function isCurrent(reply: Reply, request: RequestFields): boolean {

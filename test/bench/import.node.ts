@@ -167,11 +167,11 @@ async function measure(start: StartIsolate, count: number): Promise<string[]> {
     shards.push(shard);
   }
   if ((await shop.hits(purged)) > 0) throw new Error("a purged page was served");
-  const kept = await shop.hits(others);
+  const stillCached = await shop.hits(others);
   const times = [hubs[0] ?? 0, quantile(hubs, 0.5), quantile(shards, 0.5), longest].map(
     (time) => `${time.toFixed(0)} ms`,
   );
-  return [count.toLocaleString("en"), `${kept} of ${OTHER_PAGES}`, ...times, `${(grown / MiB).toFixed(1)} MiB`];
+  return [count.toLocaleString("en"), `${stillCached} of ${OTHER_PAGES}`, ...times, `${(grown / MiB).toFixed(1)} MiB`];
 }
 
 async function report(counts: readonly number[]): Promise<void> {

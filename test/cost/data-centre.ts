@@ -9,25 +9,25 @@ const READ_MILLIS = 5;
 /** Until a record that was put can be read. */
 const WRITE_MILLIS = 20;
 
-/** A store that keeps each record for `maxKeptFor` milliseconds at most, by default for an hour. */
+/** A store that keeps each record for `maxStoredFor` milliseconds at most, by default for an hour. */
 export function emulatedStore(
   time: Scheduler,
-  maxKeptFor: number = SITE.keptMillis,
+  maxStoredFor: number = SITE.storedMillis,
   readMillis: number = READ_MILLIS,
 ): DataCentreStore {
   const records = new Map<string, { readonly record: StoreRecord; readonly from: number; readonly until: number }>();
   return {
     async get(name) {
-      const kept = records.get(name);
-      const isThere = kept !== undefined && kept.from <= time.now && time.now < kept.until;
+      const stored = records.get(name);
+      const isThere = stored !== undefined && stored.from <= time.now && time.now < stored.until;
       await new Promise<void>((resolve) => time.at(readMillis, resolve));
-      return isThere ? kept.record : undefined;
+      return isThere ? stored.record : undefined;
     },
-    async put(name, record, keptFor) {
+    async put(name, record, storedFor) {
       records.set(name, {
         record,
         from: time.now + WRITE_MILLIS,
-        until: time.now + Math.min(keptFor, maxKeptFor),
+        until: time.now + Math.min(storedFor, maxStoredFor),
       });
       return true;
     },

@@ -4,7 +4,7 @@
 
 import type { Chance } from "../sim/chance.ts";
 
-export const SITE = { objects: 20_000, centres: 300, isolates: 8, keptMillis: 3_600_000 } as const;
+export const SITE = { objects: 20_000, centres: 300, isolates: 8, storedMillis: 3_600_000 } as const;
 const VISIT = { pages: 3, pageMillis: 20_000, requestsPerPage: 20 } as const;
 
 export interface VisitRequest {
@@ -60,11 +60,11 @@ export const requestsOfVisits = (rate: number, duration: number, chance: Chance)
 export function storedShare(rate: number, chance: Chance): number {
   const storedAt = new Map<number, number>();
   let [requests, stored] = [0, 0];
-  for (const { at, centre, object } of byVisit(rate, 2 * SITE.keptMillis, chance)) {
+  for (const { at, centre, object } of byVisit(rate, 2 * SITE.storedMillis, chance)) {
     const key = centre * SITE.objects + object;
-    const isStored = (storedAt.get(key) ?? Number.NEGATIVE_INFINITY) > at - SITE.keptMillis;
+    const isStored = (storedAt.get(key) ?? Number.NEGATIVE_INFINITY) > at - SITE.storedMillis;
     if (!isStored) storedAt.set(key, at);
-    if (at < SITE.keptMillis) continue;
+    if (at < SITE.storedMillis) continue;
     requests += 1;
     if (isStored) stored += 1;
   }

@@ -7,7 +7,7 @@ import { chunksOf } from "../../origin/chunks.ts";
 /** The sizes of the buffers for a body whose bytes arrive in these pieces, and of the memory that its chunks keep. */
 async function read(pieces: readonly number[], length: number, max: number) {
   const buffers: number[] = [];
-  const kept: number[] = [];
+  const retained: number[] = [];
   const reader = {
     async read(buffer: Uint8Array) {
       const piece = pieces[buffers.push(buffer.byteLength) - 1];
@@ -15,14 +15,15 @@ async function read(pieces: readonly number[], length: number, max: number) {
     },
   };
   const next = chunksOf(reader, length);
-  for (let chunk = await next(max); chunk !== undefined; chunk = await next(max)) kept.push(chunk.buffer.byteLength);
-  return { buffers, kept };
+  for (let chunk = await next(max); chunk !== undefined; chunk = await next(max))
+    retained.push(chunk.buffer.byteLength);
+  return { buffers, retained };
 }
 
 test("buffers shrink while a body is slow, and grow again up to what its reader allows", async () => {
-  const { buffers, kept } = await read([100, 64 * KiB, 128 * KiB, 256 * KiB], Number.POSITIVE_INFINITY, 256 * KiB);
+  const { buffers, retained } = await read([100, 64 * KiB, 128 * KiB, 256 * KiB], Number.POSITIVE_INFINITY, 256 * KiB);
   expect(buffers).toEqual([256, 64, 128, 256, 256].map((size) => size * KiB));
-  expect(kept).toEqual([100, 64 * KiB, 128 * KiB, 256 * KiB]);
+  expect(retained).toEqual([100, 64 * KiB, 128 * KiB, 256 * KiB]);
 });
 
 test("no buffer is larger than the rest of a body, and none is empty", async () => {

@@ -208,14 +208,14 @@ test("a bound route is handled only within its jurisdiction, even if that cannot
 
 test("after a restart, stored pages come from disk, and purged ones do not come back", async () => {
   const { platform } = site;
-  const [kept, purged] = [page("/kept"), page("/purged")];
+  const [unpurged, purged] = [page("/kept"), page("/purged")];
   const tiersAtShield = async (path: string) => (await atShield(path))?.stored.flatMap(({ tiers }) => tiers);
   for (const path of ["/kept", "/purged"]) {
     // A shard writes what is used again.
     await storeEverywhere(path);
     await expect.poll(() => tiersAtShield(path)).toContain("disk");
   }
-  kept.text = purged.text = "second";
+  unpurged.text = purged.text = "second";
   expect(await platform.purge({ urls: [`${SITE}/purged`] })).toMatchObject({ state: "complete" });
   await platform.restart();
   expect(await textsOf("/kept")).toEqual(inAll("first"));

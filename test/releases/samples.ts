@@ -38,8 +38,8 @@ export function samples(formats: RecordedFormats, name: string, extent: Extent):
       );
     const [[key = "", value] = []] = members;
     if (value !== undefined && key in KEYS) return [{ [KEYS[key] as string]: allOf(value, "")[0] }];
-    const kept = members.filter(([name]) => extent === "most" || !name.endsWith("?"));
-    const message = kept.map(([name, part]) => [name.replace("?", ""), allOf(part, name.replace("?", ""))[0]]);
+    const included = members.filter(([name]) => extent === "most" || !name.endsWith("?"));
+    const message = included.map(([name, part]) => [name.replace("?", ""), allOf(part, name.replace("?", ""))[0]]);
     return [{ ...Object.fromEntries(message), ...(extent === "most" ? { ofALaterRelease: { is: "ignored" } } : {}) }];
   }
 }

@@ -15,10 +15,10 @@ import { siteOf, vouchedSiteOf } from "../differential/sites/site.ts";
  * Seeds that have found a bug in a cold crowd. 221: a range, at a site that gives guests a cookie. 250: variants with
  * different media types.
  */
-const KEPT_SEEDS = [221, 250];
+const REGRESSION_SEEDS = [221, 250];
 
 test.for([
-  ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf).concat(seedsFrom(81, 20).map(vouchedSiteOf))],
+  ["visitors", [...seedsFrom(1, 80), ...REGRESSION_SEEDS].map(siteOf).concat(seedsFrom(81, 20).map(vouchedSiteOf))],
   ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
   [
     "API clients and downloads",

@@ -106,9 +106,9 @@ describe.each(RELEASES)("with the state of release %s", (release) => {
   });
 
   test("a token keeps its scopes, and a revoked one stays revoked", async () => {
-    const { kept, revoked } = recorded.tokens;
-    expect((await site.ask("/v1/purges", undefined, kept)).status).toBe(200);
-    expect((await site.ask("/v1/purges", PURGE, kept)).status).toBe(403);
+    const { kept: stored, revoked } = recorded.tokens;
+    expect((await site.ask("/v1/purges", undefined, stored)).status).toBe(200);
+    expect((await site.ask("/v1/purges", PURGE, stored)).status).toBe(403);
     expect((await site.ask("/v1/purges", undefined, revoked)).status).toBe(401);
   });
 

@@ -5,9 +5,9 @@ import { COMPILED, type VersionContent, type VersionId } from "../../config/runt
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import {
   configOfVersion,
-  keptRoutes,
   neverCachedRoutes,
   settingsText,
+  unchangedRoutes,
   withSettings,
 } from "../../config/version/settings.ts";
 import type { HubCore } from "../../control-plane/hub/hub.ts";
@@ -80,12 +80,12 @@ export async function applyVersion(
   } as ConfigInput);
   const next = withSettings(compiled, settings);
   if (next.kind === "invalid") throw new Error(JSON.stringify(next.errors));
-  const kept = keptRoutes(config, next.config);
+  const unchanged = unchangedRoutes(config, next.config);
   const neverCached = neverCachedRoutes(config, next.config);
   await rollout.apply({
     v: 1,
     settings,
-    kept,
+    kept: unchanged,
     neverCached,
     replaces,
     by: "simulator",

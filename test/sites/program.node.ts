@@ -23,7 +23,7 @@ export interface Program {
   stop(): Promise<void>;
 }
 
-const KEPT_CHARACTERS = 1_000_000;
+const RETAINED_CHARACTERS = 1_000_000;
 /** Servers wait for open connections after SIGTERM. After this time they are killed. */
 const STOP_MILLIS = 15_000;
 
@@ -60,10 +60,10 @@ export function start(command: string, parameters: readonly string[], { cwd, env
   if (child.pid !== undefined) running.add(group);
   let [both, standard] = ["", ""];
   const keep = (text: string): void => {
-    both = (both + text).slice(-KEPT_CHARACTERS);
+    both = (both + text).slice(-RETAINED_CHARACTERS);
   };
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    standard = (standard + text).slice(-KEPT_CHARACTERS);
+    standard = (standard + text).slice(-RETAINED_CHARACTERS);
     keep(text);
   });
   child.stderr.setEncoding("utf8").on("data", keep);

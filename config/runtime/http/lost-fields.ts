@@ -30,8 +30,8 @@ export function lostFields(responses: readonly ReadableFields[]): readonly Field
 function lostTag(fields: ReadableFields): string | undefined {
   if (fields.get("cache-tag") === undefined) return undefined;
   const arriving = tagsIn({ get: (name) => (name === "cache-tag" ? undefined : fields.get(name)) });
-  const kept = new Set(arriving.map((tag) => tag.toLowerCase()));
-  return tagsIn(fields).find((tag) => !kept.has(tag.toLowerCase()));
+  const arrived = new Set(arriving.map((tag) => tag.toLowerCase()));
+  return tagsIn(fields).find((tag) => !arrived.has(tag.toLowerCase()));
 }
 
 /** The value of Cloudflare's header, unless Meridian's own overrides it, or the next one says the same. */

@@ -16,7 +16,7 @@ const TAG_DIGITS = 5;
 /** Characters that a URL's JSON has besides its texts. */
 const JSON_CHARACTERS = 80;
 /** A full table shrinks to this share of its limits, so that it is rarely sorted. */
-const KEPT_SHARE = 0.8;
+const RETAINED_SHARE = 0.8;
 
 /** A URL, and its latest response. */
 export interface PopularUrl {
@@ -102,8 +102,8 @@ export class PopularUrls {
     this.#characters += sizeOf(sum);
     const { urls, characters } = this.#limits;
     if (this.#urls.size <= urls && this.#characters <= characters) return;
-    const kept = new Set(this.#first({ urls: urls * KEPT_SHARE, characters: characters * KEPT_SHARE }));
-    for (const one of this.#urls.values()) if (!kept.has(one)) this.#delete(one);
+    const retained = new Set(this.#first({ urls: urls * RETAINED_SHARE, characters: characters * RETAINED_SHARE }));
+    for (const one of this.#urls.values()) if (!retained.has(one)) this.#delete(one);
   }
 
   /** Removes the entry for the same URL, country, route and variant, and returns it. */

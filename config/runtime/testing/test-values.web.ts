@@ -49,8 +49,8 @@ export async function pack(value: unknown): Promise<Packed> {
     case "Response": {
       const { status, headers, body } = value as Response;
       // Both runtimes have decoded the body of a response that they have fetched.
-      const kept = [...headers].filter(([name]) => name !== "content-encoding" && name !== "content-length");
-      return [kind, await textOf(body), { status, headers: kept }];
+      const remaining = [...headers].filter(([name]) => name !== "content-encoding" && name !== "content-length");
+      return [kind, await textOf(body), { status, headers: remaining }];
     }
     case "Array":
     case "Set":

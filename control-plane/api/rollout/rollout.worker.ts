@@ -15,9 +15,9 @@ import { secretNames } from "../../../config/schema/secrets.ts";
 import { fixedSettings } from "../../../config/version/fixed-settings.ts";
 import {
   configOfVersion,
-  keptRoutes,
   neverCachedRoutes,
   settingsText,
+  unchangedRoutes,
   withSettings,
 } from "../../../config/version/settings.ts";
 import type { TokenRecord } from "../../access/access.ts";
@@ -67,7 +67,7 @@ export function mountRollout(on: Mount): void {
     const id = context.req.param("id") ?? "";
     const found = await contentOf(ports, id);
     if (found.kind === "problem") return problemResponse(found.problem);
-    const { settings, at, kept: _kept, neverCached: _neverCached, ...known } = found.value;
+    const { settings, at, kept: _unchanged, neverCached: _neverCached, ...known } = found.value;
     const migrated = migrateSettings(JSON.parse(settings));
     if (migrated.kind === "refused") return problemResponse(problem("no-such-version", `${id}: ${migrated.detail}`));
     return jsonResponse(versionSchema, { ...known, at: instant(at), ...migrated.settings } as never);
@@ -226,9 +226,9 @@ function commandFor(
   if (next.kind === "problem") return next;
   const before = configOfVersion(ports.config, replaces.id, replaces);
   // Without the rules of the version before, nothing that is stored may be reused.
-  const kept = before.kind === "valid" ? keptRoutes(before.config, next.value) : {};
+  const unchanged = before.kind === "valid" ? unchangedRoutes(before.config, next.value) : {};
   const neverCached = before.kind === "valid" ? neverCachedRoutes(before.config, next.value) : [];
-  return { kind: "value", value: { v: 1, settings, kept, neverCached, replaces: replaces.id, ...written } };
+  return { kind: "value", value: { v: 1, settings, kept: unchanged, neverCached, replaces: replaces.id, ...written } };
 }
 
 /** The whole configuration with these settings, or the problem `invalid-body` with each error's place. */

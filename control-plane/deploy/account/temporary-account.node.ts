@@ -16,18 +16,18 @@ export interface TemporaryAccount extends Account {
   readonly claimUrl: string;
 }
 
-const keptShape = z.object({
+const storedShape = z.object({
   account: z.object({ id: z.string(), apiToken: z.string(), expiresAt: z.coerce.date() }),
   claim: z.object({ url: z.string() }),
 });
 
 /** The account that wrangler has, unless it has expired. It never creates one. */
-export function keptTemporaryAccount(): TemporaryAccount | undefined {
+export function existingTemporaryAccount(): TemporaryAccount | undefined {
   const file = join(getGlobalConfigPath(), "wrangler-temporary-account.toml");
-  const kept = existsSync(file) ? keptShape.safeParse(parseTOML(readTextLeniently(file), file)).data : undefined;
-  if (kept === undefined || kept.account.expiresAt.getTime() <= Date.now()) return undefined;
-  const call = callerOf(apiAddress({}), { authorization: `Bearer ${kept.account.apiToken}` });
-  return { id: kept.account.id, call, claimUrl: kept.claim.url };
+  const stored = existsSync(file) ? storedShape.safeParse(parseTOML(readTextLeniently(file), file)).data : undefined;
+  if (stored === undefined || stored.account.expiresAt.getTime() <= Date.now()) return undefined;
+  const call = callerOf(apiAddress({}), { authorization: `Bearer ${stored.account.apiToken}` });
+  return { id: stored.account.id, call, claimUrl: stored.claim.url };
 }
 
 /**
@@ -38,6 +38,6 @@ export async function openTemporaryAccount(): Promise<TemporaryAccount | readonl
   // Any command that needs an account creates it. This one changes nothing, and prints least.
   const words = ["kv", "namespace", "list", "--temporary", "--env", ""];
   const { code } = await runWrangler(words, "show", {}, fileForLogin());
-  const account = code === 0 ? keptTemporaryAccount() : undefined;
+  const account = code === 0 ? existingTemporaryAccount() : undefined;
   return account ?? ["wrangler gave no temporary account: see above.", "With a login:  npx meridian deploy --trial"];
 }

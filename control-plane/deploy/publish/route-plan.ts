@@ -38,9 +38,9 @@ export function planRoutes(
   const held = siteRoutes(listed, controlHost).filter((route) => isKnownToBeNew(route, hosts, live, settings));
   const unlisted = leftOver(hosts, settings);
   const more = unlisted.map(asWritten);
-  const kept = [...listed.filter((route) => !held.includes(route)), ...unlisted];
+  const remaining = [...listed.filter((route) => !held.includes(route)), ...unlisted];
   // A control host under a site's wildcard gets a route of its own, until the wildcard is there.
-  const lacksControl = controlHost !== undefined && reaches(held, controlHost) && !reaches(kept, controlHost);
+  const lacksControl = controlHost !== undefined && reaches(held, controlHost) && !reaches(remaining, controlHost);
   if (lacksControl) more.push(`${controlHost}/*`);
   const written = writtenRoutes(settings);
   const first = written.filter((_, index) => !held.includes(listed[index] as PublicRoute));

@@ -29,11 +29,11 @@ const mapValues = <Value>(record: Readonly<Record<string, Value>>, change: (valu
 
 /** The trial's form of a configuration. A region has one shard, because each costs requests while it is idle. */
 export function trialInput(input: ConfigInput): ConfigInput {
-  const { controlHost: _host, controlAccess: _access, telemetry: _telemetry, ...kept } = input;
+  const { controlHost: _host, controlAccess: _access, telemetry: _telemetry, ...remaining } = input;
   const ids = trialRegions(input);
   const regions = Object.entries(input.regions).filter(([id]) => ids.includes(id));
   return {
-    ...kept,
+    ...remaining,
     shelfMiB: Math.min(input.shelfMiB ?? DISK_MIB, DISK_MIB),
     regions: Object.fromEntries(regions.map(([id, region]) => [id, { ...region, shards: 1 }])),
     // A Worker cannot send its workers.dev name as `Host`.

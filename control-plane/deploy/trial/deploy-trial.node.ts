@@ -9,7 +9,7 @@ import { unsetVariables } from "../../input/shell-variables.node.ts";
 import { makeStateFolder } from "../../package/locations.node.ts";
 import { type Account, LOG_IN, openAccount } from "../account/account.node.ts";
 import {
-  keptTemporaryAccount,
+  existingTemporaryAccount,
   openTemporaryAccount,
   type TemporaryAccount,
 } from "../account/temporary-account.node.ts";
@@ -99,7 +99,7 @@ async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Prom
   };
   const description = [...describeTrial(config), ...(isTemporary ? TEMPORARY_NOTES : [])];
   // There is no account to read yet, and creating one accepts Cloudflare's terms.
-  const createsAccount = isTemporary && keptTemporaryAccount() === undefined;
+  const createsAccount = isTemporary && existingTemporaryAccount() === undefined;
   if (createsAccount && !(await agrees("Deploy the trial?", description))) return [];
 
   const account = await (isTemporary ? openTemporaryAccount() : openAccount(settings));

@@ -4,7 +4,7 @@
 import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { unsetVariables } from "../../input/shell-variables.node.ts";
 import { LOG_IN, openAccount } from "../account/account.node.ts";
-import { keptTemporaryAccount } from "../account/temporary-account.node.ts";
+import { existingTemporaryAccount } from "../account/temporary-account.node.ts";
 import { deleteTrial, describeDoubt, describeSpared, findTrial } from "./inventory.node.ts";
 import { listWorkers } from "./text.node.ts";
 import { trialNames } from "./workers.ts";
@@ -35,7 +35,7 @@ const refused = (lines: readonly string[]): TrialRemoval => ({
 
 /** Deletes the project's trial. */
 export async function undeployTrial({ settings, isTemporary, confirm }: UnwantedTrial): Promise<TrialRemoval> {
-  const account = isTemporary ? (keptTemporaryAccount() ?? NO_TEMPORARY_ACCOUNT) : await openAccount(settings);
+  const account = isTemporary ? (existingTemporaryAccount() ?? NO_TEMPORARY_ACCOUNT) : await openAccount(settings);
   if (!("call" in account)) return refused(account);
   const found = await findTrial(account, settings);
   if (!("own" in found)) return refused(found);

@@ -10,12 +10,12 @@ import { HOP_BY_HOP } from "../../../config/schema/reserved-fields.ts";
 export function endToEnd(raw: readonly string[], connection: string | undefined, dropped: readonly string[]): string[] {
   const names = [...(connection?.toLowerCase().split(/\s*,\s*/) ?? []), ...dropped];
   const prefixes = dropped.filter((rule) => rule.endsWith("*")).map((rule) => rule.slice(0, -1));
-  const kept: string[] = [];
+  const forwarded: string[] = [];
   for (let index = 0; index + 1 < raw.length; index += 2) {
     const name = raw[index] ?? "";
     const lower = name.toLowerCase();
     if (HOP_BY_HOP.has(lower) || names.includes(lower) || prefixes.some((prefix) => lower.startsWith(prefix))) continue;
-    kept.push(name, raw[index + 1] ?? "");
+    forwarded.push(name, raw[index + 1] ?? "");
   }
-  return kept;
+  return forwarded;
 }

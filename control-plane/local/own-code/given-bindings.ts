@@ -103,12 +103,14 @@ export function givenBindings(
 
 const picked = <Value>(
   all: Readonly<Record<string, Value>>,
-  isKept: (name: string) => boolean,
-): Record<string, Value> => Object.fromEntries(Object.entries(all).filter(([name]) => isKept(name)));
+  isIncluded: (name: string) => boolean,
+): Record<string, Value> => Object.fromEntries(Object.entries(all).filter(([name]) => isIncluded(name)));
 
 /** The emulated bindings with these names, and the team's own classes. Undefined if none is left. */
-function only(emulated: Emulated, isKept: (name: string) => boolean): Emulated | undefined {
-  const options = Object.entries(emulated.options).map(([option, named]) => [option, picked(named, isKept)] as const);
+function only(emulated: Emulated, isIncluded: (name: string) => boolean): Emulated | undefined {
+  const options = Object.entries(emulated.options).map(
+    ([option, named]) => [option, picked(named, isIncluded)] as const,
+  );
   const classes = picked(emulated.classes, (name) => !["Shard", "Hub", "Meter"].includes(name));
   const isEmpty = [classes, ...options.map(([, named]) => named)].every((named) => Object.keys(named).length === 0);
   return isEmpty ? undefined : { ...emulated, options: Object.fromEntries(options), classes };

@@ -43,9 +43,9 @@ export function regionsThatFit(
 ): RegionCount {
   const regionBytes = REGION_BYTES + (memoryMiB - LIMITS.memoryMiB.default) * MiB;
   const room = Math.max(1, Math.floor((available - LAUNCHER_BYTES - SPARE_BYTES) / regionBytes));
-  const kept = new Set(BY_COVERAGE.filter((region) => configured.includes(region)).slice(0, room));
+  const chosen = new Set(BY_COVERAGE.filter((region) => configured.includes(region)).slice(0, room));
   return {
-    regions: configured.filter((region) => kept.has(region)),
-    leftOut: configured.filter((region) => !kept.has(region)),
+    regions: configured.filter((region) => chosen.has(region)),
+    leftOut: configured.filter((region) => !chosen.has(region)),
   };
 }

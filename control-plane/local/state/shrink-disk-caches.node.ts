@@ -10,7 +10,7 @@ import { MiB } from "../../../config/runtime/units.ts";
 /** A full disk cache exceeds its size by a part of its last batch, which is no reason to rewrite it at every start. */
 const TOLERATED_BYTES = 2 * MiB;
 /** The part of a disk cache's size that is retained. Rows differ in how well they fill pages. */
-const KEPT_PART = 0.9;
+const RETAINED_SHARE = 0.9;
 
 const USED_BYTES = `
   SELECT (page_count - freelist_count) * page_size AS used
@@ -61,7 +61,7 @@ function shrink(file: string, capacity: number): void {
   try {
     const used = Number(database.prepare(USED_BYTES).get()?.used);
     const hasDiskCache = database.prepare("PRAGMA table_info(shelf)").get() !== undefined;
-    if (hasDiskCache && used > capacity) database.prepare(DELETE_OLDEST).run((KEPT_PART * capacity) / used);
+    if (hasDiskCache && used > capacity) database.prepare(DELETE_OLDEST).run((RETAINED_SHARE * capacity) / used);
     database.exec("VACUUM");
   } finally {
     database.close();

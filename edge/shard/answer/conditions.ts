@@ -8,14 +8,14 @@ import { conditionsForOrigin, evaluateUnstored } from "../../http/unstored-condi
 import { notModifiedFields } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { TierResponse } from "../../tier/tier.ts";
-import type { Unkept } from "../fetch/flight.ts";
+import type { UnstoredResult } from "../fetch/flight.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
 /** The 304 or 412 in place of `answer`, or else `answer`. A 304 keeps its `Set-Cookie`. */
 export function underConditions(
   { whole }: ShardRequest,
   answer: TierResponse,
-  { content }: Unkept,
+  { content }: UnstoredResult,
   sent: "whole" | "fill",
 ): TierResponse {
   const conditions = whole.context.tier === "shard" ? whole.fields : conditionsForOrigin(whole.fields);

@@ -16,7 +16,7 @@ import { bodyOf, type Entry, isManifest } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
-import type { Kept, Unkept } from "../fetch/flight.ts";
+import type { StoredResult, UnstoredResult } from "../fetch/flight.ts";
 import { selectionFacts } from "../fetch/selection.ts";
 import type { LeaseUse } from "../purges/purge-state.ts";
 import { isFromOtherCache } from "../purges/settling.ts";
@@ -52,7 +52,7 @@ export class Responder {
   }
 
   /** The response from a fill that has been stored or is being stored; its body may still be arriving. */
-  kept(shardRequest: ShardRequest, result: Kept, why: ForwardReason): TierResponse {
+  fromFill(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
     const { entry, buffer, answer, settling, withheld } = result;
     const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, answer);
     if (settling) {
@@ -70,14 +70,19 @@ export class Responder {
   }
 
   /** The response from a fill that a purge has overtaken. */
-  overtaken(shardRequest: ShardRequest, result: Kept, why: ForwardReason): TierResponse {
+  overtaken(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
     const { entry, buffer, answer } = result;
     const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, answer);
     return this.#release(shardRequest, entry, { outcome: forwarded(why, answer, "overtaken"), body, result });
   }
 
   /** A response that is not stored. `detail` is the reason, for `Cache-Status`. */
-  passedOn(shardRequest: ShardRequest, result: Unkept, why: ForwardReason, detail = result.reason): TierResponse {
+  passedOn(
+    shardRequest: ShardRequest,
+    result: UnstoredResult,
+    why: ForwardReason,
+    detail = result.reason,
+  ): TierResponse {
     const { answer, reason } = result;
     const { tier } = shardRequest.request.context;
     const outcome = withDetails(forwarded(why, answer, detail), shardRequest);
@@ -86,7 +91,7 @@ export class Responder {
       until: this.#reuseCheck.releasableUntil(shardRequest, result),
     });
     const chosen = selectionFacts(this.#ports, shardRequest, result);
-    const seen = this.#reuseCheck.stampOfUnkept(shardRequest, result);
+    const seen = this.#reuseCheck.stampOfUnstored(shardRequest, result);
     const facts = factsOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.facts?.bornAt });
     const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : answer.body;
     // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
@@ -126,7 +131,7 @@ export class Responder {
   #release(
     shardRequest: ShardRequest,
     entry: Entry,
-    { outcome, body, result }: { readonly outcome: Outcome; readonly body: Body; readonly result?: Kept },
+    { outcome, body, result }: { readonly outcome: Outcome; readonly body: Body; readonly result?: StoredResult },
   ): TierResponse {
     const { request } = shardRequest;
     const from = result && { answer: result.answer, until: this.#reuseCheck.releasableUntil(shardRequest, result) };

@@ -36,7 +36,7 @@ const GATHERED_BYTES = 2 * MiB;
 
 /** Adds the promise of a digest to a visitor's own cacheable response, if a comparison may need it. */
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
-  if (result.kind !== "unkept" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
+  if (result.kind !== "unstored" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
   const { answer } = result;
   const { status, fields, body } = answer;
   const { visitor } = fetch;

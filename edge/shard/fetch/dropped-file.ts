@@ -44,7 +44,7 @@ const isNotFound = ({ status, fields }: UpstreamAnswer): boolean =>
 /** Whether the next tier has answered without a file, although this shard keeps one for the key. */
 export function isDropped(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean {
   // mutant: dropped-file-goes
-  return lacksFile(answer) && keptFiles(ports, fetch, answer).length > 0;
+  return lacksFile(answer) && survivingFiles(ports, fetch, answer).length > 0;
 }
 
 /** Whether storing that 404 or redirect would evict the file: a response with another `Vary` replaces all variants. */
@@ -61,7 +61,7 @@ export async function fromDroppedFile(
   const { purgeState, store, now } = ports;
   const { key, url, policy, route, request } = fetch;
   if (purgeState.leaseLeftFor(route) === 0) await purgeState.ensure({}, route);
-  const files = keptFiles(ports, fetch, missing);
+  const files = survivingFiles(ports, fetch, missing);
   const fitting = files.filter((file) => fits(ports, fetch, file));
   const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
   const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fetch, entry)) ?? fitting[0];
@@ -98,7 +98,7 @@ export async function fromDroppedFile(
     const { store: put, ...listed } = listing(ports, plain, { answer, seen }, response, form);
     put(body);
     ports.finished(fetch.flight);
-    return { kind: "kept", ...listed, entry: { ...listed.entry, body }, buffer: undefined, answer };
+    return { kind: "stored", ...listed, entry: { ...listed.entry, body }, buffer: undefined, answer };
   }
   const encoding = encodingOf(entry);
   const source = encoding && ports.decode?.(once(body ?? new Uint8Array()), encoding);
@@ -109,7 +109,7 @@ export async function fromDroppedFile(
 }
 
 /** The stored variants that outlast `missing`. */
-function keptFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamAnswer): HeldVariant[] {
+function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamAnswer): HeldVariant[] {
   const { store, now } = ports;
   return store.variantsOf(fetch).filter(({ entry }) => {
     const { response } = entry;

@@ -33,7 +33,7 @@ export function noteScout(ports: Ports, asked: Predicted, answer: UpstreamAnswer
 /** Remembers if a HEAD has found a small cacheable response at an unknown URL. */
 export function noteHead(ports: Ports, asked: ShardRequest, result: FetchResult): void {
   const present = presentOf(ports);
-  if (result.kind !== "unkept" || ports.predictor.knows(asked, present)) return;
+  if (result.kind !== "unstored" || ports.predictor.knows(asked, present)) return;
   const { answer, seen } = result;
   if (shareabilityOfAnswer(asked, answer).kind !== "shareable" || !isSmallByHeader(answer)) return;
   if (!isFreshWithoutRoute({ ...answer, bornAt: answer.responseAt }, asked.policy, asked.url)) return;

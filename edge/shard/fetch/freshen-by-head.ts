@@ -14,14 +14,14 @@ import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { Unkept } from "./flight.ts";
+import type { UnstoredResult } from "./flight.ts";
 import type { FetchPorts } from "./keep.ts";
 
 /** Applies an answer to HEAD, if it is for all clients, to the stored response of its variant. */
 export function applyHead(
   ports: Pick<FetchPorts, "store" | "purgeState" | "now">,
   shardRequest: ShardRequest,
-  { answer, seen, vary }: Unkept,
+  { answer, seen, vary }: UnstoredResult,
 ): void {
   const { store, purgeState, now } = ports;
   const names = store.varyOf(shardRequest.key);

@@ -23,7 +23,7 @@ import type { ResponseOutline } from "../../tier/wire.ts";
 import { isHeldBack } from "../../upstream/only-once.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FetchResult, Unkept } from "./flight.ts";
+import type { FetchResult, UnstoredResult } from "./flight.ts";
 import { senderOf } from "./selection.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
@@ -79,7 +79,7 @@ export function ofOwnAnswer(
 }
 
 /** The observation for a shared fill whose response was not stored. */
-export function ofUnstoredFill(request: ShardRequest, { answer, reason }: Unkept): Observation | undefined {
+export function ofUnstoredFill(request: ShardRequest, { answer, reason }: UnstoredResult): Observation | undefined {
   if (isErrorOfOrigin(answer)) return { kind: "fill-fails", limitEndsAt: limitEndOf(answer) };
   const visitor = asFill(request.visitor);
   const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);

@@ -76,7 +76,7 @@ export async function concludePart(
   const isWhole = where?.first === 0 && where.last === where.total - 1;
   if (!isWhole && leavesStored(ports, fetch, answer)) {
     ports.finished(fetch.flight);
-    return { kind: "unkept", answer, seen, shared: false, reason: "part" };
+    return { kind: "unstored", answer, seen, shared: false, reason: "part" };
   }
   // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
   const isAsAsked = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
@@ -100,7 +100,7 @@ export async function concludePart(
   if (listed.settling) {
     if (part.kind !== "verbatim") return fetchAgain(fetch, answer, "verbatim");
     ports.finished(fetch.flight);
-    return { kind: "unkept", answer, seen, shared: false, reason: "settling" };
+    return { kind: "unstored", answer, seen, shared: false, reason: "settling" };
   }
   if (listed.entry.segments !== undefined) return keepInSegments(ports, fetch, listed, { answer, covered: where });
   if (where.total > EDGE_LIMITS.entryBytes || !isReusable(response)) return passedOn("part");
@@ -124,7 +124,7 @@ function concludeRefusal(
   if (!isFinal && (!fetch.flight.shared || isResumption(fetch.request.fields)))
     return fetchAgain(fetch, answer, "verbatim");
   ports.finished(fetch.flight);
-  return { kind: "unkept", answer, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
+  return { kind: "unstored", answer, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
 }
 
 /** Whether a request has `If-Range` and one range with a first byte, which every server of ranges understands. */
@@ -200,7 +200,7 @@ function keepPart(
     ports.finished(fetch.flight);
     buffer.release();
   });
-  return { kind: "unkept", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
+  return { kind: "unstored", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
 }
 
 /** Joins the part to the stored one, or fetches everything where that is not allowed. */

@@ -53,7 +53,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
     discard(result.body);
     ports.finished(fetch.flight);
     const seen = conditional.facts?.seen ?? vector;
-    return { kind: "unkept", answer: conditional, seen, shared: false, reason: "status" };
+    return { kind: "unstored", answer: conditional, seen, shared: false, reason: "status" };
   }
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;
@@ -211,5 +211,5 @@ async function mergeConfirmation(
   const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isOnDisk });
   store(confirm.body);
   ports.finished(fetch.flight);
-  return { kind: "kept", ...listed, entry: { ...entry, body: confirm.body }, buffer: undefined, answer };
+  return { kind: "stored", ...listed, entry: { ...entry, body: confirm.body }, buffer: undefined, answer };
 }

@@ -22,7 +22,7 @@ import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseFacts } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
-import type { Kept, Unkept } from "./flight.ts";
+import type { StoredResult, UnstoredResult } from "./flight.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /** Which fields of a request are sent to the origin. */
@@ -160,12 +160,12 @@ export const senderOf = ({ context }: TierRequest): string => context.client.add
 export function selectionFacts(
   { store }: { readonly store: ShardStore },
   { key, request, route }: ShardRequest,
-  result?: Kept | Unkept,
+  result?: StoredResult | UnstoredResult,
 ): Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted"> {
   const withheld = result?.withheld;
   const vetted = route.forward === "all" ? true : undefined;
   if (request.context.tier !== "shield") return { withheld, vetted };
   const selectedBy =
-    (result?.kind === "unkept" ? result.madeFor?.vary : undefined) ?? result?.vary ?? store.varyOf(key) ?? [];
+    (result?.kind === "unstored" ? result.madeFor?.vary : undefined) ?? result?.vary ?? store.varyOf(key) ?? [];
   return { withheld, vetted, selectedBy: selectedBy.length === 0 ? undefined : selectedBy };
 }

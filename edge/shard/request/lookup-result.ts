@@ -35,8 +35,8 @@ export function withDetails(
   if (outcome.kind === "failed") return outcome;
   const isCached = outcome.kind !== "forwarded" || ttl !== undefined;
   const isFromStore = outcome.detail === MADE_OF.stored || outcome.detail === MADE_OF.dropped;
-  const isJustKept = (outcome.kind === "forwarded" && outcome.stored) || isFromStore;
-  const lasts = isJustKept && ttl !== undefined ? { ttl } : {};
+  const isJustStored = (outcome.kind === "forwarded" && outcome.stored) || isFromStore;
+  const lasts = isJustStored && ttl !== undefined ? { ttl } : {};
   const { key, detail } = detailsOf(asked);
   return { ...outcome, ...lasts, ...(isCached && detail !== undefined && { detail }), key };
 }
@@ -55,11 +55,11 @@ export const detailsOf = ({
 const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**
- * The outcome of a fetch: stored and released, or passed on for the reason `notKept`. An answer made from a stored
+ * The outcome of a fetch: stored and released, or passed on for the reason `whyNotStored`. An answer made from a stored
  * response is a hit, because no request was forwarded (RFC 9211 section 2.1); one made from another request's fill is
  * collapsed.
  */
-export function forwarded(why: ForwardReason, answer: UpstreamAnswer, notKept?: string): Outcome {
+export function forwarded(why: ForwardReason, answer: UpstreamAnswer, whyNotStored?: string): Outcome {
   if (answer.madeOf === "stored" || answer.madeOf === "dropped") {
     return { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY), detail: MADE_OF[answer.madeOf] };
   }
@@ -67,7 +67,7 @@ export function forwarded(why: ForwardReason, answer: UpstreamAnswer, notKept?: 
   const reason = isShared
     ? { reason: why === "collapsed" ? ("uri-miss" as const) : why, collapsed: true }
     : { reason: why };
-  const kept = notKept === undefined ? { stored: true } : { stored: false, detail: notKept };
+  const storage = whyNotStored === undefined ? { stored: true } : { stored: false, detail: whyNotStored };
   const { status, origin, whyPrimary } = answer;
-  return { kind: "forwarded", ...reason, status, origin, whyPrimary, ...kept };
+  return { kind: "forwarded", ...reason, status, origin, whyPrimary, ...storage };
 }

@@ -294,7 +294,7 @@ export class Negotiation {
     // The fill will be repeated with the fields that the response varies by.
     if (isWithheld(wanted, answer)) return answer;
     // An unstored response would be compressed again for each client, and might contain secrets (BREACH).
-    if (!isKept(wanted, answer)) return answer;
+    if (!willBeStored(wanted, answer)) return answer;
     const { body } = answer;
     const encodable = mayEncode(answer);
     if (request.method === "HEAD") {
@@ -350,7 +350,7 @@ function isWithheld({ request, route, key, personal }: EncodingRequest, answer: 
 }
 
 /** Whether the cache will store the response, so that it is encoded only once. */
-function isKept({ request, url, policy, personal, visitor }: EncodingRequest, answer: UpstreamAnswer): boolean {
+function willBeStored({ request, url, policy, personal, visitor }: EncodingRequest, answer: UpstreamAnswer): boolean {
   if (!mayAnswerOthers(answer, visitor)) return false;
   const { status, fields, responseAt } = answer;
   const response = { status, fields, bornAt: bornAt(answer), receivedAt: responseAt };

@@ -9,7 +9,7 @@ import { tripBetween } from "./places.ts";
 /** An origin's time for a file, unless its pages take less. */
 const FILE_MILLIS = 5;
 /** A connection to the origin closes after such a pause. */
-const KEPT_OPEN_MILLIS = 60_000;
+const KEEP_ALIVE_MILLIS = 60_000;
 
 /** An origin's place and speed. */
 export interface Origin {
@@ -29,6 +29,6 @@ export function reaching(origin: Origin, time: Scheduler): (from: string, asked:
   return async (from, asked) => {
     const trips = time.now < (closesAt.get(from) ?? 0) ? 1 : 3;
     await waited(time, trips * tripBetween(from, origin.at) + millisFor(origin, asked));
-    closesAt.set(from, time.now + KEPT_OPEN_MILLIS);
+    closesAt.set(from, time.now + KEEP_ALIVE_MILLIS);
   };
 }

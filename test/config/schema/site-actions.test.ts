@@ -7,7 +7,7 @@ import { secretNames } from "../../../config/schema/secrets.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { writtenRoute } from "../../../config/schema/written-route.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { keptRoutes, nameOfCompiled, settingsText, withSettings } from "../../../config/version/settings.ts";
+import { nameOfCompiled, settingsText, unchangedRoutes, withSettings } from "../../../config/version/settings.ts";
 import { whyTooLarge } from "../../../config/version/size.ts";
 import { differences } from "../../../control-plane/operations/config-differences.ts";
 import { tightenedRoutes } from "../../../control-plane/operations/protection/tightened-routes.ts";
@@ -133,8 +133,9 @@ describe("stored and read again", () => {
   });
 
   test("only a change of what the origin receives empties the caches", () => {
-    const keptAfter = (actions: object) => Object.keys(keptRoutes(configOf(undefined, {}), configOf(actions, {})));
-    expect([keptAfter(ACCESS), keptAfter(site)]).toEqual([["r0"], []]);
+    const unchangedAfter = (actions: object) =>
+      Object.keys(unchangedRoutes(configOf(undefined, {}), configOf(actions, {})));
+    expect([unchangedAfter(ACCESS), unchangedAfter(site)]).toEqual([["r0"], []]);
   });
 
   test("large actions count once, however many routes have them", () => {

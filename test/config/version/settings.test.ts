@@ -6,9 +6,9 @@ import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import {
   configOfVersion,
-  keptRoutes,
   nameOfCompiled,
   settingsText,
+  unchangedRoutes,
   withAddresses,
   withSettings,
 } from "../../../config/version/settings.ts";
@@ -38,8 +38,8 @@ function history(...all: readonly Settings[]): Config[] {
     const text = settingsText(settings);
     const next = withSettings(COMPILED, text);
     if (next.kind === "invalid") throw new Error(JSON.stringify(next.errors));
-    const kept = keptRoutes(configs.at(-1) as Config, next.config);
-    const version = configOfVersion(COMPILED, `v${index + 1}`, { settings: text, kept, neverCached: [] });
+    const unchanged = unchangedRoutes(configs.at(-1) as Config, next.config);
+    const version = configOfVersion(COMPILED, `v${index + 1}`, { settings: text, kept: unchanged, neverCached: [] });
     if (version.kind === "valid") configs.push(version.config);
   }
   return configs;

@@ -18,8 +18,8 @@ import {
   type MembershipState,
   mergedState,
   NO_MEMBERSHIP_STATE,
+  RETAINED_VERSIONS,
   stateAfterDropping,
-  VERSIONS_KEPT,
   versionsOf,
   withDecision,
   withEvent,
@@ -203,9 +203,9 @@ describe("drained regions", () => {
 });
 
 test.each([
-  [EARLIER_VERSION_CHARACTERS, VERSIONS_KEPT],
+  [EARLIER_VERSION_CHARACTERS, RETAINED_VERSIONS],
   [SETTINGS_BYTES, 2],
-])("of unused versions with %i characters, a hub keeps %i", (characters, kept) => {
+])("of unused versions with %i characters, a hub keeps %i", (characters, retained) => {
   const content = { settings: " ".repeat(characters), kept: {}, replaces: "0", by: "test" };
   let state = NO_MEMBERSHIP_STATE;
   for (let counter = 1; counter <= 8; counter++) {
@@ -217,5 +217,5 @@ test.each([
       ...content,
     });
   }
-  expect(versionsOf(state).size).toBe(kept);
+  expect(versionsOf(state).size).toBe(retained);
 });

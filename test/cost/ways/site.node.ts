@@ -4,7 +4,7 @@
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { withSiteActions } from "../../../config/schema/site-actions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { keptRoutes, neverCachedRoutes, settingsText, withSettings } from "../../../config/version/settings.ts";
+import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../../config/version/settings.ts";
 import { type BrowserFields, navigationFields } from "../../fixtures/browser-fields.ts";
 import { Chances } from "../../sim/chance.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
@@ -161,7 +161,7 @@ export class Site {
     const settings = settingsText(this.#configWith(route));
     const after = withSettings(before, settings).config;
     const { settled } = await this.#until(this.#platform.beginLook("hub:enam", "/rollout"));
-    const routes = { kept: keptRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
+    const routes = { kept: unchangedRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
     await this.#command("/versions", { settings, ...routes, replaces: settled });
     await this.pass(30_000);
   }

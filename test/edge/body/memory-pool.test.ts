@@ -27,10 +27,12 @@ function isolate() {
       ? sending(reservations.reserveFor(bytes, { rest: bytes }, { now, waitUntil }), bytes.length)
       : undefined;
   const collect = (length: number, source: ByteSource) => {
-    const [bytes, kept] = [new Uint8Array(length), [] as number[][]];
+    const [bytes, collected] = [new Uint8Array(length), [] as number[][]];
     return {
-      kept,
-      ...collecting(source, reservations.reserveFor(bytes, bytes, { now, waitUntil }), (all) => kept.push([...all])),
+      collected,
+      ...collecting(source, reservations.reserveFor(bytes, bytes, { now, waitUntil }), (all) =>
+        collected.push([...all]),
+      ),
     };
   };
   return { state, send, collect };
@@ -84,11 +86,11 @@ describe("a body that is sent from memory", () => {
 describe("a body that is collected", () => {
   it("is retained with its last byte", async () => {
     const { collect, state } = isolate();
-    const { read, kept } = collect(3, piecesOf([1], [2, 3]));
+    const { read, collected } = collect(3, piecesOf([1], [2, 3]));
     await read();
-    expect(kept).toEqual([]);
+    expect(collected).toEqual([]);
     await read();
-    expect([kept, state.held]).toEqual([[[1, 2, 3]], 0]);
+    expect([collected, state.held]).toEqual([[[1, 2, 3]], 0]);
   });
 
   it.each([
@@ -97,19 +99,19 @@ describe("a body that is collected", () => {
     ["fails", [[1], new Error("lost")]],
   ])("is not retained if it %s", async (_what, pieces) => {
     const { collect, state } = isolate();
-    const { read, kept } = collect(3, piecesOf(...pieces));
+    const { read, collected } = collect(3, piecesOf(...pieces));
     await read();
     await Promise.allSettled([read()]);
-    expect([kept, state.held]).toEqual([[], 0]);
+    expect([collected, state.held]).toEqual([[], 0]);
   });
 
   it("still reaches a client that has paused for too long", async () => {
     const { collect, send, state } = isolate();
-    const { read, kept } = collect(2, piecesOf([1], [2]));
+    const { read, collected } = collect(2, piecesOf([1], [2]));
     await read();
     state.time += RESERVATION_MILLIS;
     send(new Uint8Array(1))?.cancel();
-    expect([state.held, await read(), kept]).toEqual([0, Uint8Array.of(2), []]);
+    expect([state.held, await read(), collected]).toEqual([0, Uint8Array.of(2), []]);
   });
 });
 

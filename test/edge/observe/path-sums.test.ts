@@ -83,9 +83,9 @@ test.each([
     "…",
   ],
   ["an error", { ...given(SCOUT, { "cache-control": "max-age=60" }), status: 404 }, "…"],
-])("a random segment is recorded only if its response is shared: %s", (_, response, kept) => {
+])("a random segment is recorded only if its response is shared: %s", (_, response, segment) => {
   expect(Object.keys(countersOf([recorded(at(`/a/${TOKEN}`), response)]).tops.paths ?? {})).toEqual([
-    `https://shop.example/a/${kept}`,
+    `https://shop.example/a/${segment}`,
   ]);
 });
 

@@ -70,9 +70,9 @@ describe("the cache gets the headers of a request", () => {
     ["cookie", "id=token", { cookie: "id" }, { cookies: ["id"] }],
   ])("with a checked token in %s, if that is in the key", (name, value, where, key) => {
     const jwt = { issuer: "https://login.example", audience: "api", keys: "https://login.example/keys", ...where };
-    const kept = (rules: object) =>
+    const forwarded = (rules: object) =>
       fieldsWithContent("POST", route({ actions: { jwt }, ...rules }), Fields.from([[name, value]])).get(name);
-    expect([kept({ key }), kept({})]).toEqual([value, undefined]);
+    expect([forwarded({ key }), forwarded({})]).toEqual([value, undefined]);
   });
 
   test("without the token that the edge has checked", () => {

@@ -6,7 +6,7 @@ import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
 import type { Trip } from "../../../config/runtime/geo/expected-trip.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import { inOrder, RoundTrips, TRIP_KEPT_MILLIS, TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
+import { inOrder, RoundTrips, TRIP_MEASURED_MILLIS, TRIP_RETENTION_MILLIS } from "../../../edge/route/round-trips.ts";
 
 const LONDON = dataCentre("LHR") ?? expect.unreachable();
 const REGIONS: readonly RegionId[] = ["enam", "weur", "eeur"];
@@ -69,7 +69,7 @@ describe("the order of regions", () => {
     isolate.answers("weur", ...times(MINUTE, 120));
     isolate.answers("eeur", 40);
     expect(isolate.order()[0]).toBe("eeur");
-    isolate.now += TRIP_KEPT_MILLIS;
+    isolate.now += TRIP_RETENTION_MILLIS;
     isolate.answers("eeur", 40);
     expect(isolate.order()[0]).toBe("weur");
     expect(isolate.tripTo("weur").source).toBe("published");

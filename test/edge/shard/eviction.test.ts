@@ -302,12 +302,12 @@ describe("a full memory", () => {
   test.each([
     ["frequency", true],
     ["lru", false],
-  ])("under %s keeps a small, popular entry that was used longest ago: %s", (eviction, isKept) => {
+  ])("under %s keeps a small, popular entry that was used longest ago: %s", (eviction, isStored) => {
     const { put, get, has } = memoryOf(eviction);
     put("small", KiB);
     for (let use = 0; use < 10; use++) get("small");
     for (let index = 0; index < 12; index++) put(`large ${index}`, 100 * KiB);
-    expect(has("small")).toBe(isKept);
+    expect(has("small")).toBe(isStored);
   });
 
   test("under lru evicts in the order of the last use", () => {

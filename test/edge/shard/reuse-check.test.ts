@@ -74,8 +74,8 @@ function begin() {
     world.purge(scope, severity);
     world.push();
   };
-  const kept = (over: Partial<FetchResult & { kind: "kept" }> = {}): FetchResult & { kind: "kept" } => ({
-    kind: "kept",
+  const storedResult = (over: Partial<FetchResult & { kind: "stored" }> = {}): FetchResult & { kind: "stored" } => ({
+    kind: "stored",
     entry: entry(),
     vary: [],
     variant: "",
@@ -84,7 +84,7 @@ function begin() {
     answer: { kind: "answer", status: 200, requestAt: world.now, responseAt: world.now } as UpstreamAnswer,
     ...over,
   });
-  return { world, reuseCheck, asked, entry, store, purge, kept };
+  return { world, reuseCheck, asked, entry, store, purge, storedResult };
 }
 
 describe("a lookup in the store", () => {
@@ -135,33 +135,33 @@ describe("a lookup in the store", () => {
 
 describe("the check at release", () => {
   test("releases a fill that no purge matches", () => {
-    const { reuseCheck, asked, kept } = begin();
-    expect(reuseCheck.mayRelease(asked(), kept())).toBe(true);
+    const { reuseCheck, asked, storedResult } = begin();
+    expect(reuseCheck.mayRelease(asked(), storedResult())).toBe(true);
   });
 
   test("refuses one whose tag was purged while it was fetched", () => {
-    const { reuseCheck, asked, kept, purge } = begin();
-    const landed = kept();
+    const { reuseCheck, asked, storedResult, purge } = begin();
+    const landed = storedResult();
     purge({ kind: "tag", tag: "news" });
     expect(reuseCheck.mayRelease(asked(), landed)).toBe(false);
     expect(reuseCheck.isOutdated(asked(), landed)).toBe(true);
   });
 
   test("refuses another request's variant, which remains valid for others", () => {
-    const { reuseCheck, asked, kept } = begin();
-    const landed = kept({ vary: ["x"], variant: "x:1\n" });
+    const { reuseCheck, asked, storedResult } = begin();
+    const landed = storedResult({ vary: ["x"], variant: "x:1\n" });
     expect(reuseCheck.mayRelease(asked({ x: "2" }), landed)).toBe(false);
     expect(reuseCheck.isOutdated(asked({ x: "2" }), landed)).toBe(false);
   });
 
   test("releases without a lease only responses fetched less than a lease ago", async () => {
-    const { world, reuseCheck, asked, kept } = begin();
+    const { world, reuseCheck, asked, storedResult } = begin();
     const { route } = asked();
     const cutOff = {
       leaseState: { kind: "cut-off", since: undefined },
       route: { ...route, whenCutOff: "revalidate" },
     } as const;
-    const landed = kept();
+    const landed = storedResult();
     await world.pass(LIMITS.leaseMillis);
     expect(reuseCheck.mayRelease(asked({}, cutOff), landed)).toBe(true);
     await world.pass(1);

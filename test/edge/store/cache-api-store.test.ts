@@ -22,19 +22,19 @@ const DEPLOYED = { CLUSTER_KEY: "k".repeat(43), VERSION: { id: "one" } };
 const never = () => new Promise<never>(() => undefined);
 
 function dataCentre() {
-  const kept = new Map<string, { bytes: Uint8Array; headers: Headers }>();
+  const stored = new Map<string, { bytes: Uint8Array; headers: Headers }>();
   const timers = new Set<() => void>();
   const state = { time: 1_000_000, held: 0, matches: 0, puts: 0 };
   const outcomes: StoreOutcome[] = [];
   const cache = {
     async match(url: string): Promise<Response | undefined> {
-      const one = kept.get(url);
+      const one = stored.get(url);
       return one && new Response(one.bytes, { headers: one.headers });
     },
     async put(url: string, response: Response): Promise<void> {
-      kept.set(url, { bytes: await response.bytes(), headers: response.headers });
+      stored.set(url, { bytes: await response.bytes(), headers: response.headers });
     },
-    delete: async (url: string) => kept.delete(url),
+    delete: async (url: string) => stored.delete(url),
   };
   const counted = {
     match(url: string) {
@@ -69,7 +69,7 @@ function dataCentre() {
       isolate,
     ) as DataCentreStore;
   const expire = () => [...timers].map((act) => act());
-  return { kept, state, outcomes, cache, isolate, timers, request, expire };
+  return { stored, state, outcomes, cache, isolate, timers, request, expire };
 }
 
 describe("a record in the Cache API", () => {
@@ -83,9 +83,9 @@ describe("a record in the Cache API", () => {
   });
 
   it("shows neither its name nor its content, and lies on the site's host", async () => {
-    const { request, kept } = dataCentre();
+    const { request, stored } = dataCentre();
     await request().put("/page", RECORD, HOUR);
-    const [[url, { bytes, headers }]] = [...kept] as [[string, { bytes: Uint8Array; headers: Headers }]];
+    const [[url, { bytes, headers }]] = [...stored] as [[string, { bytes: Uint8Array; headers: Headers }]];
     expect(url).toMatch(/^https:\/\/www\.example\.com\/\.meridian-store\/[\w-]{43}$/);
     expect(Buffer.from(bytes).includes("secret")).toBe(false);
     expect(headers.get("cache-control")).toBe("max-age=3600");
@@ -106,10 +106,10 @@ describe("a record in the Cache API", () => {
   });
 
   it("is refused under another name, with any byte changed, and cut off anywhere", async () => {
-    const { request, kept, isolate, outcomes } = dataCentre();
+    const { request, stored, isolate, outcomes } = dataCentre();
     await request().put("a", RECORD, HOUR);
     await request().put("b", RECORD, HOUR);
-    const [a, b] = [...kept.values()] as [{ bytes: Uint8Array }, { bytes: Uint8Array }];
+    const [a, b] = [...stored.values()] as [{ bytes: Uint8Array }, { bytes: Uint8Array }];
     const whole = a.bytes;
     const changed = [...whole].map((byte, at) => whole.with(at, byte ^ 1));
     for (const bytes of [b.bytes, ...changed, ...changed.map((_one, at) => whole.slice(0, at))]) {
@@ -121,9 +121,9 @@ describe("a record in the Cache API", () => {
   });
 
   it.each(["", "-1", "1.5", "many", `${2 ** 40}`])("is not read if its size is given as '%s'", async (size) => {
-    const { request, kept, outcomes } = dataCentre();
+    const { request, stored, outcomes } = dataCentre();
     await request().put("a", RECORD, HOUR);
-    for (const { headers } of kept.values()) headers.set("meridian-record-bytes", size);
+    for (const { headers } of stored.values()) headers.set("meridian-record-bytes", size);
     expect([await request().get("a"), outcomes.at(-1)]).toEqual([undefined, "invalid"]);
   });
 });
@@ -189,14 +189,14 @@ describe("a broken Cache API", () => {
 
 describe("the platform's 1,000 calls for a request", () => {
   it("are not exceeded, and other requests keep the store", async () => {
-    const { request, state, kept, outcomes } = dataCentre();
+    const { request, state, stored, outcomes } = dataCentre();
     const download = request();
     for (let segment = 0; segment < 510; segment++) {
       await download.get(`${segment}`);
       await download.put(`${segment}`, RECORD, HOUR);
     }
     await download.delete("0");
-    expect([state.matches + state.puts, kept.size]).toEqual([STORE_CALLS, STORE_CALLS / 2]);
+    expect([state.matches + state.puts, stored.size]).toEqual([STORE_CALLS, STORE_CALLS / 2]);
     expect(new Set(outcomes)).toEqual(new Set(["absent", "written", "skipped"]));
     expect(await request().get("0")).toEqual(RECORD);
   });

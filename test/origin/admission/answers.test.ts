@@ -15,6 +15,6 @@ test.each([
   ["slow answers for as long as they took", 50, 3_000, 61],
   ["twelve answers of a quiet origin", 5_000, 10, 12],
   ["at most 512 answers of a busy origin", 1, 10, 512],
-])("a shard keeps %s", (_name, interval, took, kept) => {
-  expect(addSteady(new Answers(), interval, took).slowerThan(0)).toBe(kept);
+])("a shard keeps %s", (_name, interval, took, retained) => {
+  expect(addSteady(new Answers(), interval, took).slowerThan(0)).toBe(retained);
 });

@@ -62,9 +62,9 @@ export function schemaSurface(
 /** The places and facts of a release that `present` lacks. */
 export function losses(released: Surface, present: Surface): string[] {
   return Object.entries(released).flatMap(([place, facts]) => {
-    const kept = present[place]?.split(" ");
-    if (kept === undefined) return [place];
-    return facts.split(" ").flatMap((fact) => (fact === "" || holds(fact, kept) ? [] : `${place}: ${fact}`));
+    const remaining = present[place]?.split(" ");
+    if (remaining === undefined) return [place];
+    return facts.split(" ").flatMap((fact) => (fact === "" || holds(fact, remaining) ? [] : `${place}: ${fact}`));
   });
 }
 

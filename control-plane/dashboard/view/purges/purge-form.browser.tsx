@@ -95,8 +95,8 @@ function result(state: PageState, errors: readonly FieldError[]): JSX.Element | 
     }
     case "tried": {
       const { entries, bytes, spared, missing } = submission.found;
-      const kept = spared === undefined ? "" : `, and spare ${formatPlural(spared, "immutable file")}`;
-      const found = `Would purge ${formatPlural(entries, "entry", "entries")}, ${formatBytes(bytes)}${kept}.`;
+      const sparedText = spared === undefined ? "" : `, and spare ${formatPlural(spared, "immutable file")}`;
+      const found = `Would purge ${formatPlural(entries, "entry", "entries")}, ${formatBytes(bytes)}${sparedText}.`;
       const unasked = missing.length > 0 ? ` ${missing.join(", ")} did not answer.` : "";
       return <p>{`${found} Nothing was purged.${unasked}`}</p>;
     }

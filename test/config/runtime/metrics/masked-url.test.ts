@@ -21,9 +21,9 @@ test.each([
   ["/unsubscribe/ann%40example.com", "/unsubscribe/…"],
   ["/invoices/5f4dcc3b5aa765d6.pdf", "/invoices/….pdf"],
   ["/reset?token=5f4dcc3b5aa765d6&lang=de", "/reset?token=…&lang=de"],
-])("%s is recorded as %s", (path, kept) => {
-  expect(maskedUrl(SITE + path)).toBe(SITE + kept);
-  expect(maskedUrl(SITE + kept)).toBe(SITE + kept);
+])("%s is recorded as %s", (path, masked) => {
+  expect(maskedUrl(SITE + path)).toBe(SITE + masked);
+  expect(maskedUrl(SITE + masked)).toBe(SITE + masked);
 });
 
 test.each([

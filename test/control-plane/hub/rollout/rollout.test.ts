@@ -158,14 +158,14 @@ describe("a version and a deployment", () => {
   test.each([
     ["other files end it in the log, for the way back", "b", false],
     ["the same files keep it", FIRST, true],
-  ])("after a release that noted no deployments, %s", async (_, files, isKept) => {
+  ])("after a release that noted no deployments, %s", async (_, files, isRetained) => {
     const network = await joined();
     const id = await apply(network);
     const { log } = network.site("apac");
     const remembered = log.remembered.bind(log);
     log.remembered = (name) => (name === "deployed" ? undefined : remembered(name));
     await deploy(network, files, ["apac"]);
-    expect(used(network)).toEqual(isKept ? [id, id, id] : FILES);
+    expect(used(network)).toEqual(isRetained ? [id, id, id] : FILES);
   });
 
   test("it also ends if such a release ran between two starts with the same files", async () => {

@@ -157,8 +157,10 @@ describe("headers that a door forwards", () => {
       "Meridian-Internal-A",
       "2",
     ];
-    const kept = endToEnd([...raw, "Set-Cookie", "a", "set-cookie", "b"], "close, X-Mine", ["meridian-internal-*"]);
-    expect(kept).toEqual(["Host", "h", "Set-Cookie", "a", "set-cookie", "b"]);
+    const remaining = endToEnd([...raw, "Set-Cookie", "a", "set-cookie", "b"], "close, X-Mine", [
+      "meridian-internal-*",
+    ]);
+    expect(remaining).toEqual(["Host", "h", "Set-Cookie", "a", "set-cookie", "b"]);
   });
 });
 

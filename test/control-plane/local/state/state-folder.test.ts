@@ -42,10 +42,10 @@ describe.each([
   ])("is recreated if it is %s; the old file is kept under a new name, with a notice", async (_, text) => {
     await put(name, text);
     expect(await read()).toMatch(/^[\w-]{43}$/);
-    const kept = await aside(name);
-    expect(await readFile(join(path, kept ?? ""), "utf8")).toBe(text);
+    const setAside = await aside(name);
+    expect(await readFile(join(path, setAside ?? ""), "utf8")).toBe(text);
     expect(notices).toEqual([expect.stringContaining(join(path, name))]);
-    expect(notices[0]).toContain(kept);
+    expect(notices[0]).toContain(setAside);
   });
 
   test("is recreated if a folder is in its place", async () => {

@@ -65,7 +65,7 @@ describe("a request", () => {
     expect(second.flight).toBe(first.flight);
     (await world.only()).answer(200, { "cache-control": "max-age=60" }, "body");
     const results = await Promise.all([first, second].map((joined) => flights.wait(joined, TIMEOUT)));
-    expect(results.map((result) => result?.kind)).toEqual(["kept", "kept"]);
+    expect(results.map((result) => result?.kind)).toEqual(["stored", "stored"]);
   });
 
   test.each([

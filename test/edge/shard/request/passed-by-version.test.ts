@@ -6,9 +6,9 @@ import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import {
   configOfVersion,
-  keptRoutes,
   neverCachedRoutes,
   settingsText,
+  unchangedRoutes,
   withSettings,
 } from "../../../../config/version/settings.ts";
 import { changeOf } from "../../../../edge/changes/invalidation.ts";
@@ -35,7 +35,7 @@ function history(...all: readonly NonNullable<ConfigInput["routes"]>[]): Config[
     if (next.kind === "invalid") throw new Error(JSON.stringify(next.errors));
     const content = {
       settings,
-      kept: keptRoutes(before, next.config),
+      kept: unchangedRoutes(before, next.config),
       neverCached: neverCachedRoutes(before, next.config),
     };
     const version = configOfVersion(compiled.config, `v${index + 1}`, content);
