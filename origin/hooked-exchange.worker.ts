@@ -64,10 +64,10 @@ export function hookedExchange(
   function ask(): Promise<Response> {
     const request = new Request(base + path, { ...content, headers: [...fields], redirect: "manual" });
     const context = { origin: name, host: clientHost ?? host, env: environment };
-    return hook({ request, context, stored, isPassed, after, send }).catch((fault: unknown) => {
+    return hook({ request, context, stored, isPassed, after, send }).catch((error: unknown) => {
       // A hook that expects JSON may throw for the health check's page, which must not demote a healthy origin.
-      if (isCheck && fault instanceof HookFailed) return prepared.ask(content);
-      throw fault;
+      if (isCheck && error instanceof HookFailed) return prepared.ask(content);
+      throw error;
     });
   }
 

@@ -27,10 +27,15 @@ interface Obstacle {
 }
 
 /** An error in an origin's settings, with its place in the configuration. */
-export type OriginFault = ConfigError & Obstacle;
+export type OriginConfigError = ConfigError & Obstacle;
 
 /** The errors of the origin with this name. */
-export function originFaults(name: string, origin: Origin, kind: OriginKind, ingress: Ingress): OriginFault[] {
+export function originConfigErrors(
+  name: string,
+  origin: Origin,
+  kind: OriginKind,
+  ingress: Ingress,
+): OriginConfigError[] {
   return Object.entries(obstaclesOf(origin, kind, ingress)).flatMap(([field, obstacle]) =>
     obstacle === undefined ? [] : [{ path: `origins.${name}.${field}`, ...obstacle }],
   );
@@ -138,7 +143,7 @@ function whyUnreachable(hostname: string): string | undefined {
 }
 
 /** The errors of a version of the configuration in a running deployment. A binding of unknown kind has none. */
-export function deployedFaults(
+export function deployedConfigErrors(
   config: Config,
   ingress: Ingress,
   bindings: BuiltEnvironment["bindings"],
@@ -147,8 +152,8 @@ export function deployedFaults(
   const ofOrigins = Object.entries(config.origins).flatMap(([name, origin]) => {
     const binding = originBinding(name);
     const kind = isBound(binding) ? bindings[binding] : "server";
-    const faults = kind === undefined ? [] : originFaults(name, origin, kind, ingress);
-    return faults.map(({ path, detail }) => ({ path, detail }));
+    const errors = kind === undefined ? [] : originConfigErrors(name, origin, kind, ingress);
+    return errors.map(({ path, detail }) => ({ path, detail }));
   });
   const ofRoutes = writtenActions(config).flatMap(([actions, ...place]) => {
     const binding = actions.rateLimit?.binding;

@@ -9,7 +9,7 @@
 // **Decided: the cycles stay.** Without them, pushes would become polls, which keep idle objects billed.
 
 import { LIMITS } from "../limits.ts";
-import { isTooDeep } from "../runtime/platform/object-fault.ts";
+import { isTooDeep } from "../runtime/platform/object-error.ts";
 import type { After } from "../runtime/time/timers.ts";
 import { millis } from "../runtime/units.ts";
 

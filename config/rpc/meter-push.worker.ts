@@ -81,7 +81,7 @@ export async function pushCounters(
     log("warn", "a meter refused counts", { status: response.status });
     return "refused";
   } catch (problem) {
-    log("warn", "a meter cannot be reached", { fault: problem });
+    log("warn", "a meter cannot be reached", { thrown: problem });
     return "unreachable";
   }
 }

@@ -4,7 +4,7 @@
 // local launcher.
 
 import { isRegionId, type RegionId } from "../runtime/geo/regions.ts";
-import { sendAgain } from "../runtime/platform/object-fault.ts";
+import { sendAgain } from "../runtime/platform/object-error.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
 import { withSiteActions } from "../schema/site-actions.ts";
 import type { CompiledConfig } from "../version/compiled.ts";
@@ -149,9 +149,9 @@ const isStream = (init?: RequestInit): boolean => init?.body instanceof Readable
 function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJurisdiction): DurableObjectNamespace {
   try {
     return namespace.jurisdiction(jurisdiction);
-  } catch (fault) {
-    if (fault instanceof Error && fault.message.includes("not implemented in workerd")) return namespace;
-    throw fault;
+  } catch (error) {
+    if (error instanceof Error && error.message.includes("not implemented in workerd")) return namespace;
+    throw error;
   }
 }
 

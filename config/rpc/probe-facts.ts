@@ -17,7 +17,7 @@ export interface ProbedUrl {
 }
 
 /** Why a probe has no result. */
-export interface ProbeFault {
+export interface ProbeError {
   readonly fault: string;
 }
 
@@ -40,7 +40,7 @@ export interface ProbedResponse {
   readonly fields: Readonly<Record<string, string>>;
 }
 
-export type ProbedReply = ProbedResponse | ProbeFault;
+export type ProbedReply = ProbedResponse | ProbeError;
 
 /**
  * The requests for each URL, in this order. The command line sends the same ones to the origin itself. Only the last accepts
@@ -87,19 +87,19 @@ export interface ProbedClock {
 
 export interface ProbeFacts {
   /** One for each sample. */
-  readonly clock: ProbedClock[] | ProbeFault;
+  readonly clock: ProbedClock[] | ProbeError;
   /** Nested calls. It counts invocations, including the Worker's own. */
-  readonly chain: ProbedCalls | ProbeFault;
+  readonly chain: ProbedCalls | ProbeError;
   /** Round trips between two objects, one after another. */
-  readonly roundTrips: ProbedCalls | ProbeFault;
+  readonly roundTrips: ProbedCalls | ProbeError;
   /** Of `LIMITS.probeBurst` calls from one object to another, how many arrived before any got a response. */
-  readonly callsAtOnce: number | ProbeFault;
+  readonly callsAtOnce: number | ProbeError;
   /** When the responses to as many concurrent HEADs for the last URL arrived, in milliseconds. */
-  readonly fetchMillis: number[] | ProbeFault;
+  readonly fetchMillis: number[] | ProbeError;
   /** Each of these two bursts was charged to two requests. Releases up to 0.20.0 charge one. */
   readonly splitsBursts?: true;
   /** In the order of the request. */
-  readonly urls: (UrlProbe | ProbeFault)[];
+  readonly urls: (UrlProbe | ProbeError)[];
 }
 
 /** How an origin responded to consecutive HEADs. The first, which opens the connection, is not timed. */
@@ -110,7 +110,7 @@ export interface HeadTimes {
   readonly headMillis: number[];
 }
 
-export type RegionTimes = { readonly region: RegionId } & (HeadTimes | ProbeFault);
+export type RegionTimes = { readonly region: RegionId } & (HeadTimes | ProbeError);
 
 /** An origin's times from each region that may be its shield. */
 export interface OriginTimes {

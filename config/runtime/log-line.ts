@@ -8,14 +8,14 @@ export interface LogDetails {
   /** The `Meridian-Request-Id` of the response that the line is about. */
   readonly requestId?: string | undefined;
   /** A caught value: its text and stack are written as `error` and `stack`. */
-  readonly fault?: unknown;
+  readonly thrown?: unknown;
   readonly [detail: string]: unknown;
 }
 
 /** The text of a line. `message` is the same for every occurrence. */
-export function logLine(message: string, { fault, ...details }: LogDetails = {}): string {
+export function logLine(message: string, { thrown, ...details }: LogDetails = {}): string {
   const error =
-    fault === undefined ? {} : { error: String(fault), ...(fault instanceof Error && { stack: fault.stack }) };
+    thrown === undefined ? {} : { error: String(thrown), ...(thrown instanceof Error && { stack: thrown.stack }) };
   return JSON.stringify({ message, ...details, ...error });
 }
 

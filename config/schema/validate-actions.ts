@@ -23,7 +23,7 @@ export function checkActions(config: Config, report: Report): void {
       report(detail, ...place, "redirect", "hosts", "from", index);
     }
   }
-  const faultsOfSite = new Map<string, string[]>();
+  const problemsOfSite = new Map<string, string[]>();
   for (const [index, route] of config.routes.entries()) {
     const { site, route: own } = layersOf(route);
     const inRoute = below(report, "routes", index, "actions");
@@ -32,12 +32,12 @@ export function checkActions(config: Config, report: Report): void {
     if (isClosed && route.actions?.jwt && route.actions.jwt.cookie === undefined) inRoute(ONE_AUTHORIZATION);
     checkFields(own, route, config, inRoute);
     checkBoth(site, own, route, inRoute);
-    checkFields(site, route, config, (...fault) =>
-      remembered(faultsOfSite, JSON.stringify(fault), () => []).push(route.name),
+    checkFields(site, route, config, (...problem) =>
+      remembered(problemsOfSite, JSON.stringify(problem), () => []).push(route.name),
     );
   }
-  for (const [fault, names] of faultsOfSite) {
-    const [detail, ...path] = JSON.parse(fault) as Parameters<Report>;
+  for (const [problem, names] of problemsOfSite) {
+    const [detail, ...path] = JSON.parse(problem) as Parameters<Report>;
     const routes = `${names.length > 1 ? "routes" : "route"} ${names.join(", ")}`;
     report(
       `${detail} (on the ${routes}; actions: { ${String(path[0])}: false } switches it off there)`,

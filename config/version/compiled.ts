@@ -26,8 +26,8 @@ export function compiledText(written: unknown): string {
       config: withAddresses({ ...result.config, routes: result.config.routes.map(asOwn) }),
     } satisfies CompiledConfig);
   }
-  const faults = result.errors.map(({ path, detail }) => `${path}: ${detail}`);
-  throw new Error(`invalid configuration: ${faults.join("; ")}`);
+  const errors = result.errors.map(({ path, detail }) => `${path}: ${detail}`);
+  throw new Error(`invalid configuration: ${errors.join("; ")}`);
 }
 
 /** The JSON of a `CompiledConfig` for a deployment. Throws like `compiledText`. */

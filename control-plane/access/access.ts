@@ -7,7 +7,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import { ACCESS_SCOPES, type AccessScope } from "../../config/schema/control-access.ts";
 import type { TokenRights } from "../purge/event.ts";
 import { parseHostScope } from "../purge/scope.ts";
-import { webhookFault } from "./webhook.ts";
+import { webhookError } from "./webhook.ts";
 
 /** Tokens in the secret API_TOKENS, and hosts of one: each request is compared with all of them. */
 export const MAX_API_TOKENS = 256;
@@ -66,8 +66,8 @@ export function parseTokens(json: string): ParsedTokens {
   }
   const names = new Set<string>();
   for (const [index, record] of list.entries()) {
-    const fault = faultOf(record);
-    if (fault !== undefined) return invalid(`API_TOKENS[${index}]: ${fault}`);
+    const error = errorOf(record);
+    if (error !== undefined) return invalid(`API_TOKENS[${index}]: ${error}`);
     // Names identify the requester in receipts, and scope idempotency keys to a token.
     if (names.has(record.name)) return invalid(`API_TOKENS[${index}]: the name ${record.name} occurs twice`);
     names.add(record.name);
@@ -97,7 +97,7 @@ function withNormalizedHosts(record: TokenRecord): TokenRecord {
 
 const invalid = (detail: string): ParsedTokens => ({ kind: "invalid", detail });
 
-function faultOf(record: unknown): string | undefined {
+function errorOf(record: unknown): string | undefined {
   if (typeof record !== "object" || record === null) return "not an object";
   const { name, sha256, scopes, hosts } = record as Record<string, unknown>;
   if (typeof name !== "string" || !/^[\w.@-]{1,64}$/.test(name)) return "name: 1 to 64 letters, digits or . @ _ -";
@@ -105,7 +105,7 @@ function faultOf(record: unknown): string | undefined {
   if (!Array.isArray(scopes) || scopes.length === 0) return "scopes: a non-empty list";
   for (const scope of scopes)
     if (!ACCESS_SCOPES.includes(scope)) return `scopes: each one of ${ACCESS_SCOPES.join(", ")}`;
-  const ofWebhook = webhookFault({ scopes, hosts: Array.isArray(hosts) ? hosts : undefined });
+  const ofWebhook = webhookError({ scopes, hosts: Array.isArray(hosts) ? hosts : undefined });
   if (ofWebhook !== undefined || hosts === undefined) return ofWebhook;
   if (!Array.isArray(hosts) || hosts.length === 0 || hosts.length > TOKEN_HOSTS) {
     return `hosts: a list of 1 to ${TOKEN_HOSTS} names`;

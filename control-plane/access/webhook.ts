@@ -23,7 +23,7 @@ export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Omit<Ri
 ];
 
 /** What is wrong with a webhook's rights; undefined if nothing, or if they are another token's. */
-export function webhookFault(rights: Rights): string | undefined {
+export function webhookError(rights: Rights): string | undefined {
   if (!isWebhook(rights)) return undefined;
   if (rights.scopes.some((scope) => scope !== "webhook")) return "a webhook can have no other scope";
   if (scopesOfLimits(rights).length === 0) return "a webhook needs the hosts, prefixes or tags that it purges";

@@ -27,7 +27,7 @@ export function answerLines<Line>(
     );
   };
   const done = work(send)
-    .catch((fault: unknown) => ports.log(failure, { fault }))
+    .catch((thrown: unknown) => ports.log(failure, { thrown }))
     .then(() => writer.close())
     .catch(() => undefined);
   context.executionCtx.waitUntil(done);

@@ -6,7 +6,7 @@
 
 import type { Command } from "commander";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
-import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
+import { isTokenText, serviceTokenError } from "../client/cloudflare-access.ts";
 import { InvalidProxyError } from "../client/proxy.node.ts";
 import { bareValue } from "../input/bare-value.ts";
 import { readAdminToken, readRun } from "../local/installation.node.ts";
@@ -51,8 +51,8 @@ export function connect(command: Command, options: CommonOptions, terminal: Term
     clientId: variable(ACCESS_VARIABLES.clientId),
     clientSecret: variable(ACCESS_VARIABLES.clientSecret),
   };
-  const fault = faultOfServiceToken(access, ACCESS_VARIABLES);
-  if (fault !== undefined) usage(fault);
+  const problem = serviceTokenError(access, ACCESS_VARIABLES);
+  if (problem !== undefined) usage(problem);
   const sent = token?.value ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined);
   try {
     return new ApiClient(origin, sent, access);

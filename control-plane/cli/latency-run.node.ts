@@ -32,7 +32,7 @@ import type { Terminal } from "./terminal.node.ts";
 import { busierText, comparisonText, slowdownText } from "./text/comparison-text.node.ts";
 import { latencyText } from "./text/latency-text.node.ts";
 import { progressBar } from "./text/progress-bar.node.ts";
-import { describeTargetFault } from "./text/target-fault.node.ts";
+import { describeTargetError } from "./text/target-error.node.ts";
 
 /** Measures once. `client` looks up where named places are. */
 export async function runLatency(request: LatencyRequest, client: ApiClient, terminal: Terminal): Promise<ExitCode> {
@@ -57,11 +57,11 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     explainPlaces(wanted, measuredUrl(url.origin, path, host), client, run ? "local-run" : "other");
   const target = await inspectTarget(url.origin, path, undefined, { places: run ? wanted : request.places, host });
   if (target.kind === "unusable") {
-    const fault = describeTargetFault(new URL(`${url.origin}${path}`), target.failure);
+    const error = describeTargetError(new URL(`${url.origin}${path}`), target.failure);
     const { status } = target.failure;
     const hints = run && status ? notesOnCountries(await explain()) : [];
     if (run && status === 404 && host === undefined) hints.push("If the routes name hosts, give one: --host HOST");
-    return refuse(fault.code, [fault.detail, ...hints].join("\n"), fault.exit);
+    return refuse(error.code, [error.detail, ...hints].join("\n"), error.exit);
   }
   // A local run accepts places even if it has a single region, which looks like one that does not.
   const clients = run === undefined ? target.kind : "placed";

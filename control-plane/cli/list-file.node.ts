@@ -50,7 +50,7 @@ export function listIn(
 }
 
 /** The lines of a list that a failure of this batch is about. */
-export function faultyLines(failure: CommandFailure, batch: readonly Listed[]): string[] {
+export function invalidLines(failure: CommandFailure, batch: readonly Listed[]): string[] {
   const errors = failure.kind === "problem" ? (failure.problem.errors ?? []) : [];
   return errors.slice(0, LIMITS.problemErrors).flatMap(({ pointer }) => {
     const { line, value } = scopeAt(batch, pointer) ?? {};

@@ -15,8 +15,8 @@ export async function wranglerSettings(
   const { selectedSettings, whyNotSelected } = await import("../deploy/wrangler/read-settings.node.ts");
   const { adoptSelection } = await import("../deploy/wrangler/wrangler-variables.node.ts");
   const refuse = (message: string): never => command.showHelpAfterError(false).error(`error: ${message}`);
-  const fault = adoptSelection(option, PROJECT.folder, words);
-  if (fault !== undefined) refuse(fault);
+  const problem = adoptSelection(option, PROJECT.folder, words);
+  if (problem !== undefined) refuse(problem);
   let settings: PlatformSettings;
   try {
     settings = selectedSettings(option);

@@ -7,11 +7,11 @@ import type { PrefetchLine } from "../api/prefetch/lines.ts";
 import { bodyOf, listedUrls, PrefetchRun, partsOf } from "../api/prefetch/prefetch-run.ts";
 import type { ROUTES } from "../api/routes.ts";
 import {
-  faultOfServiceToken,
   isTokenText,
   OPTION_NAMES,
   type ServiceToken,
   type ServiceTokenNames,
+  serviceTokenError,
 } from "./cloudflare-access.ts";
 import { MeridianError, problemError } from "./error.ts";
 import { CLIENT_LIMITS } from "./limits.ts";
@@ -27,7 +27,7 @@ import type {
   RegionList,
 } from "./messages.ts";
 import { purgeInBatches } from "./purge-batches.ts";
-import { failedRefill, faultOfRefill } from "./refill-result.ts";
+import { failedRefill, refillCountError } from "./refill-result.ts";
 import { mayRetry, pauseAfter } from "./retry.ts";
 import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
 
@@ -83,8 +83,8 @@ export class MeridianClient {
     refill,
     ...request
   }: Omit<PurgeRequest, "dryRun">): Promise<Receipt & { readonly receipts?: readonly Receipt[] }> {
-    const fault = refill === undefined ? undefined : faultOfRefill(refill);
-    if (fault !== undefined) throw new MeridianError("invalid-body", fault);
+    const error = refill === undefined ? undefined : refillCountError(refill);
+    if (error !== undefined) throw new MeridianError("invalid-body", error);
     const { idempotencyKey = randomKey() } = request;
     const receipts = await purgeInBatches({ ...request, idempotencyKey }, (batch) => this.#purge(batch));
     const receipt = { ...(receipts.at(-1) as Receipt), ...(receipts.length > 1 && { receipts }) };
@@ -218,16 +218,16 @@ async function send(
 function checkOptions(options: MeridianOptions): asserts options is MeridianOptions & { readonly api: string } {
   const { api, token, access } = options;
   if (!/^https?:\/\/./i.test(api ?? "")) {
-    const fault = api ? `is "${api}"` : "is not set (is an environment variable missing?)";
-    const message = `api ${fault}. It must be the control API's address, such as https://cdn-control.example.com`;
+    const error = api ? `is "${api}"` : "is not set (is an environment variable missing?)";
+    const message = `api ${error}. It must be the control API's address, such as https://cdn-control.example.com`;
     throw new MeridianError("unreachable", message);
   }
   if (token?.trim() && !isTokenText(token.trim())) {
     const message = "token contains characters that no token has: white space, or anything but visible ASCII";
     throw new MeridianError("token-unknown", message);
   }
-  const fault = faultOfServiceToken(access, access?.names ?? OPTION_NAMES);
-  if (fault !== undefined) throw new MeridianError("access-refused", fault);
+  const error = serviceTokenError(access, access?.names ?? OPTION_NAMES);
+  if (error !== undefined) throw new MeridianError("access-refused", error);
 }
 
 function errorOf(api: string, failure: CallFailure): MeridianError {
@@ -244,7 +244,7 @@ const notTheApi = (api: string, status: number): MeridianError =>
 
 function unreachable(api: string, cause: unknown): MeridianError {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
-  const fault = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  const reason = fault instanceof Error ? fault.message || fault.name : String(fault);
+  const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
+  const reason = error instanceof Error ? error.message || error.name : String(error);
   return new MeridianError("unreachable", `No answer from ${api}: ${reason}`, { cause });
 }

@@ -22,7 +22,7 @@ export const OPTION_NAMES: ServiceTokenNames = { clientId: "access.clientId", cl
 export const isTokenText = (text: string): boolean => /^[!-~]+$/.test(text);
 
 /** What is wrong with a service token; undefined if it can be sent, or if both parts are empty. */
-export function faultOfServiceToken(token: ServiceToken | undefined, names: ServiceTokenNames): string | undefined {
+export function serviceTokenError(token: ServiceToken | undefined, names: ServiceTokenNames): string | undefined {
   const parts = (["clientId", "clientSecret"] as const).map((part) => [names[part], token?.[part]?.trim()] as const);
   if (parts.every(([, value]) => !value)) return undefined;
   for (const [name, value] of parts) {

@@ -34,13 +34,13 @@ export class MeridianError extends Error {
 }
 
 /** A line for each error that the problem's detail does not name, with its location. */
-export const furtherFaults = (problem: Problem): string[] =>
+export const furtherErrors = (problem: Problem): string[] =>
   (problem.errors ?? [])
     .filter(({ detail }) => !problem.detail.includes(detail))
     .map(({ pointer, detail }) => `  ${pointer || "the body"}: ${detail}`);
 
 /** The API's problem as an error. */
 export function problemError(problem: Problem): MeridianError {
-  const lines = [`${problem.title}: ${problem.detail}`, ...furtherFaults(problem)];
+  const lines = [`${problem.title}: ${problem.detail}`, ...furtherErrors(problem)];
   return new MeridianError(problem.code, lines.join("\n"), { problem });
 }

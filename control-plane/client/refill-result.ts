@@ -6,7 +6,7 @@ import type { PrefetchResult } from "../api/prefetch/lines.ts";
 import { emptyPrefetchResult } from "../api/prefetch/prefetch-run.ts";
 
 /** Why this is no number of URLs for a refill. Check it before the purge, so that bad input changes nothing. */
-export const faultOfRefill = (count: number): string | undefined =>
+export const refillCountError = (count: number): string | undefined =>
   Number.isInteger(count) && count >= 1 && count <= LIMITS.refillUrls
     ? undefined
     : `refill must be a whole number from 1 to ${LIMITS.refillUrls}`;
@@ -19,7 +19,7 @@ export const failedRefill = (reason: string): PrefetchResult => ({
 });
 
 /** Each reason once why a URL or a region is not warm. */
-export const refillFaults = ({ failures }: Pick<PrefetchResult, "failures">): string[] => [
+export const refillErrors = ({ failures }: Pick<PrefetchResult, "failures">): string[] => [
   ...new Set(failures.map(({ url, detail }) => (url === "*" ? detail : `${url}: ${detail}`))),
 ];
 

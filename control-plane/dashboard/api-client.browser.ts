@@ -5,7 +5,7 @@
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
 import type { AnswerName, Answers } from "./answers.ts";
-import { faultIn, type Shapes } from "./check.ts";
+import { errorIn, type Shapes } from "./check.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import { type PageAnswer, type PageProblem, type PageTailEvent, problemOf } from "./model.ts";
 import type { TailFilters } from "./tail.ts";
@@ -65,10 +65,10 @@ async function request<Value>(
   const json = outcome.kind === "answer" ? parseJson(outcome.text) : outcome.json;
   if (json === undefined) return failed(invalid(status, `The answer to ${path} is not JSON (SyntaxError).`));
   if (outcome.kind === "refused") return failed(problemOf(status, json));
-  const fault = faultIn(json, name, SHAPES);
-  if (fault === undefined) return { kind: "value", value: json as Value };
+  const error = errorIn(json, name, SHAPES);
+  if (error === undefined) return { kind: "value", value: json as Value };
   return failed(
-    invalid(status, `The answer to ${path} does not match this page's version (${fault}). Reload the page.`),
+    invalid(status, `The answer to ${path} does not match this page's version (${error}). Reload the page.`),
   );
 }
 
@@ -110,18 +110,18 @@ async function readTail(
   signal: AbortSignal,
   onEvents: TailListener["onEvents"],
 ): Promise<PageProblem> {
-  let fault: string | undefined;
+  let error: string | undefined;
   const onLines = (lines: readonly unknown[]) => {
     if (lines.includes(undefined)) return "enough";
-    for (const line of lines) fault ??= faultIn(line, "tailLine", SHAPES);
-    if (fault !== undefined) return "enough";
+    for (const line of lines) error ??= errorIn(line, "tailLine", SHAPES);
+    if (error !== undefined) return "enough";
     onEvents(lines as readonly PageTailEvent[]);
     return "more";
   };
   const call = { path: `/v1/tail?${queryOf(query)}`, timeoutMillis: DASHBOARD_LIMITS.dashboardTailSilenceMillis };
   const failure = await followApi(endpoint, call, onLines, signal);
-  if (fault !== undefined)
-    return invalid(400, `A line does not match this page's version (${fault}). Reload the page.`);
+  if (error !== undefined)
+    return invalid(400, `A line does not match this page's version (${error}). Reload the page.`);
   return failure?.kind === "refused" && failure.json !== undefined
     ? problemOf(failure.status, failure.json)
     : NO_ANSWER;

@@ -33,18 +33,18 @@ export interface Shapes {
  * The first error in `value` as the response `name`, with its location, such as `regions[2].status`; undefined if it is
  * valid.
  */
-export const faultIn = (value: unknown, name: AnswerName, shapes: Shapes): string | undefined =>
-  fault(value, shapes.answers[name], "", shapes);
+export const errorIn = (value: unknown, name: AnswerName, shapes: Shapes): string | undefined =>
+  findError(value, shapes.answers[name], "", shapes);
 
-function fault(value: unknown, shape: Shape, at: string, shapes: Shapes): string | undefined {
+function findError(value: unknown, shape: Shape, at: string, shapes: Shapes): string | undefined {
   const place = at === "" ? "the body" : at;
   if (shape.$ref !== undefined) {
     const defined = shapes.$defs[shape.$ref.replace("#/$defs/", "")];
-    return defined === undefined ? `${place} has no known schema` : fault(value, defined, at, shapes);
+    return defined === undefined ? `${place} has no known schema` : findError(value, defined, at, shapes);
   }
   if (shape.anyOf) {
-    const faults = shape.anyOf.map((one) => fault(value, one, at, shapes));
-    return faults.includes(undefined) ? undefined : faults[0];
+    const errors = shape.anyOf.map((one) => findError(value, one, at, shapes));
+    return errors.includes(undefined) ? undefined : errors[0];
   }
   if ("const" in shape && value !== shape.const) return `${place} is not ${JSON.stringify(shape.const)}`;
   if (shape.enum && !shape.enum.includes(value)) return `${place} is not one of ${shape.enum.join(", ")}`;
@@ -54,7 +54,7 @@ function fault(value: unknown, shape: Shape, at: string, shapes: Shapes): string
   if (shape.format === "date-time" && Number.isNaN(Date.parse(value as string))) return `${place} is not an instant`;
   if (shape.minimum !== undefined && (value as number) < shape.minimum) return `${place} is less than ${shape.minimum}`;
   for (const [child, childShape, childAt] of childrenOf(value, shape, at)) {
-    const found = fault(child, childShape, childAt, shapes);
+    const found = findError(child, childShape, childAt, shapes);
     if (found !== undefined) return found;
   }
   return undefined;

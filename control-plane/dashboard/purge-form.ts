@@ -2,7 +2,7 @@
 // errors. form-lists.ts reads the texts.
 
 import { formatPlural } from "../../config/runtime/text/wording.ts";
-import { NOTHING_TO_REFILL, refillFaults, refillNotes } from "../client/refill-result.ts";
+import { NOTHING_TO_REFILL, refillErrors, refillNotes } from "../client/refill-result.ts";
 import { type FormLists, type ListKind, listsOf, USUAL } from "./form-lists.ts";
 import { formatClock, formatMillis } from "./format.ts";
 import { type DryRun, instantOf, type PageProblem, type Purge, type RefillResult } from "./model.ts";
@@ -162,20 +162,20 @@ export interface FormRefill {
 }
 
 /** Reasons for an incomplete refill that the form shows. */
-const SHOWN_FAULTS = 5;
+const SHOWN_ERRORS = 5;
 
 /** A refill in words, and the first reasons why it is incomplete. */
-export function refillText({ id, result }: FormRefill): { readonly text: string; readonly faults: readonly string[] } {
-  if (result === undefined) return { text: `Refilling after ${id}.`, faults: [] };
-  const faults = refillFaults(result);
+export function refillText({ id, result }: FormRefill): { readonly text: string; readonly errors: readonly string[] } {
+  if (result === undefined) return { text: `Refilling after ${id}.`, errors: [] };
+  const errors = refillErrors(result);
   const warm = `${formatPlural(result.warm, "response")} warm, for ${formatPlural(result.urls, "URL")}.`;
   const notes = refillNotes(result);
-  if (faults.length === 0) {
-    return { text: [result.urls === 0 ? NOTHING_TO_REFILL : `Refill: ${warm}`, ...notes].join(" "), faults };
+  if (errors.length === 0) {
+    return { text: [result.urls === 0 ? NOTHING_TO_REFILL : `Refill: ${warm}`, ...notes].join(" "), errors };
   }
-  const more = faults.length > SHOWN_FAULTS ? [`And ${faults.length - SHOWN_FAULTS} more.`] : [];
+  const more = errors.length > SHOWN_ERRORS ? [`And ${errors.length - SHOWN_ERRORS} more.`] : [];
   return {
     text: [`The purge ${id} holds, but its refill is incomplete: ${warm}`, ...notes].join(" "),
-    faults: [...faults.slice(0, SHOWN_FAULTS), ...more],
+    errors: [...errors.slice(0, SHOWN_ERRORS), ...more],
   };
 }

@@ -3,7 +3,7 @@
 import { endingsOf } from "../../config/runtime/metrics/endings.ts";
 import { type HitCounts, hitRatioOf } from "../../config/runtime/metrics/hit-ratio.ts";
 import { pathStart } from "../../config/runtime/url/normal-url.ts";
-import { failuresOf } from "../api/observe/site-fault.ts";
+import { failuresOf } from "../api/observe/site-problem.ts";
 import { formatBytes, formatCount, formatMillis, formatRatio } from "./format.ts";
 import type { SiteTraffic, UrlRow } from "./model.ts";
 

@@ -3,7 +3,7 @@
 
 import { formatPlural } from "../../config/runtime/text/wording.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { failuresOf } from "../api/observe/site-fault.ts";
+import { failuresOf } from "../api/observe/site-problem.ts";
 import { healthOf, instantOf } from "./model.ts";
 import { type AlertNow, alertsIn, isLimitedIn, nowOf, type PageState, trafficIn } from "./state.ts";
 

@@ -10,7 +10,7 @@ export interface CloneFacts {
   /** npm's version; undefined if npm does not run. */
   readonly npm: string | undefined;
   /** How the installed packages differ from the lockfile; undefined if they do not. */
-  readonly packageFault: string | undefined;
+  readonly packageError: string | undefined;
   /** The browser for tests of pages; undefined if there is none. */
   readonly browser: string | undefined;
 }
@@ -58,10 +58,10 @@ function checkNpm({ npm }: CloneFacts): CheckResult {
   return Number.parseInt(npm, 10) >= MIN_NPM ? ok("npm", npm) : warning("npm", `${npm} is old`, advice);
 }
 
-const checkPackages = ({ packageFault }: CloneFacts): CheckResult =>
-  packageFault === undefined
+const checkPackages = ({ packageError }: CloneFacts): CheckResult =>
+  packageError === undefined
     ? ok("packages", "as in the lockfile")
-    : problem("packages", `not as in the lockfile: ${packageFault}`, "Install them: npm ci");
+    : problem("packages", `not as in the lockfile: ${packageError}`, "Install them: npm ci");
 
 function checkPorts({ takenPorts = [], frontDoor }: MachineFacts): CheckResult {
   const run = frontDoor === undefined ? "a local run" : `the run at ${frontDoor}`;

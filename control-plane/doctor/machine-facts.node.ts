@@ -34,8 +34,8 @@ export async function machineFacts(
 async function cloneFacts(): Promise<CloneFacts> {
   // Imported here, because the browser's driver is not installed with the package.
   const { findBrowser } = await import("./find-browser.node.ts");
-  const [npm, packageFault] = await Promise.all([npmVersion(), findPackageFault()]);
-  return { npm, packageFault, browser: findBrowser() };
+  const [npm, packageError] = await Promise.all([npmVersion(), findPackageError()]);
+  return { npm, packageError, browser: findBrowser() };
 }
 
 /** On Windows, npm needs a shell. */
@@ -46,7 +46,7 @@ const npmVersion = (): Promise<string | undefined> =>
   );
 
 /** Runs the same check as `npm start`. */
-const findPackageFault = (): Promise<string | undefined> =>
+const findPackageError = (): Promise<string | undefined> =>
   runProgram(process.execPath, [".ci/install-if-missing.mjs", "--check"], { cwd: PROJECT.folder }).then(
     () => undefined,
     ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,

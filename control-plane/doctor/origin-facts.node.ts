@@ -43,9 +43,9 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFa
   const probed = new Map<string, SeenResponse>();
   for (const path of PROBED.flatMap((each) => [each, each])) {
     const response = await ask(path);
-    if (!("status" in response)) return { fault: response.clause, advice: response.advice };
+    if (!("status" in response)) return { error: response.clause, advice: response.advice };
     const redirect = s3 && bucketRedirect(response.status, { get: (name) => response.fields[name] }, s3.region);
-    if (redirect) return redirectFault(redirect.region);
+    if (redirect) return redirectError(redirect.region);
     responses.push(response);
     probed.set(path, response);
   }
@@ -68,7 +68,7 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFa
   };
 }
 
-const redirectFault = (region: string | undefined): OriginFacts["answers"] => ({
-  fault: `the bucket redirects to ${region === undefined ? "another address" : `the region ${region}`}`,
+const redirectError = (region: string | undefined): OriginFacts["answers"] => ({
+  error: `the bucket redirects to ${region === undefined ? "another address" : `the region ${region}`}`,
   advice: `Put ${region ?? "the bucket's region"} into the origin's url and s3.region`,
 });

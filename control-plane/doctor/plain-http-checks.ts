@@ -22,8 +22,8 @@ export async function checkPlainHttp(
   if (!("status" in response))
     return [unsettled(CHECK, `this machine cannot ask ${url}: ${response.clause}`, "Run this where port 80 is open")];
   if (isChallenged(response)) return [unsettled(CHECK, ZONE_SIGNS.challenge.finding, ZONE_SIGNS.challenge.advice)];
-  const fault = whyNotRedirected(url, response);
-  const result = fault === undefined ? ok(CHECK, `${url} redirects to https`) : warning(CHECK, fault, REDIRECT_ADVICE);
+  const error = whyNotRedirected(url, response);
+  const result = error === undefined ? ok(CHECK, `${url} redirects to https`) : warning(CHECK, error, REDIRECT_ADVICE);
   const token = await get({ server, path: CHALLENGE_PATH, fields: {} });
   if (!("status" in token) || !isOwnRefusal(token)) return [result];
   const detail = `Meridian answers ${server}/.well-known/acme-challenge/ with ${token.status}, so the server cannot renew a certificate that way`;

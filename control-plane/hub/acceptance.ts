@@ -2,7 +2,7 @@
 // stored it too. A purge that is not durable in time is refused but stays in the log: it still spreads, and a retry
 // with the same key finds it. An unneeded purge costs a refetch; a false acknowledgement would break the guarantee.
 
-import { storageFault } from "../../config/runtime/platform/storage-fault.ts";
+import { describeStorageError } from "../../config/runtime/platform/storage-error.ts";
 import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { respelt, scopeKey } from "../purge/scope.ts";
 import { type Dot, formatDot } from "../purge/vector.ts";
@@ -86,9 +86,9 @@ export class Acceptance {
     try {
       return { kind: "accepted", event: this.#parts.ledger.append(purge) };
     } catch (cause) {
-      const fault = storageFault(cause);
-      if (fault === undefined) throw cause;
-      return refused("storage-failed", `this hub could not store the purge: ${fault}, then retry`);
+      const error = describeStorageError(cause);
+      if (error === undefined) throw cause;
+      return refused("storage-failed", `this hub could not store the purge: ${error}, then retry`);
     }
   }
 

@@ -9,7 +9,7 @@
 // once a minute and once an hour, and also when it returns.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { storageFault } from "../../config/runtime/platform/storage-fault.ts";
+import { describeStorageError } from "../../config/runtime/platform/storage-error.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../purge/event.ts";
@@ -202,7 +202,7 @@ export class OwedChanges {
     try {
       write();
     } catch (cause) {
-      if (storageFault(cause) === undefined) throw cause;
+      if (describeStorageError(cause) === undefined) throw cause;
     }
   }
 }

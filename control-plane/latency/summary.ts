@@ -5,7 +5,7 @@ import { remembered } from "../../config/runtime/memoized.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
-import type { ConnectionFault } from "../site/connection-faults.ts";
+import type { ConnectionError } from "../site/connection-errors.ts";
 import { quantile } from "./compare/quantiles.ts";
 import type { CacheOutcome, Observation } from "./observation.ts";
 import type { ProbePlace } from "./places.ts";
@@ -31,7 +31,7 @@ export interface ProbeFailure {
   readonly kind: "failed";
   readonly reason: string;
   /** Set if there was no response. */
-  readonly fault?: ConnectionFault;
+  readonly error?: ConnectionError;
   /** Set if there was a response with another status. */
   readonly status?: number;
   /** The target of a redirect, as the response has it. */

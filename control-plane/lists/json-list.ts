@@ -2,7 +2,7 @@
 // like a table's rows, or a purge's body. Invariant: a member that may name scopes is read or refuses the list, never passed over.
 
 import { isJsonObject, type JsonMembers } from "../../config/runtime/parse-json.ts";
-import { jsonFault } from "../input/json-fault.ts";
+import { jsonError } from "../input/json-error.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
 import type { ItemKind } from "./items.ts";
 import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
@@ -28,17 +28,17 @@ export function readJsonList(pasted: string, options: ListOptions): ReadList | u
   // Chat programs put it between fences. No JSON string can have a line that is one.
   const text = pasted.replace(/^```\w*$/gm, "");
   if (!/^\s*[[{]/.test(text)) return undefined;
-  const fault = jsonFault(text);
-  if (fault === undefined) return new JsonList(text, options).read(JSON.parse(text));
+  const error = jsonError(text);
+  if (error === undefined) return new JsonList(text, options).read(JSON.parse(text));
   // Arrays and sets in other languages, and links, begin with a bracket too.
   if (!/^\s*(?:\[\s*)?\{\s*["']?[\w-]+["']?\s*:(?!\/\/)/.test(text)) return undefined;
   const lines = text.split("\n");
   const filled = lines.filter((line) => line.trim() !== "");
-  if (jsonFault(filled[0] ?? "") !== undefined) {
-    return refusal({ line: fault.line, written: lines[fault.line - 1] ?? "" }, `it is not valid JSON: ${fault.detail}`);
+  if (jsonError(filled[0] ?? "") !== undefined) {
+    return refusal({ line: error.line, written: lines[error.line - 1] ?? "" }, `it is not valid JSON: ${error.detail}`);
   }
   for (const [index, written] of lines.entries()) {
-    const detail = written.trim() === "" ? undefined : jsonFault(written)?.detail;
+    const detail = written.trim() === "" ? undefined : jsonError(written)?.detail;
     if (detail !== undefined) return refusal({ line: index + 1, written }, `it is not valid JSON: ${detail}`);
   }
   return new JsonList(text, options).read(filled.map((line) => JSON.parse(line)));

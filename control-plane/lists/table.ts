@@ -61,7 +61,7 @@ function readRows(text: string, layout: TableLayout, options: ListOptions): Read
     if (row.line < first.line && !isComment(row.written) && row.written.includes("://")) table.warn(row, URL_IN_TEXT);
     if (row.line < first.line || (hasHeading && row.written === first.written)) return "more";
     if (isComment(row.written) && !row.cells.slice(1).some(hasUrl) && !row.hasBrokenQuotes) return "more";
-    const why = faultOf(row, first);
+    const why = errorOf(row, first);
     refused = why === undefined ? table.add(row, cellsOf(row)) : refusal(row, why);
     return refused === undefined ? "more" : "enough";
   });
@@ -69,7 +69,7 @@ function readRows(text: string, layout: TableLayout, options: ListOptions): Read
 }
 
 /** Why a row does not fit its table; undefined if it does. */
-function faultOf(row: TableRow, first: TableRow): string | undefined {
+function errorOf(row: TableRow, first: TableRow): string | undefined {
   if (row.hasBrokenQuotes) return BROKEN_QUOTES;
   if (!row.cells.slice(first.cells.length).some(isFilled)) return undefined;
   return `it has more columns than line ${first.line}; put a URL with a separator in it in double quotes`;

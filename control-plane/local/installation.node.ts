@@ -10,7 +10,7 @@ import { readTextLeniently } from "../input/read-text.node.ts";
 import { PROJECT, upwardFrom } from "../package/locations.node.ts";
 import type { LauncherAnswer, RegionStatus } from "./admin.node.ts";
 import { askLauncher, beginExperiment } from "./ask-launcher.node.ts";
-import { describeFileFault, type FileFault } from "./state/file-faults.ts";
+import { describeFileError, type FileError } from "./state/file-errors.ts";
 import { checkRun, type RunRecord } from "./state/state-files.ts";
 
 /** The nearest `.meridian` at or above `folder`, else the project's own, which may not exist yet. */
@@ -31,8 +31,8 @@ function tokenIn(stateFolder: string): string | undefined {
   if (text === undefined) return undefined;
   const token = bareValue(text);
   if (isTokenText(token)) return token;
-  const fault = token === "" ? "is empty" : "contains characters that no token has";
-  throw new Error(`${file} ${fault}: restart Meridian (npx meridian up), which creates a new one, or give --token`);
+  const error = token === "" ? "is empty" : "contains characters that no token has";
+  throw new Error(`${file} ${error}: restart Meridian (npx meridian up), which creates a new one, or give --token`);
 }
 
 /** The run whose state is in this folder, like `readRun`. */
@@ -102,7 +102,7 @@ function readIfThere(file: string): string | undefined {
     return readTextLeniently(file);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    const words = describeFileFault({ ...(error as FileFault), path: file });
+    const words = describeFileError({ ...(error as FileError), path: file });
     throw words === undefined ? error : new Error(words);
   }
 }

@@ -227,10 +227,10 @@ export async function withCode(plan: Plan, bundle: (options: BundleOptions) => P
 export async function startRegions(run: Launched, next: Startable): Promise<"kept" | "emptied"> {
   const { cluster, ownLines } = run;
   const { declared, regions, folder, onEvent, held } = next.plan;
-  const { fault, unread } = declared;
+  const { error: bindingsError, unread } = declared;
   const { hook, warning } = next.script;
   const { variables, notices } = bindingsOf(next.plan);
-  for (const text of [fault && `your code gets no variables: ${fault}`, unread, warning, ...notices]) {
+  for (const text of [bindingsError && `your code gets no variables: ${bindingsError}`, unread, warning, ...notices]) {
     if (text !== undefined) onEvent({ kind: "notice", text });
   }
   const caches = regions.map((id) => prepareCacheFor(withVariables(hook, variables), folder.regionState(id)));

@@ -2,7 +2,7 @@
 // meter keeps the last ten minutes, and all regions are evaluated together. A refusal is cached for a minute, so one
 // attempt stands for any number of visitors.
 
-import { isImageFault } from "../../config/runtime/explain/image-reasons.ts";
+import { isImageError } from "../../config/runtime/explain/image-reasons.ts";
 import { type ImageSpan, type Measurements, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
@@ -20,7 +20,7 @@ const recentOf = (spans: readonly ImageSpan[], now: EpochMillis): ImageSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
 /** Missing images have the reason `status` too, and any scanner requests some. */
-const isReported = (outcome: string): boolean => isImageFault(outcome) && outcome !== "status";
+const isReported = (outcome: string): boolean => isImageError(outcome) && outcome !== "status";
 
 /** What a meter knows after a push: at most one span for each minute and reason. */
 export function addImageSpans(

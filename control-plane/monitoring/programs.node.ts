@@ -82,17 +82,17 @@ export async function installPrometheus(): Promise<string | undefined> {
     return status === 0 ? undefined : (error?.message ?? stderr.trim().split("\n").at(-1) ?? `${program} failed`);
   };
   try {
-    let fault = run("apt-get", "-q", "download", ...PACKAGES);
+    let error = run("apt-get", "-q", "download", ...PACKAGES);
     // A new container has no list of packages. Only root may fetch one.
-    if (fault !== undefined && process.getuid?.() === 0) {
-      fault = run("apt-get", "-q", "update") ?? run("apt-get", "-q", "download", ...PACKAGES);
+    if (error !== undefined && process.getuid?.() === 0) {
+      error = run("apt-get", "-q", "update") ?? run("apt-get", "-q", "download", ...PACKAGES);
     }
-    if (fault !== undefined) return fault;
+    if (error !== undefined) return error;
     for (const file of await readdir(folder)) {
-      fault ??= run("dpkg", "-x", file, ".");
+      error ??= run("dpkg", "-x", file, ".");
       await rm(join(folder, file));
     }
-    if (fault !== undefined) return fault;
+    if (error !== undefined) return error;
     await rm(CACHE, { recursive: true, force: true });
     await rename(folder, CACHE);
     return undefined;

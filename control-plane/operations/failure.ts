@@ -4,8 +4,8 @@
 import type { z } from "zod";
 import type { problemSchema } from "../api/schemas.ts";
 import type { Diversion } from "../client/cloudflare-access.ts";
-import { furtherFaults } from "../client/error.ts";
-import { connectionFault } from "../site/connection-faults.ts";
+import { furtherErrors } from "../client/error.ts";
+import { connectionError } from "../site/connection-errors.ts";
 
 export type CommandFailure =
   /** No response arrived. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
@@ -49,7 +49,7 @@ export function describeFailure(failure: CommandFailure, options: object = {}): 
     case "diverted":
       return [failure.summary, failure.advice];
     case "problem":
-      return faultsOfInput(failure.problem, options) ?? describeProblem(failure);
+      return errorsOfInput(failure.problem, options) ?? describeProblem(failure);
     case "not-signed":
       return [
         failure.detail,
@@ -64,25 +64,25 @@ export function describeFailure(failure: CommandFailure, options: object = {}): 
 export const isBadUsage = (failure: CommandFailure, options: object): boolean =>
   failure.kind === "problem" &&
   (failure.problem.code === "malformed-query" ||
-    (failure.problem.code === "invalid-body" && faultsOfInput(failure.problem, options) !== undefined));
+    (failure.problem.code === "invalid-body" && errorsOfInput(failure.problem, options) !== undefined));
 
 /** Whether a failure leaves open that the request arrived. */
 export const maybeSent = (failure: CommandFailure): boolean =>
-  failure.kind === "unreachable" && connectionFault(failure.code, failure.detail).sent === "perhaps";
+  failure.kind === "unreachable" && connectionError(failure.code, failure.detail).sent === "perhaps";
 
 function describeProxied(api: string, proxy: string, code: string, detail: string): string[] {
-  const fault = connectionFault(code, detail);
+  const error = connectionError(code, detail);
   // undici reports a proxy's refusal only in its message.
   const status = /^Proxy .*\((\d{3})\)/.exec(detail)?.[1];
-  const reason = status === undefined ? fault.clause : `the proxy responded with ${status}`;
+  const reason = status === undefined ? error.clause : `the proxy responded with ${status}`;
   return [
     `${api} could not be reached through the proxy ${proxy}: ${reason}.`,
-    fault.advice ?? `Check HTTPS_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY.`,
+    error.advice ?? `Check HTTPS_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY.`,
   ];
 }
 
 function describeUnreachable(api: string, code: string, detail: string): string[] {
-  const fault = connectionFault(code, detail);
+  const error = connectionError(code, detail);
   switch (code) {
     case "ECONNREFUSED":
       return [
@@ -100,8 +100,8 @@ function describeUnreachable(api: string, code: string, detail: string): string[
         "Is its region up? Try again, or use another region's API with --api URL.",
       ];
     default: {
-      const summary = `${api} could not be reached: ${fault.clause}.`;
-      return fault.advice === undefined ? [summary] : [summary, fault.advice];
+      const summary = `${api} could not be reached: ${error.clause}.`;
+      return error.advice === undefined ? [summary] : [summary, error.advice];
     }
   }
 }
@@ -110,13 +110,13 @@ function describeUnreachable(api: string, code: string, detail: string): string[
 const ARGUMENT = /^\/(?:(?:urls|prefixes|tags|hosts)\/\d+|sitemap|to)$/;
 
 /** The errors of a refused request, if each is about something that the user wrote. */
-function faultsOfInput(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
+function errorsOfInput(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
   const { code, errors = [] } = problem;
   const areArguments =
     code === "invalid-body" && errors.length > 0 && errors.every(({ pointer }) => ARGUMENT.test(pointer));
   return (
-    faultsOfOptions(problem, options) ??
-    (areArguments ? [`error: ${problem.detail}`, ...furtherFaults(problem)] : undefined)
+    errorsOfOptions(problem, options) ??
+    (areArguments ? [`error: ${problem.detail}`, ...furtherErrors(problem)] : undefined)
   );
 }
 
@@ -124,10 +124,10 @@ function faultsOfInput(problem: z.output<typeof problemSchema>, options: object)
  * The errors in a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
  * unless each error is in a member that has the name of a given option.
  */
-function faultsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
-  const [, parameter, fault = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];
-  const faults = problem.code === "malformed-query" ? [{ pointer: `/${parameter}`, detail: fault }] : problem.errors;
-  const lines = (faults ?? []).flatMap(({ pointer, detail }) => {
+function errorsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
+  const [, parameter, error = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];
+  const errors = problem.code === "malformed-query" ? [{ pointer: `/${parameter}`, detail: error }] : problem.errors;
+  const lines = (errors ?? []).flatMap(({ pointer, detail }) => {
     const [, member, index] = pointer.split("/");
     // A purge's `tags` and `hosts` come from `--tag` and `--host`.
     const name = member === undefined || member in options ? member : member.replace(/^(tag|host)s$/, "$1");
@@ -139,7 +139,7 @@ function faultsOfOptions(problem: z.output<typeof problemSchema>, options: objec
     const item = Array.isArray(given) && index !== undefined ? ` ${JSON.stringify(given[Number(index)])}` : "";
     return `error: --${flag}${item}: ${detail}`;
   });
-  return lines.length > 0 && lines.length === faults?.length ? lines : undefined;
+  return lines.length > 0 && lines.length === errors?.length ? lines : undefined;
 }
 
 /** Where to look up a name that the API does not know. */
@@ -176,7 +176,7 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
     case 503:
       return [summary, "It is safe to try again; npx meridian status shows which regions answer."];
     default:
-      return [summary, ...furtherFaults(problem)];
+      return [summary, ...furtherErrors(problem)];
   }
 }
 

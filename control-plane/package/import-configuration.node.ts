@@ -5,7 +5,7 @@
 import { type LoadHookSync, type ResolveHookSync, registerHooks } from "node:module";
 import { extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { jsonFault } from "../input/json-fault.ts";
+import { jsonError } from "../input/json-error.ts";
 import { readText } from "../input/read-text.node.ts";
 import { moduleFile } from "./locations.node.ts";
 
@@ -38,9 +38,9 @@ export const isOwnSource = (file: string): boolean =>
 export function sourceOf(file: string): string {
   const read = readText(file);
   if (read.kind === "unreadable") throw new UnreadableSource(read.detail);
-  const fault = isJson(file) ? jsonFault(read.text) : undefined;
-  if (fault === undefined) return read.text;
-  throw new UnreadableSource(`${file}, line ${fault.line}, column ${fault.column}: ${fault.detail}`);
+  const error = isJson(file) ? jsonError(read.text) : undefined;
+  if (error === undefined) return read.text;
+  throw new UnreadableSource(`${file}, line ${error.line}, column ${error.column}: ${error.detail}`);
 }
 
 const loadInto =

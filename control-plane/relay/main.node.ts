@@ -3,7 +3,7 @@
 
 import { parseArgs } from "node:util";
 import { printable } from "../../config/runtime/text/printable.ts";
-import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
+import { isTokenText, serviceTokenError } from "../client/cloudflare-access.ts";
 import { proxyGlobalFetch } from "../client/proxy.node.ts";
 import type { ApiEndpoint } from "../client/transport.web.ts";
 import { lineOf } from "./log.ts";
@@ -38,8 +38,8 @@ function endpointOf(api = process.env.MERIDIAN_API ?? "", token = process.env.ME
   }
   const names = { clientId: "MERIDIAN_ACCESS_CLIENT_ID", clientSecret: "MERIDIAN_ACCESS_CLIENT_SECRET" };
   const access = { clientId: process.env[names.clientId], clientSecret: process.env[names.clientSecret], names };
-  const fault = faultOfServiceToken(access, names);
-  if (fault !== undefined) throw new Error(fault);
+  const error = serviceTokenError(access, names);
+  if (error !== undefined) throw new Error(error);
   if (token.trim() === "" ? !access.clientId : !isTokenText(token.trim())) {
     throw new Error("give a token with the scope purge in MERIDIAN_TOKEN or --token");
   }

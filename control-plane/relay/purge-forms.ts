@@ -128,8 +128,8 @@ function onHosts(
   for (const name of named) {
     const hosts = hostsFor(sites, name);
     if (hosts.length === 0) {
-      const fault = name ? `${name} is not a host that visitors use` : "the request names no host";
-      return refused(`${fault}. Start the relay with --site and the site's public URL`);
+      const error = name ? `${name} is not a host that visitors use` : "the request names no host";
+      return refused(`${error}. Start the relay with --site and the site's public URL`);
     }
     for (const host of hosts) {
       const parsed = parse(`//${host}${path}`);

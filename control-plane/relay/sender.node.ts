@@ -138,6 +138,6 @@ function bodyOf(batch: Batch): PurgeRequest {
 /** Says why an API has not responded. */
 export function silenceOf(api: string, cause: unknown): string {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
-  const fault = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  return `no answer from ${api}: ${fault instanceof Error ? fault.message || fault.name : String(fault)}`;
+  const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
+  return `no answer from ${api}: ${error instanceof Error ? error.message || error.name : String(error)}`;
 }

@@ -10,7 +10,7 @@ import { isEventStream } from "../../config/runtime/http/event-stream.ts";
 import { USER_AGENT } from "../../config/runtime/http/user-agent.ts";
 import { cutAfterFrames } from "../../config/runtime/http/zstd-frames.ts";
 import { MiB } from "../../config/runtime/units.ts";
-import { connectionFault } from "./connection-faults.ts";
+import { connectionError } from "./connection-errors.ts";
 import { DELIVERED_HEADER_BYTES } from "./long-headers.ts";
 import { originAddress } from "./origin-address.node.ts";
 import type { NoResponse, SeenResponse, SiteRequest } from "./response.ts";
@@ -87,7 +87,7 @@ async function fetchOnce(
   } catch (error) {
     const { code: given = "", message } = error as NodeJS.ErrnoException;
     const code = timeout.aborted || signal.aborted ? lateCode : given;
-    return { ...connectionFault(code, message), code };
+    return { ...connectionError(code, message), code };
   } finally {
     await dispatcher.destroy();
   }

@@ -6,7 +6,7 @@ import { Fields } from "../../edge/http/fields.ts";
 import { parseHttpDate } from "../../edge/http/http-date.ts";
 import { varyOf } from "../../edge/http/vary.ts";
 import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
-import type { ConnectionFault } from "./connection-faults.ts";
+import type { ConnectionError } from "./connection-errors.ts";
 
 /** A GET by default. `server` is the scheme, host and port to connect to. */
 export interface SiteRequest {
@@ -29,7 +29,7 @@ export interface SeenResponse {
 }
 
 /** Why there is no response. `code` is the system's or TLS's. */
-export type NoResponse = ConnectionFault & { readonly code: string };
+export type NoResponse = ConnectionError & { readonly code: string };
 
 /** The headers as the cache's rules take them. */
 export const fieldsOf = ({ fields, setCookies }: SeenResponse): Fields =>

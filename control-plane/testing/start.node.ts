@@ -33,16 +33,16 @@ let reserved: PortPlan | undefined;
 
 /** The control API's address and token in the run that this process starts later. Rejects like `startForTests`. */
 export async function reserveControl(options: RunOptions, stateFolder: string): Promise<Control> {
-  const fault = faultOf(options);
-  if (fault !== undefined) throw new Error(fault);
+  const problem = problemOf(options);
+  if (problem !== undefined) throw new Error(problem);
   reserved = await claimPorts();
   return { api: `http://127.0.0.1:${reserved.control}`, token: await new StateFolder(stateFolder).token() };
 }
 
 /** Rejects with a message for the test's author. */
 export async function startForTests(options: RunOptions, stateFolder: string, stubs: Stubs): Promise<TestRun> {
-  const fault = faultOf(options);
-  if (fault !== undefined) throw new Error(fault);
+  const problem = problemOf(options);
+  if (problem !== undefined) throw new Error(problem);
   const { origin, regions } = options;
   const configured = await configurationFor(options);
   const run: LaunchOptions = {
@@ -78,7 +78,7 @@ export async function startForTests(options: RunOptions, stateFolder: string, st
   }
 }
 
-function faultOf(options: RunOptions): string | undefined {
+function problemOf(options: RunOptions): string | undefined {
   const { origin, regions } = options;
   const unknown = Object.keys(options).find((name) => !OPTIONS.some((known) => known === name));
   if (unknown !== undefined) return `startCdn has no option ${unknown}. It takes ${OPTIONS.join(", ")}.`;

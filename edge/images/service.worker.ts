@@ -31,8 +31,8 @@ export const imageService =
       if (made.byteLength === 0) throw new Error("the result is empty");
       // Cloudflare sends another format if AVIF would take too long.
       return { type: result.contentType(), bytes: made };
-    } catch (fault) {
-      log("warn", "an image cannot be transformed", { fault });
+    } catch (thrown) {
+      log("warn", "an image cannot be transformed", { thrown });
       return result === undefined ? "refused" : "broken";
     }
   };

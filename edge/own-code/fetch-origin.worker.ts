@@ -7,7 +7,7 @@ import { failureOfStatus } from "../../origin/failure.ts";
 import { type Hook, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
 import type { Fields } from "../http/fields.ts";
 import { copyHeaders, decoded, type View, withBody, withUrl } from "./decoded.worker.ts";
-import { assertResponse, logFault } from "./fault.worker.ts";
+import { assertResponse, logOwnCodeError } from "./error.worker.ts";
 import { dropValidators, withMadeBody } from "./made-body.worker.ts";
 import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeFields } from "./whole.worker.ts";
 
@@ -67,11 +67,11 @@ class HookRun {
       discard(result);
       this.#end();
       return "needs-whole";
-    } catch (fault) {
+    } catch (error) {
       this.#end();
-      if (this.#failures.has(fault)) return this.#failures.get(fault) ?? Promise.reject(fault);
+      if (this.#failures.has(error)) return this.#failures.get(error) ?? Promise.reject(error);
       if (this.#received.some(({ isPartial }) => isPartial)) return "needs-whole";
-      this.#report(fault);
+      this.#report(error);
       throw new HookFailed();
     }
   }
@@ -137,7 +137,7 @@ class HookRun {
       result.headers.get("content-encoding") === "gzip" && !passedOn?.response.headers.has("content-encoding");
     if (passedOn === undefined || addsGzip) {
       // The new body may still read the origin's.
-      return withMadeBody(result, received, { onEnd: () => this.#end(), onFault: (fault) => this.#report(fault) });
+      return withMadeBody(result, received, { onEnd: () => this.#end(), onError: (error) => this.#report(error) });
     }
     this.#end(passedOn);
     // The hook has read a clone. It will need the body next time too, so no original is stored for a revalidation.
@@ -170,8 +170,8 @@ class HookRun {
   }
 
   /** Once Meridian has cancelled the attempt, the hook's reads fail through no fault of its own. */
-  #report(fault: unknown): void {
-    if (!this.#request.signal.aborted) logFault("fetchOrigin", fault);
+  #report(error: unknown): void {
+    if (!this.#request.signal.aborted) logOwnCodeError("fetchOrigin", error);
   }
 }
 

@@ -20,12 +20,12 @@ const OF_THE_BYTES = [
 
 /**
  * `made`, without the validators that it has copied from the origin's `received` headers. `onEnd` is called once its
- * body has ended or was cancelled, and `onFault` if it fails.
+ * body has ended or was cancelled, and `onError` if it fails.
  */
 export async function withMadeBody(
   made: Response,
   received: readonly Headers[],
-  { onEnd, onFault }: { readonly onEnd: () => void; readonly onFault: (fault: unknown) => void },
+  { onEnd, onError }: { readonly onEnd: () => void; readonly onError: (error: unknown) => void },
 ): Promise<Response> {
   const headers = new Headers(made.headers);
   dropValidators(headers, received);
@@ -42,9 +42,9 @@ export async function withMadeBody(
       const chunk = ahead.shift() ?? (await source.read());
       if (chunk === undefined || chunk instanceof Uint8Array) return chunk;
       throw new TypeError("the chunks of a body must be Uint8Arrays");
-    } catch (fault) {
-      onFault(fault);
-      throw fault;
+    } catch (error) {
+      onError(error);
+      throw error;
     }
   };
   if (made.body === null) onEnd();

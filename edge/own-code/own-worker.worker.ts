@@ -9,7 +9,7 @@ import { isForControlHost } from "../serve/control-host.worker.ts";
 import { isOwnRequest } from "../serve/own-requests.worker.ts";
 import { needsProblemPage, problemPage } from "../serve/problem-page.worker.ts";
 import { withBody } from "./decoded.worker.ts";
-import { assertResponse, logFault } from "./fault.worker.ts";
+import { assertResponse, logOwnCodeError } from "./error.worker.ts";
 import { throughHook } from "./fetch-origin.worker.ts";
 import { type Handler, type Meridian, type Platform, type Visit, visits } from "./for-own-code.worker.ts";
 import type { FetchOrigin as PublicHook } from "./public-types.worker.ts";
@@ -119,10 +119,10 @@ async function answerVisitor(
     if (asOnPlatform) warnOfChangedUrl(visit, result);
     const response = forVisitor(visit, result);
     return needsProblemPage(request, response) ? await problemPage(response) : response;
-  } catch (fault) {
+  } catch (error) {
     // Cloudflare reports an exception by itself, and `ctx.passThroughOnException` needs it.
-    if (!asOnPlatform) throw fault;
-    logFault("fetch", fault);
+    if (!asOnPlatform) throw error;
+    logOwnCodeError("fetch", error);
     return new Response("meridian.worker.ts has thrown an exception. See Meridian's output.\n", { status: 500 });
   } finally {
     // A stream refers to its visit. The runtime would keep that cycle until a full garbage collection.

@@ -40,7 +40,7 @@ export class Warmer {
 
   /** Puts each result at its query's index. A query that times out is tried once more. Never rejects. */
   async #warm({ queries, concurrency }: WarmOrder, giveUpAt: number, results: Warmed[]): Promise<void> {
-    const failed = (fault: unknown): Warmed => ({ kind: "failed", detail: String(fault).slice(0, 200) });
+    const failed = (error: unknown): Warmed => ({ kind: "failed", detail: String(error).slice(0, 200) });
     // The isolate may have served no client yet, and then knows only the compiled configuration.
     const ports = new WorkerPorts(this.#env);
     const renewed = ports.edge.version.renew(ports);

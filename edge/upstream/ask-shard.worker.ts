@@ -5,7 +5,7 @@
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { Counters } from "../../config/runtime/metrics/counters.ts";
-import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/platform/storage-fault.ts";
+import { describeStorageError, STORAGE_FAILED_STATUS } from "../../config/runtime/platform/storage-error.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
@@ -54,7 +54,7 @@ export async function askShard(
     case "unreachable":
       // A shard whose database cannot be opened does not start: its region is reachable, but the shard does not
       // respond.
-      return storageFault(reached.cause) === undefined ? { kind: "lost" } : { kind: "lost", storage: true };
+      return describeStorageError(reached.cause) === undefined ? { kind: "lost" } : { kind: "lost", storage: true };
     case "broken":
       return { kind: "refused", sent: reached.sent };
     case "response":

@@ -6,7 +6,11 @@ import { NODE_FIELD, nodesOf, ownRegion, warmerOf } from "../../config/rpc/nodes
 import { verifyPeer } from "../../config/rpc/peer-signature.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { STORAGE_FAILED_STATUS, storageFault, storageRefusal } from "../../config/runtime/platform/storage-fault.ts";
+import {
+  describeStorageError,
+  STORAGE_FAILED_STATUS,
+  storageRefusal,
+} from "../../config/runtime/platform/storage-error.ts";
 
 /**
  * Responds to a peer, or refuses: 401 without a valid signature, 404 without such a node, 507 if the node's storage is
@@ -32,9 +36,9 @@ export async function answerPeer(request: Request, env: Environment): Promise<Re
     });
   } catch (cause) {
     // The error itself does not cross the process boundary; the other process would see a bare 500.
-    const fault = storageFault(cause);
-    if (fault === undefined) throw cause;
-    const refusal = storageRefusal(`the node of ${region}`, fault);
+    const error = describeStorageError(cause);
+    if (error === undefined) throw cause;
+    const refusal = storageRefusal(`the node of ${region}`, error);
     return Response.json(refusal, { status: STORAGE_FAILED_STATUS });
   }
 }

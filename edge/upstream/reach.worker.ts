@@ -9,7 +9,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
-import { isOverloaded, sendAgain } from "../../config/runtime/platform/object-fault.ts";
+import { isOverloaded, sendAgain } from "../../config/runtime/platform/object-error.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
 import { within } from "../../config/runtime/time/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
@@ -64,16 +64,16 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
     return node().fetch(`${NODE_URL}${path}`, { ...init, signal: controller.signal });
   };
   /** A failed call says little about the node, so the node is probed separately. */
-  const diagnose = async (fault: unknown): Promise<Reached> => {
+  const diagnose = async (error: unknown): Promise<Reached> => {
     stopWatching();
     if (controller.signal.aborted) return LATE;
-    if (isOverloaded(fault)) return { kind: "overloaded" };
-    const cause = String(fault);
+    if (isOverloaded(error)) return { kind: "overloaded" };
+    const cause = String(error);
     return (await probe()) ? { kind: "broken", cause, sent } : { kind: "unreachable", cause };
   };
   (mayRepeat(init) ? sendAgain(send) : send()).then(
     (response) => end({ kind: "response", response }),
-    (fault: unknown) => diagnose(fault).then(end, reject),
+    (error: unknown) => diagnose(error).then(end, reject),
   );
   const stopWatching = watch(call, probe, end);
   const cancel = (): void => end(LATE);

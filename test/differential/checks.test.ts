@@ -3,9 +3,9 @@
 import { describe, expect, test } from "vitest";
 import { differenceIn } from "./checks/answers.ts";
 import { failuresIn } from "./checks/failures.ts";
-import { hitFaultsOf, isPlain } from "./checks/hits.ts";
+import { hitProblemsOf, isPlain } from "./checks/hits.ts";
 import { needsField } from "./checks/limits.ts";
-import { loadFaultsOf } from "./checks/load.ts";
+import { loadProblemsOf } from "./checks/load.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
 import { Origin } from "./origin.ts";
 import { originsOf, play, type Run, seedsFrom } from "./play.ts";
@@ -66,7 +66,7 @@ const filling =
 
 /** The sites at which a URL has cost more than its visits and fills. */
 const overloadedIn = (runs: readonly Run[]): Site[] =>
-  runs.filter((run) => loadFaultsOf(run).some((fault) => /^\d+ visits of/.test(fault))).map(({ site }) => site);
+  runs.filter((run) => loadProblemsOf(run).some((problem) => /^\d+ visits of/.test(problem))).map(({ site }) => site);
 
 /** Forwards every request, and changes its response. */
 const changing =
@@ -99,16 +99,16 @@ describe("a proxy that stores nothing", () => {
 
   test("costs too many requests for plain content, but not for private or failing sites", async () => {
     const runs = await runsWith(forwarding);
-    const faulty = runs.filter((run) => loadFaultsOf(run).length > 0).map(({ site }) => site);
-    expect(faulty.filter(isPlain).length).toBeGreaterThan(20);
-    expect(faulty.filter(({ declaration, story }) => declaration === "private" || story === "failing")).toEqual([]);
+    const failing = runs.filter((run) => loadProblemsOf(run).length > 0).map(({ site }) => site);
+    expect(failing.filter(isPlain).length).toBeGreaterThan(20);
+    expect(failing.filter(({ declaration, story }) => declaration === "private" || story === "failing")).toEqual([]);
   });
 
   test.each(["members", "vary"])(
     "costs too many requests for the guests of sites that declare %s",
     async (declared) => {
       const runs = (await runsWith(forwarding)).filter(({ site }) => site.declaration === declared);
-      expect(runs.filter((run) => hitFaultsOf(run).length > 0).length).toBeGreaterThan(3);
+      expect(runs.filter((run) => hitProblemsOf(run).length > 0).length).toBeGreaterThan(3);
     },
   );
 
@@ -232,19 +232,19 @@ describe("a proxy with right responses", () => {
   };
 
   test("is caught if it repeats a private request", async () => {
-    expect((await runsWith(twice)).flatMap(loadFaultsOf)).toContainEqual(expect.stringContaining("request 2 times"));
+    expect((await runsWith(twice)).flatMap(loadProblemsOf)).toContainEqual(expect.stringContaining("request 2 times"));
   });
 
   test("is caught if it repeats requests to a failing origin", async () => {
     const failing = (await runsWith(twice)).filter(({ site }) => site.story === "failing");
-    expect(new Set(failing.map((run) => loadFaultsOf(run).length > 0))).toEqual(new Set([true]));
+    expect(new Set(failing.map((run) => loadProblemsOf(run).length > 0))).toEqual(new Set([true]));
   });
 
   test("is caught if it withholds a header from a private request", async () => {
     const runs = await runsWith(({ fields: { "sec-fetch-dest": _, ...fields }, ...request }, origin) =>
       origin.answer({ ...request, fields }),
     );
-    expect(runs.flatMap(loadFaultsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
+    expect(runs.flatMap(loadProblemsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
   });
 });
 
@@ -258,7 +258,7 @@ describe("at an app", () => {
       ),
     );
   const costlyWith = async (policy: Policy) =>
-    filesIn((await runsAt(APPS, policy)).flatMap(loadFaultsOf).flatMap((fault) => fault.match(/\/\S*/) ?? []));
+    filesIn((await runsAt(APPS, policy)).flatMap(loadProblemsOf).flatMap((problem) => problem.match(/\/\S*/) ?? []));
   const PERSONAL = ["/start", "/chart.js", "/form", "/captcha.png", "/settings.js", "/code.png", "/avatar.png"];
 
   test("a proxy that stores nothing is right, but costs too much for the first page and the static files", async () => {
@@ -296,7 +296,9 @@ describe("the origin's load", () => {
   };
   const ROBOTS = seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf);
   const exceeding = (runs: readonly Run[], unit: string): Site[] =>
-    runs.filter((run) => loadFaultsOf(run).some((fault) => fault.includes(` ${unit}, but`))).map(({ site }) => site);
+    runs
+      .filter((run) => loadProblemsOf(run).some((problem) => problem.includes(` ${unit}, but`)))
+      .map(({ site }) => site);
 
   test("has too many bytes if parts are fetched whole, although no request is added", async () => {
     const runs = await runsWith(widening);
@@ -317,8 +319,8 @@ describe("the origin's load", () => {
   });
 
   test("has too many requests if monitors and readers of ranges get no hits", async () => {
-    const faulty = exceeding(await runsAt(ROBOTS, forwarding), "requests");
-    const kinds = faulty.map(({ robot, validator }) => (robot === "ranges" ? validator : robot));
+    const excessive = exceeding(await runsAt(ROBOTS, forwarding), "requests");
+    const kinds = excessive.map(({ robot, validator }) => (robot === "ranges" ? validator : robot));
     expect(new Set(kinds)).toEqual(new Set(["monitor", "strong", "weak", "changing-weak", "date", "none"]));
   });
 });
@@ -331,7 +333,7 @@ describe("APIs", () => {
   test("without a cache, all responses are right, and hits are missing", async () => {
     const runs = await runsOf(forwarding);
     expect(kindsOf(runs.filter(isWrong))).toEqual([]);
-    expect(kindsOf(runs.filter((run) => loadFaultsOf(run).length > 0))).toEqual(["writes", "keys"]);
+    expect(kindsOf(runs.filter((run) => loadProblemsOf(run).length > 0))).toEqual(["writes", "keys"]);
   });
 
   const weakening: Policy = (request, origin) => {

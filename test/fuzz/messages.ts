@@ -18,7 +18,7 @@ import { InvalidSitemap, SitemapReader } from "../../control-plane/api/prefetch/
 import { type PurgeBody, readPurgeBody } from "../../control-plane/api/purges/purge-body.ts";
 import { register as registerSign } from "../../control-plane/cli/commands/sign.node.ts";
 import { answerShapes } from "../../control-plane/dashboard/build.node.ts";
-import { type AnswerName, faultIn } from "../../control-plane/dashboard/check.ts";
+import { type AnswerName, errorIn } from "../../control-plane/dashboard/check.ts";
 import { problemOf } from "../../control-plane/dashboard/model.ts";
 import { answers, messages, queries } from "../../control-plane/hub/messages.ts";
 import { parseCursor } from "../../control-plane/hub/receipts/purge-list.ts";
@@ -232,8 +232,8 @@ export const MESSAGES_TARGETS: readonly Target[] = [
         reader.add(text);
         const { locations } = reader.end();
         must(locations.length <= 10, "names many:", locations.length);
-      } catch (fault) {
-        if (!(fault instanceof InvalidSitemap)) throw fault;
+      } catch (error) {
+        if (!(error instanceof InvalidSitemap)) throw error;
       }
     },
   ),
@@ -322,7 +322,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
       anyValueOf(["regions", "receipts", "id", "entries"]),
     ),
     (value) => {
-      for (const name of Object.keys(SHAPES.answers) as AnswerName[]) faultIn(value, name, SHAPES);
+      for (const name of Object.keys(SHAPES.answers) as AnswerName[]) errorIn(value, name, SHAPES);
       problemOf(500, value);
     },
   ),

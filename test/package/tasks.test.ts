@@ -158,8 +158,8 @@ test("every command of a block or a sentence exists, with its options", async ()
 test("every configuration can be deployed, and has no setting without effect", () => {
   for (const { title, files, routes } of examples) {
     const config = configOf(files);
-    const faults = checkDeployment(config, { routes }).filter(({ severity }) => severity !== "warning");
-    expect([...faults, ...settingWarnings(config)], title).toEqual([]);
+    const errors = checkDeployment(config, { routes }).filter(({ severity }) => severity !== "warning");
+    expect([...errors, ...settingWarnings(config)], title).toEqual([]);
   }
 });
 

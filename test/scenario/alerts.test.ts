@@ -32,7 +32,7 @@ const SLOW = ["MeridianOriginBehindCache", "MeridianVaryWithheld"];
 const PAGES = Array.from({ length: 40 }, (_, index) =>
   index % 2 === 0 ? `/products/${index + 1}` : `/section-${index}/`,
 );
-const FAULTY = fileURLToPath(new URL("./alerts/faulty.worker.ts", import.meta.url));
+const BROKEN_WORKER = fileURLToPath(new URL("./alerts/faulty.worker.ts", import.meta.url));
 /** So that the origin gets requests again and again. */
 const SHORT = { "cache-control": "max-age=1" };
 /**
@@ -139,7 +139,7 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
         ...projectConfig.routes,
       ],
     };
-    cdn = await startCdn({ input, regions: REGIONS, workerEntry: FAULTY, waits: "as-deployed" });
+    cdn = await startCdn({ input, regions: REGIONS, workerEntry: BROKEN_WORKER, waits: "as-deployed" });
     folder = await mkdtemp(join(tmpdir(), "meridian-observe-"));
     tokenFile = join(folder, "token");
     await writeFile(tokenFile, cdn.cluster.token);

@@ -90,10 +90,10 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
     async (colorScheme) => {
       const page = await browser.newPage({ colorScheme, viewport: { width: 1200, height: 900 } });
       const requests: string[] = [];
-      const faults: string[] = [];
+      const errors: string[] = [];
       page.on("request", (request) => requests.push(request.url()));
-      page.on("pageerror", (fault) => faults.push(String(fault)));
-      page.on("console", (message) => message.type() === "error" && faults.push(message.text()));
+      page.on("pageerror", (error) => errors.push(String(error)));
+      page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
       await page.goto(address, { waitUntil: "load" });
 
       // The first place's cold p50 is 100 ms, so its bar ends where the axis has a hundred.
@@ -110,7 +110,7 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
       expect(await page.locator("svg.map circle.place").count()).toBe(report.places.length);
       expect(await page.locator("svg.map path.arc").count()).toBe(report.places.length);
       expect(await page.locator("tbody tr").count()).toBe(3 * report.places.length);
-      expect(faults).toEqual([]);
+      expect(errors).toEqual([]);
       expect(requests).toEqual([address]);
       await page.close();
     },

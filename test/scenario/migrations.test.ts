@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { storageFault } from "../../config/runtime/platform/storage-fault.ts";
+import { describeStorageError } from "../../config/runtime/platform/storage-error.ts";
 import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 
 const SECOND = { version: 2, notes: 1000, first: 1, migrations: 1 };
@@ -58,7 +58,7 @@ test("an earlier release refuses the database by name, and leaves it as it is", 
   await open("newer/3");
   const { error, ...found } = await open("newer/2");
   expect(found).toEqual(THIRD);
-  expect(storageFault(error)).toBe(
+  expect(describeStorageError(error)).toBe(
     "the notebook has format 3, but this release reads up to format 2; use the newer release that wrote it",
   );
 });

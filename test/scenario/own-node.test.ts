@@ -76,9 +76,9 @@ describe("fetching a Node", () => {
   test.each([
     ["has the wrong checksum", WORKING, "sha512-other"],
     ["does not run here", "#!/no/such/loader\n", undefined],
-  ])("keeps nothing of a package that %s", async (fault, program, integrity) => {
+  ])("keeps nothing of a package that %s", async (problem, program, integrity) => {
     const { folder, fetchNode } = await withRegistry(`${program.length}`, program);
-    await expect(fetchNode(integrity)).rejects.toThrow(fault);
+    await expect(fetchNode(integrity)).rejects.toThrow(problem);
     expect(readdirSync(folder)).toEqual([]);
   });
 

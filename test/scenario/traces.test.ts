@@ -28,10 +28,10 @@ const origin = createServer((request, response) => {
 const spans: Span[] = [];
 const posts: { readonly url: string | undefined; readonly headers: IncomingHttpHeaders }[] = [];
 const metrics = new MetricStreams();
-const faults: string[] = [];
+const errors: string[] = [];
 const collector = createServer(async (request, response) => {
   const body = await text(request.pipe(createGunzip()));
-  if (request.url === "/v1/metrics") faults.push(...metrics.receive(body));
+  if (request.url === "/v1/metrics") errors.push(...metrics.receive(body));
   else {
     const { resourceSpans } = JSON.parse(body) as { resourceSpans: { scopeSpans: { spans: Span[] }[] }[] };
     spans.push(...resourceSpans.flatMap(({ scopeSpans }) => scopeSpans.flatMap((scope) => scope.spans)));
@@ -129,5 +129,5 @@ test.concurrent("a collector receives each region's metrics, also the last ones 
   await expect.poll(counted, { timeout: 60_000, interval: 200 }).toBeGreaterThanOrEqual(sent);
   expect(metrics.total("http.server.request.duration")).toBeGreaterThanOrEqual(sent);
   expect(metrics.total("meridian.region_up", { "meridian.region": "weur" })).toBe(1);
-  expect(faults).toEqual([]);
+  expect(errors).toEqual([]);
 });

@@ -24,19 +24,19 @@ export interface BundledFile {
 const compressedBytes = (files: readonly BundledFile[]): number =>
   files.reduce((sum, { content }) => sum + gzipSync(content).byteLength, 0);
 
-export function bundleFaults(files: readonly BundledFile[]): string[] {
-  const faults = files.flatMap(({ name, content }) =>
+export function bundleErrors(files: readonly BundledFile[]): string[] {
+  const errors = files.flatMap(({ name, content }) =>
     name.endsWith(".mmdb") || content.includes(DATABASE_MARKER) ? [`${name} is a database of addresses`] : [],
   );
-  if (files.length === 0) faults.push("nothing was built");
+  if (files.length === 0) errors.push("nothing was built");
   for (const { name, content } of files) {
     // V8 stores a script with one such character in two bytes each.
     if (name.endsWith(".js") && content.some((byte) => byte > 0x7f))
-      faults.push(`${name} has a character outside ASCII`);
+      errors.push(`${name} has a character outside ASCII`);
   }
   const size = compressedBytes(files);
-  if (size > BUDGET_BYTES) faults.push(`the script takes ${size} bytes compressed, over ${BUDGET_BYTES}`);
-  return faults;
+  if (size > BUDGET_BYTES) errors.push(`the script takes ${size} bytes compressed, over ${BUDGET_BYTES}`);
+  return errors;
 }
 
 const ENTRY = "edge/worker.ts";
@@ -51,19 +51,19 @@ const evaluatedWith = ({ path, text }: SourceFile): string[] =>
   });
 
 /** Finds packages that the script's start evaluates too early, with the imports that lead there. */
-export const startFaults: Rule = (files) => {
+export const startErrors: Rule = (files) => {
   const texts = new Map(files.map((file) => [file.path, file]));
   const importers = new Map<string, string>([[ENTRY, ""]]);
   const wayTo = (path: string): string => (path === "" ? "" : `${wayTo(importers.get(path) ?? "")}${path} -> `);
-  const faults: string[] = [];
+  const errors: string[] = [];
   // The map grows while it is read.
   for (const path of importers.keys()) {
     const file = texts.get(path);
     for (const specifier of file === undefined ? [] : evaluatedWith(file)) {
-      if (LOADED_LATER.has(packageOf(specifier))) faults.push(`${wayTo(path)}${specifier}`);
+      if (LOADED_LATER.has(packageOf(specifier))) errors.push(`${wayTo(path)}${specifier}`);
       const target = specifier.startsWith(".") ? resolveImport(path, specifier) : "";
       if (target !== "" && !importers.has(target)) importers.set(target, path);
     }
   }
-  return faults;
+  return errors;
 };

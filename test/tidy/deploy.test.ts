@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
 import { COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
-import { BUDGET_BYTES, type BundledFile, bundleFaults, startFaults } from "./bundle-rules.ts";
+import { BUDGET_BYTES, type BundledFile, bundleErrors, startErrors } from "./bundle-rules.ts";
 import { ROOT, readTree } from "./source-tree.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-dry-run-"));
@@ -41,7 +41,7 @@ test.each(["", "staging"])(
     const { said, files } = await dryRun(environment);
     for (const binding of ["SHARD", "HUB", "METER"]) expect(said).toContain(`env.${binding}`);
     expect(said).not.toMatch(/warning/i);
-    expect(bundleFaults(files)).toEqual([]);
+    expect(bundleErrors(files)).toEqual([]);
     const script = files.find(({ name }) => name === "worker.js")?.content.toString() ?? "";
     expect(script).toMatch(/export\s*\{[^}]*\bHub\b[^}]*\}/);
   },
@@ -58,24 +58,24 @@ test("the local run has the same compatibility date as the deployment", () => {
 });
 
 test("the script's start builds no schema, because an isolate's first client would wait for that", () => {
-  expect(startFaults(readTree(".ts"))).toEqual([]);
+  expect(startErrors(readTree(".ts"))).toEqual([]);
   const entry = (text: string) => ({ path: "edge/worker.ts", text });
   const schema = { path: "config/schema.ts", text: 'import * as z from "zod";' };
   const found = ["edge/worker.ts -> config/schema.ts -> zod"];
-  expect(startFaults([entry('import { schema } from "../config/schema.ts";'), schema])).toEqual(found);
-  expect(startFaults([entry('export { schema } from "../config/schema.ts";'), schema])).toEqual(found);
-  expect(startFaults([entry('import type { Schema } from "../config/schema.ts";'), schema])).toEqual([]);
-  expect(startFaults([entry('const later = () => import("../config/schema.ts");'), schema])).toEqual([]);
+  expect(startErrors([entry('import { schema } from "../config/schema.ts";'), schema])).toEqual(found);
+  expect(startErrors([entry('export { schema } from "../config/schema.ts";'), schema])).toEqual(found);
+  expect(startErrors([entry('import type { Schema } from "../config/schema.ts";'), schema])).toEqual([]);
+  expect(startErrors([entry('const later = () => import("../config/schema.ts");'), schema])).toEqual([]);
 });
 
 test("a script that is too large, contains a database or is missing is detected", () => {
   const small = { name: "worker.js", content: Buffer.from("export {}") };
-  expect(bundleFaults([small])).toEqual([]);
-  expect(bundleFaults([])).toHaveLength(1);
-  expect(bundleFaults([small, { name: "geo.mmdb", content: Buffer.from("x") }])).toHaveLength(1);
+  expect(bundleErrors([small])).toEqual([]);
+  expect(bundleErrors([])).toHaveLength(1);
+  expect(bundleErrors([small, { name: "geo.mmdb", content: Buffer.from("x") }])).toHaveLength(1);
   const hidden = Buffer.concat([randomBytes(100), Buffer.from([0xab, 0xcd, 0xef]), Buffer.from("MaxMind.com")]);
-  expect(bundleFaults([{ name: "abc.bin", content: hidden }])).toHaveLength(1);
-  expect(bundleFaults([{ name: "worker.js", content: Buffer.from("// \u2014") }])).toHaveLength(1);
+  expect(bundleErrors([{ name: "abc.bin", content: hidden }])).toHaveLength(1);
+  expect(bundleErrors([{ name: "worker.js", content: Buffer.from("// \u2014") }])).toHaveLength(1);
   const large = Buffer.from(randomBytes(BUDGET_BYTES).toString("base64"));
-  expect(bundleFaults([{ name: "worker.js", content: large }])).toHaveLength(1);
+  expect(bundleErrors([{ name: "worker.js", content: large }])).toHaveLength(1);
 });

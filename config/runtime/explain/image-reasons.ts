@@ -38,5 +38,5 @@ export type ImageReason = keyof typeof IMAGE_REASONS;
 const HARMLESS: readonly ImageReason[] = ["not-asked", "not-smaller", "no-transform", "settling"];
 
 /** Whether a word is a reason that the site's owner should be warned of. */
-export const isImageFault = (word: string): word is ImageReason =>
+export const isImageError = (word: string): word is ImageReason =>
   Object.hasOwn(IMAGE_REASONS, word) && !HARMLESS.includes(word as ImageReason);

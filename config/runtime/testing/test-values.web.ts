@@ -110,8 +110,8 @@ function withReaders(object: Readonly<Record<string, unknown>>): object {
 
 /** The outcome of a call, for the other side. Never rejects. */
 export const outcomeOf = async (call: () => unknown): Promise<Outcome> =>
-  (async () => ({ value: await pack(await call()) }))().catch((fault: unknown) => ({
-    error: fault instanceof Error ? fault.message : String(fault),
+  (async () => ({ value: await pack(await call()) }))().catch((error: unknown) => ({
+    error: error instanceof Error ? error.message : String(error),
   }));
 
 /** The other side's result. Throws its error. */

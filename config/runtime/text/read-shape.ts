@@ -10,7 +10,7 @@ export type ReadShape<Value> =
   | { readonly success: false; readonly error: z.ZodError };
 
 /** The message for an error whose schema has none of its own. */
-function wordFault(issue: z.core.$ZodRawIssue): string | undefined {
+function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
   const expected = expectationOf(issue);
   return expected && `${issue.input === undefined ? "is missing; it " : ""}must be ${expected}`;
 }
@@ -22,7 +22,7 @@ export function readShape<Schema extends z.ZodType>(
   word?: z.core.$ZodErrorMap,
 ): ReadShape<z.output<Schema>> {
   try {
-    return schema.safeParse(value, { error: (issue) => word?.(issue) ?? wordFault(issue) });
+    return schema.safeParse(value, { error: (issue) => word?.(issue) ?? describeIssue(issue) });
   } catch (problem) {
     if (!(problem instanceof TypeError)) throw problem;
     const message = "has a member that cannot be read";

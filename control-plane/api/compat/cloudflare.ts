@@ -52,7 +52,7 @@ const withoutScheme = (prefix: string): string =>
   /^(?:[a-z][a-z0-9+.-]*:)?\/\//i.test(prefix) ? prefix : `//${prefix}`;
 
 /** One error in Cloudflare's envelope. */
-interface Fault {
+interface CloudflareError {
   readonly code: number;
   readonly message: string;
   readonly source?: { readonly pointer: string };
@@ -61,8 +61,8 @@ interface Fault {
 /** Cloudflare's envelope around every response. `state` is our addition: the receipt's state. */
 export interface CloudflareAnswer {
   readonly success: boolean;
-  readonly errors: readonly Fault[];
-  readonly messages: readonly Fault[];
+  readonly errors: readonly CloudflareError[];
+  readonly messages: readonly CloudflareError[];
   readonly result: { readonly id: string; readonly state: Receipt["state"] } | null;
 }
 
@@ -94,8 +94,8 @@ export function cloudflareZones(name = "meridian", page = "1"): object {
 /** The response for a problem, with Cloudflare's code if it has one of that meaning, else the HTTP status. */
 export function cloudflareProblem(what: ApiProblem): { readonly status: number; readonly answer: CloudflareAnswer } {
   const nothing = what.errors?.length === 1 && what.errors[0]?.pointer === "";
-  const { status, code } = nothing ? NOTHING_TO_PURGE : faultOf(what);
-  const errors: readonly Fault[] = nothing
+  const { status, code } = nothing ? NOTHING_TO_PURGE : statusAndCodeOf(what);
+  const errors: readonly CloudflareError[] = nothing
     ? [{ code, message: "at least one of files, tags, prefixes and hosts, or purge_everything: true" }]
     : (what.errors?.map(({ pointer, detail }) => ({
         code,
@@ -107,7 +107,7 @@ export function cloudflareProblem(what: ApiProblem): { readonly status: number; 
 
 const NOTHING_TO_PURGE = { status: 400, code: 1012 };
 
-const FAULTS: Partial<Record<ProblemCode, { readonly status: number; readonly code: number }>> = {
+const ERROR_CODES: Partial<Record<ProblemCode, { readonly status: number; readonly code: number }>> = {
   "malformed-body": { status: 400, code: 6007 },
   "malformed-field": { status: 400, code: 6003 },
   "invalid-body": { status: 400, code: 400 },
@@ -120,8 +120,8 @@ const FAULTS: Partial<Record<ProblemCode, { readonly status: number; readonly co
   "too-many-requests": { status: 429, code: 1134 },
 };
 
-const faultOf = ({ code, status }: ApiProblem): { readonly status: number; readonly code: number } =>
-  FAULTS[code] ?? { status, code: status };
+const statusAndCodeOf = ({ code, status }: ApiProblem): { readonly status: number; readonly code: number } =>
+  ERROR_CODES[code] ?? { status, code: status };
 
 /** The location of an error in Cloudflare's body. */
 const cloudflarePointer = (pointer: string): string =>

@@ -71,12 +71,12 @@ export function fastlyProblem(what: ApiProblem): {
   readonly answer: { readonly msg: string; readonly detail: string; readonly code: ProblemCode };
 } {
   const first = what.errors?.[0];
-  const detail = first === undefined ? what.detail : `${faultPrefix(first.pointer)}${first.detail}`;
+  const detail = first === undefined ? what.detail : `${errorPrefix(first.pointer)}${first.detail}`;
   // Fastly does not use 422.
   const status = what.code === "invalid-body" ? 400 : what.status;
   return { status, answer: { msg: what.title, detail, code: what.code } };
 }
 
 /** The location of an error, for a call with several keys; other calls have only one target. */
-const faultPrefix = (pointer: string): string =>
+const errorPrefix = (pointer: string): string =>
   pointer.replace(/^\/tags\/(\d+)$/, "surrogate key $1: ").replace(/^\/.*$/, "");

@@ -20,7 +20,7 @@ import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
 import { EXAMPLES } from "../examples.ts";
 import { endedAtSchema, excludedSchema, hitCountsSchema } from "../schemas.ts";
-import { failuresOf, type SiteFault, siteFaultOf } from "./site-fault.ts";
+import { failuresOf, type SiteProblem, siteProblemOf } from "./site-problem.ts";
 import { contentHitsOf } from "./stats.ts";
 
 /** Spans in the shortest series, so that the first request does not fill a chart. */
@@ -162,8 +162,8 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const total = { ...figuresOf(sum), endedAt: endingsOf(sum.requests, sum.endings) };
   const paths = Object.entries(tops.paths ?? {}).filter(([url]) => isReadable(url));
   const servedPerListed = isLimited(token) ? 1 : Math.max(1, servedIn([total]) / Math.max(1, servedIn(listed)));
-  const fault = siteFaultOf({ paths, configured: facts.sites, servedPerListed }, now);
-  const own = { sites, urls, ...(fault && { fault: faultAmong(sites, fault) }), missing: [...facts.missing] };
+  const problem = siteProblemOf({ paths, configured: facts.sites, servedPerListed }, now);
+  const own = { sites, urls, ...(problem && { fault: problemAmong(sites, problem) }), missing: [...facts.missing] };
   if (isLimited(token)) {
     const noHistory = { spanSeconds: QUARTER_MILLIS / 1000, series: [], purges: [], versions: [] };
     const since = instant(startOfHistory(now, hours));
@@ -187,7 +187,7 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
 }
 
 /** Beside other sites, the title names the one that fails. */
-const faultAmong = (sites: readonly string[], { site, title, detail }: SiteFault) => ({
+const problemAmong = (sites: readonly string[], { site, title, detail }: SiteProblem) => ({
   title: sites.some((other) => other !== site) ? `${title} on ${site.replace(/^.*\/\//, "")}` : title,
   detail,
 });

@@ -4,7 +4,7 @@
 import { explainCause, generalRemedyOf } from "../../../config/runtime/explain/causes.ts";
 import { errorText } from "../../../config/runtime/explain/errors.ts";
 import type { ApiExplanation } from "./explanation.ts";
-import { failuresOf } from "./site-fault.ts";
+import { failuresOf } from "./site-problem.ts";
 import type { TrafficAnswer } from "./traffic.ts";
 
 export interface UrlVerdict {

@@ -68,8 +68,8 @@ export function readPrefetchBody(
   const known = new Set<string>();
   const read = (written: string, pointer: string): string => {
     const normal = normalizeUrl(written);
-    const fault = normal.kind === "invalid" ? normal.detail : whyNotServed(config, normal.url, mode);
-    if (fault !== undefined) errors.push({ pointer, detail: fault });
+    const error = normal.kind === "invalid" ? normal.detail : whyNotServed(config, normal.url, mode);
+    if (error !== undefined) errors.push({ pointer, detail: error });
     return normal.kind === "invalid"
       ? ""
       : withTarget(withoutAlias(config.aliases, normal.url), writtenTarget(written));

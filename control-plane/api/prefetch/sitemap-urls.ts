@@ -88,8 +88,8 @@ async function fetchSitemap(first: string, skip: number, { wanted, ports }: Site
   try {
     for await (const piece of ports.textOf(content)) reader.add(piece);
     sitemap = reader.end();
-  } catch (fault) {
-    return invalid(fault instanceof InvalidSitemap ? fault.message : "the body ended early");
+  } catch (error) {
+    return invalid(error instanceof InvalidSitemap ? error.message : "the body ended early");
   }
   const publicHost = publicHostOf(sitemap.locations, ports);
   return { ...sitemap, publicHost, source: { url, otherNames: originHosts.concat(publicHost ?? []) } };

@@ -236,9 +236,9 @@ function checked(ports: ControlPorts, settings: string): Result<Config> {
   const result = withSettings(ports.config, settings);
   if (result.kind === "invalid") return invalidBody(result.errors.map(pointed));
   // Errors in the compiled configuration are excused, so that a return to it is always possible.
-  const excused = new Set(ports.platformFaults?.(ports.config).map((fault) => JSON.stringify(fault)));
-  const faults = ports.platformFaults?.(result.config).filter((fault) => !excused.has(JSON.stringify(fault))) ?? [];
-  if (faults.length > 0) return invalidBody(faults.map(pointed));
+  const excused = new Set(ports.platformErrors?.(ports.config).map((error) => JSON.stringify(error)));
+  const errors = ports.platformErrors?.(result.config).filter((error) => !excused.has(JSON.stringify(error))) ?? [];
+  if (errors.length > 0) return invalidBody(errors.map(pointed));
   const missing = secretNames(result.config).filter((name) => !ports.hasSecret(name));
   if (missing.length === 0) return { kind: "value", value: result.config };
   return invalidBody(missing.map((name) => ({ pointer: "", detail: `needs the secret ${name}, which is not set` })));

@@ -15,7 +15,7 @@ import type { CommandFailure } from "../../operations/failure.ts";
 import { type PrefetchReport, sendPrefetch } from "../../operations/send-prefetch.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { faultyLines, type ListUse, listIn, readGivenFile } from "../list-file.node.ts";
+import { invalidLines, type ListUse, listIn, readGivenFile } from "../list-file.node.ts";
 import { scopesOfArguments } from "../purge-scopes.ts";
 import { namesFile, onLocalSite, readSitemap, type SavedSitemap, seemsSitemap } from "../sitemap-file.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
@@ -111,7 +111,7 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
     bar?.stop();
     if (failure === undefined) return show(report, options, terminal);
     fail(failure.cause, options, terminal);
-    for (const line of faultyLines(failure.cause, failure.batch)) terminal.err(line);
+    for (const line of invalidLines(failure.cause, failure.batch)) terminal.err(line);
   } finally {
     await client.close();
   }

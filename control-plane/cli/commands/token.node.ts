@@ -139,7 +139,7 @@ function show(made: Made, api: string, command: Command, terminal: Terminal): vo
 
 function printRecord(command: Command, terminal: Terminal): void {
   const { name, scopes, hosts, prefixes, tags, json } = command.opts<CreateOptions>();
-  const usage = (fault: string): never => command.error(`error: ${fault}`);
+  const usage = (error: string): never => command.error(`error: ${error}`);
   if (prefixes !== undefined || tags !== undefined) usage("a record in API_TOKENS can be limited to hosts only");
   if (command.getOptionValueSource("expires") === "cli")
     usage("a record in API_TOKENS does not expire: omit --expires");

@@ -11,7 +11,7 @@ import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
 import { proxyGlobalFetch } from "../proxy.node.ts";
-import { faultOfRefill, NOTHING_TO_REFILL, refillFaults, refillNotes } from "../refill-result.ts";
+import { NOTHING_TO_REFILL, refillCountError, refillErrors, refillNotes } from "../refill-result.ts";
 import { readInput } from "./read-input.node.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
@@ -60,8 +60,8 @@ async function deploy(): Promise<void> {
     input("sitemap") || undefined,
   ];
   const count = input("refill") === "" ? undefined : Number(input("refill"));
-  const fault = count === undefined ? undefined : faultOfRefill(count);
-  if (fault !== undefined) throw new Error(fault);
+  const error = count === undefined ? undefined : refillCountError(count);
+  if (error !== undefined) throw new Error(error);
   const purges = await purgeAll(client, scopes);
   const refilled = count === undefined || purges.length === 0 ? undefined : await refill(client, purges, count);
   if (urls.length === 0 && sitemap === undefined) return refilled === undefined ? undefined : output("warm", refilled);
@@ -74,9 +74,9 @@ async function deploy(): Promise<void> {
 /** Refills, and returns how many responses are warm. */
 async function refill(client: MeridianClient, purges: readonly string[], count: number): Promise<number> {
   const result = await client.refill(purges, count);
-  const faults = refillFaults(result);
-  for (const fault of faults) annotate("warning", `The purge holds, but the refill is incomplete: ${fault}`);
-  if (result.urls === 0 && faults.length === 0) console.log(NOTHING_TO_REFILL);
+  const errors = refillErrors(result);
+  for (const error of errors) annotate("warning", `The purge holds, but the refill is incomplete: ${error}`);
+  if (result.urls === 0 && errors.length === 0) console.log(NOTHING_TO_REFILL);
   for (const note of refillNotes(result)) console.log(note);
   return result.warm;
 }

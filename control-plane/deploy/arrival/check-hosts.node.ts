@@ -8,7 +8,7 @@ export type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
 
 /** What the check of the hosts has found. */
 export interface Arrivals {
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
   /** What could not be checked, as clauses for the last line. */
   readonly doubts: readonly string[];
   readonly reached: readonly HostTarget[];
@@ -30,7 +30,7 @@ export async function checkHosts(
   const failure = new AbortController();
   const ports = portsFor(AbortSignal.any([interrupt, failure.signal]));
   if (targets.length > 0) output.err("Checking the hosts. A new route or certificate may take two minutes.");
-  const faults: string[] = [];
+  const errors: string[] = [];
   const reached = new Set<HostTarget>();
   const doubts: string[] = [];
   await Promise.all(
@@ -43,7 +43,7 @@ export async function checkHosts(
         if (verdict.doubt !== undefined) doubts.push(`${target.name} is not verified (${verdict.doubt})`);
         if (verdict.warning !== undefined) output.err(`warning: ${verdict.warning}.`);
       } else if (verdict.kind === "wrong") {
-        faults.push(`${target.name}: ${verdict.cause}.`);
+        errors.push(`${target.name}: ${verdict.cause}.`);
         failure.abort();
       } else {
         doubts.push(`${target.name} is not verified`);
@@ -51,6 +51,6 @@ export async function checkHosts(
       }
     }),
   );
-  if (interrupt.aborted) faults.push(INTERRUPTED);
-  return { faults, doubts, reached: targets.filter((target) => reached.has(target)) };
+  if (interrupt.aborted) errors.push(INTERRUPTED);
+  return { errors, doubts, reached: targets.filter((target) => reached.has(target)) };
 }

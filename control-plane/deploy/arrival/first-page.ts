@@ -3,7 +3,7 @@
 // may refuse on purpose, and an API may have no first page.
 
 import { explainLimit, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
-import type { ConnectionFault } from "../../site/connection-faults.ts";
+import type { ConnectionError } from "../../site/connection-errors.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { resolved } from "../../site/response.ts";
 
@@ -13,7 +13,7 @@ const REDIRECTS = 5;
 /** A response's head, with the body of some errors, or why there is none. `code` is the system's or TLS's. */
 export type HostAnswer =
   | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>>; readonly body?: string }
-  | { readonly code: string; readonly fault: ConnectionFault };
+  | { readonly code: string; readonly error: ConnectionError };
 
 /** Sends a GET with these headers. */
 export type AskHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>;
@@ -35,7 +35,7 @@ export async function firstPage(start: string, query: string, ask: AskHost): Pro
   for (let url = href + query; ; ) {
     requested.add(url);
     const answer = await ask(url, {});
-    if ("fault" in answer) return { answer, isLoop: false, isMeridians: false };
+    if ("error" in answer) return { answer, isLoop: false, isMeridians: false };
     const { status, fields } = answer;
     isMeridians &&= isFromMeridian(answer);
     hasCookie ||= fields["set-cookie"] !== undefined;
@@ -48,7 +48,7 @@ export async function firstPage(start: string, query: string, ask: AskHost): Pro
 
 /** The status with which a page has ended, if it has. */
 export const statusOf = (page: FirstPage | undefined): number | undefined =>
-  page === undefined || page.isLoop || "fault" in page.answer ? undefined : page.answer.status;
+  page === undefined || page.isLoop || "error" in page.answer ? undefined : page.answer.status;
 
 /** The cause for a page whose status has become an error. */
 function describeChange(before: number, now: number): string {
@@ -62,7 +62,7 @@ const NO_ORIGIN =
 
 /** Why a page fails the deployment, if it does. */
 export function whyBroken({ answer, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
-  if ("fault" in answer) return `Meridian answers, but not for its first page: ${answer.fault.clause}`;
+  if ("error" in answer) return `Meridian answers, but not for its first page: ${answer.error.clause}`;
   const { status, fields } = answer;
   const limit = limitOfResponse(answer);
   const before = statusOf(earlier);

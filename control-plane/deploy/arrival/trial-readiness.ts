@@ -94,7 +94,7 @@ async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (
     // Cloudflare always serves this path itself, and the report explains a limit or a slow file.
     if (url.pathname.startsWith("/cdn-cgi/")) return response;
     if (!("status" in response)) {
-      if (response.sent === "nothing") finding = findingIn(site, { code: response.code, fault: response });
+      if (response.sent === "nothing") finding = findingIn(site, { code: response.code, error: response });
     } else if (!isFromMeridian(response) && limitOfResponse(response) === undefined)
       finding = findingIn(site, response);
     return response;
@@ -107,8 +107,8 @@ async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (
 function findingIn(url: string, response: HostAnswer, match?: DeploymentMatch): Finding {
   const pending = (cause: string): Finding => ({ kind: "pending", cause: `${url}: ${cause}` });
   const broken = (cause: string): Finding => ({ kind: "broken", cause: `${url}: ${cause}` });
-  if ("fault" in response) {
-    const { kind, clause } = response.fault;
+  if ("error" in response) {
+    const { kind, clause } = response.error;
     const lacksCertificate = kind === "tls" || response.code === "ERR_TLS_CERT_ALTNAME_INVALID";
     return pending(lacksCertificate ? `its certificate is not ready (${response.code})` : clause);
   }

@@ -19,9 +19,9 @@ export async function settleRoutes(
   settings: PlatformSettings,
   { hosts: before, wasLive }: { readonly hosts: AccountHosts; readonly wasLive: boolean },
   output: Output,
-): Promise<{ readonly hosts: AccountHosts; readonly faults: readonly string[] }> {
+): Promise<{ readonly hosts: AccountHosts; readonly errors: readonly string[] }> {
   const uploaded = await accountHosts(account, settings);
-  if (isLeftToDashboard(settings)) return { hosts: uploaded, faults: [] };
+  if (isLeftToDashboard(settings)) return { hosts: uploaded, errors: [] };
   const { hosts, refusals } = listsRoutes(settings)
     ? await removeAttachments(account, settings, uploaded, leftOver(uploaded, settings))
     : {
@@ -30,21 +30,21 @@ export async function settleRoutes(
       };
   const remaining = leftOver(hosts, settings).map(({ pattern }) => pattern);
   const reason = refusals.length === 0 ? "" : ` (${refusals.join("; ")})`;
-  const faults = remaining.map(
+  const errors = remaining.map(
     (pattern) =>
       `${pattern} is not removed and still leads to Meridian${reason}. Cloudflare's dashboard can remove it.`,
   );
   for (const { pattern, kind } of leftOver(before, settings).filter((one) => !remaining.includes(one.pattern))) {
     const gap = hosts.gaps.find((one) => one.kind === kind);
     if (gap === undefined) output.out(`Removed ${pattern}, which ${fileOf(settings)} does not list.`);
-    else faults.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
+    else errors.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
   }
   // wrangler has replaced all of a kind that the file lists.
   const gap = hosts.gaps.find(({ kind }) => !publicRoutes(settings).some((route) => route.kind === kind));
-  if (gap !== undefined && faults.length === 0 && listsRoutes(settings)) {
+  if (gap !== undefined && errors.length === 0 && listsRoutes(settings)) {
     const doubt = `A ${gap.kind} that ${fileOf(settings)} no longer lists may still lead to Meridian: Cloudflare did not list the ${gap.kind}s (${gap.detail}).`;
-    if (gap.kind === "route" && gap.where === "anywhere" && wasLive) faults.push(doubt);
+    if (gap.kind === "route" && gap.where === "anywhere" && wasLive) errors.push(doubt);
     else output.err(`warning: ${doubt}`);
   }
-  return { hosts, faults };
+  return { hosts, errors };
 }

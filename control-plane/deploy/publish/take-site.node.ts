@@ -73,8 +73,8 @@ export const asBefore = ({ held }: RoutePlan): string[] =>
 /** Adds the held routes, checks them, and removes them again unless that passes. */
 export async function takeSite(taking: Taking, ports: TakingPorts, output: Output): Promise<Taken> {
   const { account, settings, plan, targets, interrupt } = taking;
-  const failed = (faults: readonly string[], state: readonly string[]): Taken => ({
-    faults,
+  const failed = (errors: readonly string[], state: readonly string[]): Taken => ({
+    errors,
     state,
     doubts: [],
     reached: [],
@@ -87,8 +87,8 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
   const [before] = await Promise.all([pagesBefore(targets, taking.expected, arrival), account.renew?.()]);
   const expected = { ...taking.expected, before };
   const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...taking, expected }, arrival)));
-  const faults = interrupt.aborted ? [INTERRUPTED] : rehearsed.flatMap(({ fault }) => fault ?? []);
-  if (faults.length > 0) return failed(faults, asBefore(plan));
+  const errors = interrupt.aborted ? [INTERRUPTED] : rehearsed.flatMap(({ error }) => error ?? []);
+  if (errors.length > 0) return failed(errors, asBefore(plan));
   const causes = new Set(rehearsed.flatMap(({ skipped }) => skipped ?? []));
   const unrehearsed = [...causes].map((cause) => `the rehearsal could not run (${cause})`);
 
@@ -102,7 +102,7 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
         await undo(),
       );
     const checked = await checkHosts(targets, expected, { ...ports, interrupt }, output);
-    const state = checked.faults.length === 0 ? [] : await undo();
+    const state = checked.errors.length === 0 ? [] : await undo();
     return { ...checked, doubts: [...unrehearsed, ...checked.doubts], state };
   } catch (error) {
     return failed([(error as Error).message], await undo());
@@ -140,13 +140,13 @@ async function obstaclesTo(
   // Without a route, Meridian has seen none of the site's edits.
   if (before.code === "meridian") {
     const isPurged = (cause: string | undefined): boolean => cause === undefined;
-    const fault = rehearsal
+    const error = rehearsal
       ? await withRetries(() => rehearsal.purge(plan.held), isPurged, ports)
       : whyNoApi(settings, config);
     if (interrupt.aborted) return [];
-    const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${fault}.`;
+    const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${error}.`;
     const earlier = routesIn(before.variables[ROUTES_VARIABLE] ?? "").map(hostPattern);
-    if (fault === undefined) output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
+    if (error === undefined) output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
     else if (ports.ask === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
       output.err(`warning: ${unpurged}`);
     else {
@@ -165,7 +165,7 @@ async function rehearse(
   { name, url }: HostTarget,
   { config, settings, expected, rehearsal }: Taking,
   ports: ArrivalPorts,
-): Promise<{ readonly fault?: string; readonly warning?: string; readonly skipped?: string }> {
+): Promise<{ readonly error?: string; readonly warning?: string; readonly skipped?: string }> {
   const [region] = regionsOf(config);
   if (url === undefined || region === undefined) return {};
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
@@ -181,7 +181,7 @@ async function rehearse(
   );
   if (result?.kind === "skipped") return { skipped: result.cause };
   if (result?.kind === "no-origin")
-    return { fault: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
+    return { error: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
   const isWorse = result?.kind === "answered" && result.status >= 400 && isComparable;
   if (!isWorse) return {};
   const change = `its first page answers with ${before}, but the origin gives Meridian ${result.status}`;

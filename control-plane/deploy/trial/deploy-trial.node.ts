@@ -83,10 +83,10 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
       removal,
     ]);
 
-  const faults = await checkTrialHosts(uploaded.hosts, uploaded.version, dialogue);
+  const problems = await checkTrialHosts(uploaded.hosts, uploaded.version, dialogue);
   const claim = "claimUrl" in account ? [`To keep it beyond the hour:  ${account.claimUrl}`] : [];
   for (const line of [...describeNextSteps(uploaded.hosts, uploaded.adminToken), removal, ...claim]) dialogue.out(line);
-  return faults.length === 0 ? "done" : stop(["", "The trial is public, but did not pass its check:", ...faults]);
+  return problems.length === 0 ? "done" : stop(["", "The trial is public, but did not pass its check:", ...problems]);
 }
 
 /** Reads the account, and asks the user. Returns the lines that say why there is no trial, if there is none. */

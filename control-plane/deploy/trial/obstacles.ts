@@ -2,7 +2,7 @@
 // host than the site, and none of its secrets, private bindings or code. So whatever depends on those refuses the trial,
 // even where it might be harmless: any route for named hosts may keep visitors from a more lenient one.
 
-import { originFaults } from "../../../config/deployment/origin-reach.ts";
+import { originConfigErrors } from "../../../config/deployment/origin-reach.ts";
 import { originKind, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
@@ -30,8 +30,8 @@ function ofOrigin(name: string, origin: Origin, settings: PlatformSettings): str
   const kind = originKind(name, settings);
   if (kind === "worker" || isExampleOrigin(origin)) return [];
   if (kind !== "server") return [lacks(`origins.${name}`, `the binding ${originBinding(name)}`)];
-  const faults = originFaults(name, { ...origin, host: undefined }, kind, ON_WORKERS_DEV);
-  if (faults.length > 0) return faults.map(({ path, detail }) => `${path} ${detail}`);
+  const errors = originConfigErrors(name, { ...origin, host: undefined }, kind, ON_WORKERS_DEV);
+  if (errors.length > 0) return errors.map(({ path, detail }) => `${path} ${detail}`);
   const isSendable = [undefined, "client", new URL(origin.url).host].includes(origin.host?.toLowerCase());
   return isSendable ? [] : [lacks(`origins.${name}.host`, `the zone of ${origin.host}`)];
 }

@@ -57,7 +57,7 @@ export function readSettings(environment: string | undefined, config: string = w
     ...unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),
     environment: env,
   });
-  const own = withPlaceOfFault(config, () => read(environment));
+  const own = withPlaceOfError(config, () => read(environment));
   const names = [undefined, ...(own.definedEnvironments ?? [])];
   const others = names
     .filter((name) => name !== environment)
@@ -94,7 +94,7 @@ export class InvalidSettings extends Error {
 }
 
 /** wrangler keeps the line of a syntax error out of its message. For a wrong setting, it quotes only the name. */
-function withPlaceOfFault<Read>(file: string, read: () => Read): Read {
+function withPlaceOfError<Read>(file: string, read: () => Read): Read {
   try {
     return read();
   } catch (error) {

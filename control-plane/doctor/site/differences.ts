@@ -24,8 +24,8 @@ import {
 const VISITORS = [0, 1] as const;
 
 /** Whether both sides have responded to all visits, and with the page itself. */
-export const isComparable = ({ direct, through, faults }: ObservedUrl): boolean =>
-  (faults.direct ?? faults.through) === undefined &&
+export const isComparable = ({ direct, through, errors }: ObservedUrl): boolean =>
+  (errors.direct ?? errors.through) === undefined &&
   direct[0].length > 0 &&
   ![...direct, ...through].flat().some(isThrottled);
 

@@ -32,7 +32,7 @@ export function checkLogin(facts: LoginFacts): CheckResult[] {
   const findings = facts.urls.flatMap((observed) => {
     const path = pathAndQuery(observed.url);
     if (!isComparable(observed)) return notCompared(`${path} was not answered, or met a rate limit`, "Run this again");
-    return faultsOf(observed, facts.names).map((fault) => ({ ...fault, detail: `${path}: ${fault.detail}` }));
+    return problemsOf(observed, facts.names).map((finding) => ({ ...finding, detail: `${path}: ${finding.detail}` }));
   });
   if (findings.length > 0) return findings;
   const personal = facts.urls.filter(isPersonal).map(({ url }) => pathAndQuery(url));
@@ -56,18 +56,18 @@ function ownWords(observed: ObservedUrl, visitor: 0 | 1): string[] {
 
 const isPersonal = (observed: ObservedUrl): boolean => ownWords(observed, 0).length + ownWords(observed, 1).length > 0;
 
-function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[] {
+function problemsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[] {
   const { direct, through } = observed;
   const [ofUser, ofGuest] = [ownWords(observed, 0), ownWords(observed, 1)];
   const count = (words: readonly string[], response: SeenResponse): number => {
     const found = wordsIn(response, observed);
     return words.filter((word) => found.has(word)).length;
   };
-  const faults: CheckResult[] = [];
+  const problems: CheckResult[] = [];
   // An outdated page may have a few of the user's words by chance.
   if (through[1].some((response) => count(ofUser, response) > ofUser.length / 2)) {
     const advice = `Purge it now: npx meridian purge URL. Let the origin send ${privateHeaders(observed)} to logged-in users. ${loginAdvice(observed, names)}`;
-    faults.push(problem(CHECK, "a guest gets the logged-in user's response through Meridian", advice));
+    problems.push(problem(CHECK, "a guest gets the logged-in user's response through Meridian", advice));
   }
   const hasStatus = (visitor: 0 | 1, response: SeenResponse): boolean =>
     direct[visitor].some(({ status }) => status === response.status);
@@ -76,7 +76,7 @@ function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[
       !hasStatus(0, response) ||
       (ofUser.length > 0 ? count(ofUser, response) < ofUser.length : count(ofGuest, response) > 0),
   );
-  if (wrong === undefined) return faults;
+  if (wrong === undefined) return problems;
   const isGuests = isPersonal(observed) && hasStatus(1, wrong) && count(ofUser, wrong) === 0;
   const other = hasStatus(0, wrong) ? "other content than directly" : `status ${wrong.status}, unlike directly,`;
   const advice =
@@ -84,7 +84,7 @@ function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[
       ? loginAdvice(observed, names)
       : `The origin itself sent it. Check whether it ties a login to the client's address or to X-Forwarded-Host, and the actions ${onRoute(observed)}`;
   const detail = `the logged-in user gets ${isGuests ? "the guests' response" : other} through Meridian`;
-  return [...faults, problem(CHECK, detail, advice)];
+  return [...problems, problem(CHECK, detail, advice)];
 }
 
 /** The setting that keeps a logged-in user away from the cached response. */

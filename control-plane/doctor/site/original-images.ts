@@ -1,7 +1,7 @@
 // Reports images that `doctor` has got as originals on a route with `images`, by the reason in `Cache-Status`.
 // It needs no earlier traffic, and also sees the reasons that only an edge knows. Harmless reasons are not reported.
 
-import { IMAGE_REASONS, isImageFault } from "../../../config/runtime/explain/image-reasons.ts";
+import { IMAGE_REASONS, isImageError } from "../../../config/runtime/explain/image-reasons.ts";
 import { originalsAdvice } from "../../api/observe/findings.ts";
 import { type CheckResult, warning } from "../check-result.ts";
 import type { ObservedUrl } from "./observation.ts";
@@ -10,7 +10,7 @@ import type { ObservedUrl } from "./observation.ts";
 export function originalImages({ through }: ObservedUrl): CheckResult[] {
   const last = through[0].at(-1);
   const reason = /meridian-image;\s*detail=([\w-]+)/.exec(last?.fields["cache-status"] ?? "")?.[1] ?? "";
-  if (last?.status !== 200 || !isImageFault(reason)) return [];
+  if (last?.status !== 200 || !isImageError(reason)) return [];
   const finding = `visitors get the original, because ${IMAGE_REASONS[reason].text}`;
   return [warning("site images", finding, originalsAdvice(reason).replace(/\.$/, ""))];
 }

@@ -4,7 +4,7 @@
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../../site/agents.ts";
-import type { ConnectionFault } from "../../site/connection-faults.ts";
+import type { ConnectionError } from "../../site/connection-errors.ts";
 import { CookieJar } from "../../site/cookie-jar.ts";
 import {
   htmlOf,
@@ -23,7 +23,7 @@ export interface VisitPorts {
   /** Where the CDN accepts connections for the site. */
   readonly cdn: string;
   /** Follows no redirect, and never rejects. */
-  get(request: SiteRequest): Promise<SeenResponse | ConnectionFault>;
+  get(request: SiteRequest): Promise<SeenResponse | ConnectionError>;
   now(): EpochMillis;
 }
 
@@ -134,19 +134,19 @@ function visitsTo(
   ports: VisitPorts,
 ): { readonly observed: ObservedUrl; readonly play: (rounds: readonly VisitSide[]) => Promise<void> } {
   const visits: Record<VisitSide, [SeenVisit[], SeenVisit[]]> = { direct: [[], []], through: [[], []] };
-  const faults: Partial<Record<VisitSide, ConnectionFault>> = {};
-  const observed: ObservedUrl = { url, destination, plan, ...visits, faults, varied: [] };
+  const errors: Partial<Record<VisitSide, ConnectionError>> = {};
+  const observed: ObservedUrl = { url, destination, plan, ...visits, errors, varied: [] };
   const play = async (rounds: readonly VisitSide[]): Promise<void> => {
     for (const side of rounds.filter((each) => each === "through" || plan.notDirect === undefined)) {
       for (const visitor of visitors) {
-        if (faults[side] !== undefined || visits[side].flat().some(isThrottled)) break;
+        if (errors[side] !== undefined || visits[side].flat().some(isThrottled)) break;
         const request = requestOf(observed, visitor, side, ports);
         const password = side === "through" && plan.password !== undefined && { authorization: plan.password };
         const response = await ports.get({ ...request, fields: { ...request.fields, ...password } });
         if ("status" in response) {
           visitor.jars[side].receive(response.setCookies, pathOnly(request.path), ports.now());
           visits[side][visitor.index].push({ ...response, sent: request.fields, cookies: visitor.jars[side].values() });
-        } else faults[side] = response;
+        } else errors[side] = response;
       }
     }
   };

@@ -91,5 +91,5 @@ export interface Usable {
   /** The name of its compiled settings (config/version/settings.ts). */
   readonly compiled: string;
   /** Why it cannot use a version; undefined if it can. */
-  faultOf(version: VersionContent): string | undefined;
+  errorOf(version: VersionContent): string | undefined;
 }

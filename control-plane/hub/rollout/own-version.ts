@@ -88,7 +88,7 @@ export class OwnVersionKeeper {
     const { setup, ports } = this.#context;
     const wanted = versionIn(decided, setup.region);
     const present = usedVersion(ports.log);
-    const problem = wanted === present.version ? undefined : this.#faultOf(wanted, membership);
+    const problem = wanted === present.version ? undefined : this.#errorOf(wanted, membership);
     const isChanged = wanted !== present.version && problem === undefined;
     const { version, since } = isChanged ? { version: wanted, since: ports.now() } : present;
     const last = isChanged ? this.#context.longLeases.until() : this.#outdatedUntil(membership);
@@ -107,7 +107,7 @@ export class OwnVersionKeeper {
     const own = this.state(decided, membership);
     if (this.#checked?.version !== own.version) {
       const content = versionsOf(membership).get(own.version);
-      this.#checked = { version: own.version, problem: content && this.#context.setup.usable?.faultOf(content) };
+      this.#checked = { version: own.version, problem: content && this.#context.setup.usable?.errorOf(content) };
     }
     return { ...own, problem: own.problem ?? this.#checked.problem };
   }
@@ -123,12 +123,12 @@ export class OwnVersionKeeper {
     return ends.length === 0 ? undefined : epochMillis(Math.max(...ends));
   }
 
-  #faultOf(version: string, membership: MembershipState): string | undefined {
+  #errorOf(version: string, membership: MembershipState): string | undefined {
     if (version === COMPILED) return undefined;
     const content = versionsOf(membership).get(version);
     if (content === undefined) return "its hub does not know this version";
     if (this.#refused?.version === version) return this.#refused.problem;
-    const problem = this.#context.setup.usable?.faultOf(content);
+    const problem = this.#context.setup.usable?.errorOf(content);
     if (problem !== undefined) this.#refused = { version, problem };
     return problem;
   }

@@ -24,7 +24,7 @@ const COUNTS_LATE_LOCAL_MILLIS = 5_000;
 /** Which versions this release can use: those that are valid together with its own regions. */
 export const usableBy = (env: Environment): Usable => ({
   compiled: env.MERIDIAN_SETTINGS_NAME ?? nameOfCompiled(writtenConfigOf(env)),
-  faultOf({ settings }) {
+  errorOf({ settings }) {
     const result = withSettings(configOf(env), settings);
     const [first] = result.kind === "invalid" ? result.errors : [];
     return first && `${first.path} ${first.detail}`.trim();

@@ -4,7 +4,7 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { storageFault } from "../../../config/runtime/platform/storage-fault.ts";
+import { describeStorageError } from "../../../config/runtime/platform/storage-error.ts";
 import {
   between,
   type EpochMillis,
@@ -97,7 +97,7 @@ export class Rollout {
       if (ends.length > 0) void this.#context.logged(ends);
     } catch (cause) {
       // A hub with a full disk must still start. Its next start tries again.
-      if (storageFault(cause) === undefined) throw cause;
+      if (describeStorageError(cause) === undefined) throw cause;
     }
   }
 

@@ -44,8 +44,8 @@ const measurementProblem = z.object({
 
 /** A refusal's message, with the reason for each invalid field. */
 function reasonOf({ error: { message, params = {} } }: z.output<typeof measurementProblem>): string {
-  const faults = Object.entries(params).map(([field, fault]) => `${field}: ${fault}`);
-  return faults.length === 0 ? message : `${message} (${faults.join("; ")})`;
+  const errors = Object.entries(params).map(([field, error]) => `${field}: ${error}`);
+  return errors.length === 0 ? message : `${message} (${errors.join("; ")})`;
 }
 
 const time = z.number().nonnegative().nullable();

@@ -118,7 +118,7 @@ export function createDoor(options: DoorOptions): Server {
     notePurge(purge);
     // An error can be reported to the client only before the first response, and only if the connection is still open.
     if (!socket.writable || error.code === "ECONNRESET" || refused.has(socket)) socket.destroy();
-    else if (purge === undefined) socket.end(wireOf(faultOf(name, error)));
+    else if (purge === undefined) socket.end(wireOf(errorOf(name, error)));
     else socket.end(wireOf(problemOf(name, 405, PURGE_REFUSAL, PURGE_NOT_HERE), [`Allow: ${METHODS}`]));
   });
   server.on("connect", (_request, socket: Duplex) => {
@@ -239,7 +239,7 @@ function problemOf(name: string, status: number, detail: string, special?: keyof
 }
 
 /** The problem for a request that could not be parsed. */
-function faultOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProblem {
+function errorOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProblem {
   if (code === "HPE_HEADER_OVERFLOW") {
     const detail = `The request line and headers exceed ${DOOR_REQUEST_HEAD_BYTES} bytes.`;
     return problemOf(name, 431, detail);

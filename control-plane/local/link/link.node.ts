@@ -8,7 +8,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import type { Readable } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
-import { connectionFault } from "../../site/connection-faults.ts";
+import { connectionError } from "../../site/connection-errors.ts";
 import type { OriginAddress } from "../../site/origin-address.node.ts";
 import { DelayStream } from "./delay-stream.node.ts";
 import { readOnAfterFailedWrite } from "./early-answer.node.ts";
@@ -175,7 +175,7 @@ export class Link {
     }
     const secure = connectTls({ ...tls, host, socket: far });
     const report = ({ code = "", message }: NodeJS.ErrnoException): void => {
-      const { kind } = connectionFault(code, message);
+      const { kind } = connectionError(code, message);
       const unreachable = code === "ENOTFOUND" ? 530 : code === "ECONNREFUSED" ? 521 : 523;
       const status = secure.authorizationError ? 526 : kind === "tls" ? 525 : unreachable;
       reportFailure(connection, status);

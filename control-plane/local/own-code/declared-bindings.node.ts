@@ -16,7 +16,7 @@ export interface ReadBindings extends DeclaredBindings {
   /** The files as they were before they were read, whether they exist or not. */
   readonly stamps: Stamps;
   /** Why nothing could be read. */
-  readonly fault?: string;
+  readonly error?: string;
   /** A notice about a file that the user may expect to be read. */
   readonly unread?: string | undefined;
 }
@@ -58,7 +58,7 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
   const declared = misread === undefined ? await askWrangler(hasFile ? file : "", folder) : undefined;
   if (typeof declared === "object") return { ...nothing, ...declared };
   const place = declared ?? shown(files[0] as string);
-  return { ...nothing, fault: misread ?? `wrangler cannot read ${place} (npx meridian deploy --dry-run says why)` };
+  return { ...nothing, error: misread ?? `wrangler cannot read ${place} (npx meridian deploy --dry-run says why)` };
 }
 
 /** A text is the place of a mistake in wrangler's file. */

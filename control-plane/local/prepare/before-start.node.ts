@@ -3,7 +3,7 @@
 
 import type { LaunchEvent } from "../events.ts";
 import { CannotLaunch } from "../state/cannot-launch.ts";
-import { describeFileFault, type FileFault } from "../state/file-faults.ts";
+import { describeFileError, type FileError } from "../state/file-errors.ts";
 import type { StateFolder } from "../state/state-folder.node.ts";
 import { endLeftovers, isRunning } from "../supervision/processes.node.ts";
 import { type HeldPorts, PortInUse } from "./free-ports.node.ts";
@@ -47,6 +47,6 @@ export async function holdPorts(
 /** A failure to start, worded for the user. */
 export function cannotLaunch(error: unknown): unknown {
   if (error instanceof PortInUse) return Object.assign(new CannotLaunch(1, error.message), { cause: error });
-  const words = error instanceof CannotLaunch ? undefined : describeFileFault(error as FileFault);
+  const words = error instanceof CannotLaunch ? undefined : describeFileError(error as FileError);
   return words === undefined ? error : new CannotLaunch(1, words);
 }

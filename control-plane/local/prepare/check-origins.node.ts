@@ -5,7 +5,7 @@
 import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import type { Config } from "../../../config/schema/schema.ts";
-import { connectionFault } from "../../site/connection-faults.ts";
+import { connectionError } from "../../site/connection-errors.ts";
 import { type OriginAddress, originAddress } from "../../site/origin-address.node.ts";
 
 /** How long a start waits for a connection to an origin: beyond this its first clients would give up too. */
@@ -15,13 +15,13 @@ const ORIGIN_RECHECK_MILLIS = 30_000;
 
 /** A sentence for each origin that cannot be reached. */
 export async function checkOrigins(origins: Config["origins"]): Promise<readonly string[]> {
-  const faults = await Promise.all(
+  const errors = await Promise.all(
     Object.entries(origins).map(async ([name, { url, host }]) => {
-      const fault = await whyUnreachable(originAddress({ url, host }));
-      return fault === undefined ? [] : [`the origin "${name}" (${url}) cannot be reached: ${fault}`];
+      const error = await whyUnreachable(originAddress({ url, host }));
+      return error === undefined ? [] : [`the origin "${name}" (${url}) cannot be reached: ${error}`];
     }),
   );
-  return faults.flat();
+  return errors.flat();
 }
 
 /**
@@ -36,7 +36,7 @@ export function recheckOrigins(
   return ({ status = 0 }) => {
     if (status < 502 || status > 504 || performance.now() < nextAt) return;
     nextAt = performance.now() + ORIGIN_RECHECK_MILLIS;
-    void checkOrigins(origins).then((faults) => faults.forEach(report));
+    void checkOrigins(origins).then((errors) => errors.forEach(report));
   };
 }
 
@@ -44,15 +44,15 @@ function whyUnreachable({ host, port, tls }: OriginAddress): Promise<string | un
   const isSecure = tls !== undefined;
   return new Promise((resolve) => {
     const socket = isSecure ? connectTls({ host, port, ...tls }) : connect({ host, port });
-    const finish = (fault?: string): void => {
+    const finish = (error?: string): void => {
       clearTimeout(late);
       socket.destroy();
-      resolve(fault);
+      resolve(error);
     };
     const late = setTimeout(() => finish("it did not accept the connection in time"), ORIGIN_CHECK_MILLIS);
     socket.on(isSecure ? "secureConnect" : "connect", () => finish());
     socket.on("error", (error: NodeJS.ErrnoException) => {
-      const { clause, advice } = connectionFault(error.code ?? "", error.message);
+      const { clause, advice } = connectionError(error.code ?? "", error.message);
       finish(advice === undefined ? clause : `${clause}. ${advice}`);
     });
   });

@@ -54,6 +54,6 @@ function noticeOf({ region, file, holds, detail }: DamagedDatabase): string {
  * a file next to a database to read it, so such a code says nothing about the database, and an undamaged log must not
  * be replaced.
  */
-export const isDiskFault = (code: number): boolean => [SQLITE_IOERR, SQLITE_FULL].includes(code & 0xff);
+export const isDiskError = (code: number): boolean => [SQLITE_IOERR, SQLITE_FULL].includes(code & 0xff);
 const SQLITE_IOERR = 10;
 const SQLITE_FULL = 13;

@@ -12,7 +12,7 @@ import { planMigration } from "../../../config/runtime/stored/format.ts";
 import { type DatabaseFormat, FORMAT_QUERY } from "../../../config/runtime/stored/migrate-database.ts";
 import type { LaunchEvent } from "../events.ts";
 import { CannotLaunch } from "./cannot-launch.ts";
-import { type DamagedDatabase, isDiskFault, planForDatabases } from "./database-damage.ts";
+import { type DamagedDatabase, isDiskError, planForDatabases } from "./database-damage.ts";
 import { unknownFormat } from "./folder-format.node.ts";
 import type { StateFolder } from "./state-folder.node.ts";
 
@@ -114,7 +114,7 @@ function damageOf(file: string): string | undefined {
   } catch (error) {
     if (error instanceof CannotLaunch) throw error;
     const { errcode = 0, message } = error as Error & { readonly errcode?: number };
-    if (isDiskFault(errcode)) throw new CannotLaunch(1, cannotLook(file, message));
+    if (isDiskError(errcode)) throw new CannotLaunch(1, cannotLook(file, message));
     return message;
   } finally {
     database?.close();

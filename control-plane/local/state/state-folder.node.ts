@@ -10,7 +10,7 @@ import type { TokenRecord } from "../../access/access.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT } from "../../package/locations.node.ts";
 import { CannotLaunch } from "./cannot-launch.ts";
-import { describeFileFault, type FileFault } from "./file-faults.ts";
+import { describeFileError, type FileError } from "./file-errors.ts";
 import { checkFolderFormat, unknownFormat } from "./folder-format.node.ts";
 import { type CheckedFile, checkRun, checkSecret, type RunRecord } from "./state-files.ts";
 
@@ -182,7 +182,7 @@ export class StateFolder {
     } catch (error) {
       if (codeOf(error) === "ENOENT") return undefined;
       if (codeOf(error) === "EISDIR") return { kind: "damaged", detail: "it is a folder" };
-      const words = describeFileFault({ ...(error as FileFault), path });
+      const words = describeFileError({ ...(error as FileError), path });
       throw words === undefined ? error : new CannotLaunch(1, words);
     }
   }

@@ -115,7 +115,7 @@ export class Follower {
       if ((await restart(run, { plan, script: run.script }, apply)) === "emptied") notice(EMPTIED);
     }
     if (!isDeepStrictEqual(before.config.origins, plan.config.origins))
-      void checkOrigins(othersOrigins(plan)).then((faults) => faults.forEach(notice));
+      void checkOrigins(othersOrigins(plan)).then((errors) => errors.forEach(notice));
     const changed = [...fixedChanges(before, plan), ...paths];
     return changed.length === 0 ? "no setting has changed" : `changed ${changesText(changed)}`;
   }
@@ -137,7 +137,7 @@ export class Follower {
     const next = await withCode(run.plan, (options) => bundleSource(this.#file, this.#worker.stamps, options));
     const [before, after] = [run.plan.declared, next.plan.declared];
     this.#bindings.stamps = new Map(after.stamps);
-    if (after.fault !== undefined && before.fault === undefined && before.stamps.size > 0) throw new Error(after.fault);
+    if (after.error !== undefined && before.error === undefined && before.stamps.size > 0) throw new Error(after.error);
     const isSameCode = next.script.code === run.script.code;
     if (isSameCode && isDeepStrictEqual({ ...before, stamps: after.stamps }, after)) {
       // A new comment moves the lines.

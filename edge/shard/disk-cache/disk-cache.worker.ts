@@ -93,10 +93,10 @@ export class DiskCacheShell {
       this.#measure();
       await this.#ctx.storage.sync();
       if (this.#unconfirmed === 1) pausedUntil.delete(this.#name);
-    } catch (fault) {
+    } catch (thrown) {
       this.#resumesAt = resumesAt;
       this.diskCache.dropBatch();
-      log("warn", "a shard could not write to its disk", { shard: this.#name, fault });
+      log("warn", "a shard could not write to its disk", { shard: this.#name, thrown });
     } finally {
       this.#unconfirmed -= 1;
     }

@@ -27,7 +27,7 @@ import type { FetchResult, UnstoredResult } from "./flight.ts";
 import { senderOf } from "./selection.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
-const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
+const BAD_REQUEST_STATUSES: ReadonlySet<number> = new Set([400, 414, 431]);
 /** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
 
@@ -65,7 +65,7 @@ export function ofOwnAnswer(
   if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) {
     return { kind: "error", limitedClient: answer.status === 429 ? shortHash(senderOf(request.request)) : undefined };
   }
-  if (shareability.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
+  if (shareability.kind === "nothing" || BAD_REQUEST_STATUSES.has(answer.status)) return undefined;
   if (shareability.kind === "shareable") {
     const observed = cacheable(visitor, outlineOf(answer, visitor.parameters));
     return { ...observed, mayBeOneOff: mayBeOneOff(answer, { policy: request.policy, url: visitor.url }) };

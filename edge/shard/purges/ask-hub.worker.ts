@@ -7,7 +7,7 @@ import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { isolateName } from "../../../config/rpc/node-facts.worker.ts";
 import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { isOverloaded } from "../../../config/runtime/platform/object-fault.ts";
+import { isOverloaded } from "../../../config/runtime/platform/object-error.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";

@@ -9,7 +9,7 @@
 // lease.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { isOverloaded } from "../../../config/runtime/platform/object-fault.ts";
+import { isOverloaded } from "../../../config/runtime/platform/object-error.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { ActiveVersions } from "../../../config/runtime/version.ts";
 import type { Route } from "../../../config/schema/schema.ts";

@@ -14,12 +14,12 @@ const config = {
 
 /**
  * Sends a message to a shard of `region`. Returns the namespace in which each attempt found the object: "any", or the
- * jurisdiction's. `fault`: the error that getting a jurisdiction throws. `resets`: how often the object restarts
+ * jurisdiction's. `error`: the error that getting a jurisdiction throws. `resets`: how often the object restarts
  * meanwhile.
  */
 async function namespacesOf(
   region: "weur" | "enam",
-  { fault = "", resets = 0, path = "/apply", init = {} as RequestInit } = {},
+  { error = "", resets = 0, path = "/apply", init = {} as RequestInit } = {},
 ): Promise<string[]> {
   const found: string[] = [];
   const getByName = (name: string) => {
@@ -35,7 +35,7 @@ async function namespacesOf(
   };
   const namespace = (name: string) => ({ getByName: () => getByName(name), jurisdiction });
   const jurisdiction = (name: string) => {
-    if (fault !== "") throw new Error(fault);
+    if (error !== "") throw new Error(error);
     return namespace(name);
   };
   const env = { MERIDIAN_CONFIG: compiledText(config), SHARD: namespace("any") } as unknown as Environment;
@@ -52,10 +52,10 @@ test("a region with a jurisdiction has its objects there, any other has them any
 });
 
 test("only a runtime that has no jurisdictions at all, as in wrangler dev, does without", async () => {
-  expect(await namespacesOf("weur", { fault: "Jurisdiction restrictions are not implemented in workerd." })).toEqual([
+  expect(await namespacesOf("weur", { error: "Jurisdiction restrictions are not implemented in workerd." })).toEqual([
     "any",
   ]);
-  await expect(namespacesOf("weur", { fault: "The jurisdiction eu is not available." })).rejects.toThrow(
+  await expect(namespacesOf("weur", { error: "The jurisdiction eu is not available." })).rejects.toThrow(
     "not available",
   );
 });

@@ -10,15 +10,15 @@ afterEach(() => {
 });
 
 test("a line is one JSON object with the request's id and the error's text and stack", () => {
-  const fault = new TypeError("x\nis not a function");
-  const line = logLine("a shard failed to answer", { requestId: "a1", shard: "shard:weur:0", fault });
+  const error = new TypeError("x\nis not a function");
+  const line = logLine("a shard failed to answer", { requestId: "a1", shard: "shard:weur:0", thrown: error });
   expect(line).not.toContain("\n");
   expect(readLogLine(line)).toEqual({
     message: "a shard failed to answer",
     requestId: "a1",
     shard: "shard:weur:0",
     error: "TypeError: x\nis not a function",
-    stack: fault.stack,
+    stack: error.stack,
   });
 });
 

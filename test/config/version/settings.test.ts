@@ -64,8 +64,8 @@ describe("a version", () => {
     [settingsText(pages({ origin: "gone" })), { path: "routes[1].origin" }],
     [settingsText(pages({ residency: ["apac"] })), { path: "routes[1].residency[0]" }],
     [" ".repeat(LIMITS.versionBytes + 1), { path: "" }],
-  ])("is refused with the place of the error: %.60s", (text, fault) => {
-    expect(withSettings(COMPILED, text)).toMatchObject({ kind: "invalid", errors: [fault] });
+  ])("is refused with the place of the error: %.60s", (text, error) => {
+    expect(withSettings(COMPILED, text)).toMatchObject({ kind: "invalid", errors: [error] });
   });
 
   test("sends a secret only where the deployed configuration sends it", () => {

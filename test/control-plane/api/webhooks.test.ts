@@ -85,9 +85,9 @@ test.each([
   [{ hosts: undefined }, "needs the hosts"],
   [{ scopes: ["webhook", "read"] }, "no other scope"],
   [{ tags: ["news-*"] }, "whole tags"],
-])("one with %j is not created", async (settings, fault) => {
+])("one with %j is not created", async (settings, error) => {
   const response = await post(await Deployment.start(), "/v1/tokens", { ...CMS, ...settings });
-  expect([response.status, await response.text()]).toEqual([422, expect.stringContaining(fault)]);
+  expect([response.status, await response.text()]).toEqual([422, expect.stringContaining(error)]);
 });
 
 test("only a token that may purge creates one", async () => {

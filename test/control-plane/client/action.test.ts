@@ -57,12 +57,12 @@ async function deploy(answering: Answering, inputs: Record<string, string>, npm 
       ...Object.fromEntries(Object.entries(given).map(([name, value]) => [`INPUT_${name.toUpperCase()}`, value])),
     },
   });
-  const [said, faults, exit] = await Promise.all([
+  const [said, stderr, exit] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
     new Promise((resolve) => child.once("close", resolve)),
   ]);
-  return { said, faults, exit, outputs: readFileSync(outputs, "utf8") };
+  return { said, stderr, exit, outputs: readFileSync(outputs, "utf8") };
 }
 
 const ended = { kind: "ended", warm: 2, unstored: 0, passedOver: 0, failed: 1, bytes: 9, left: [], omitted: 0 };
@@ -86,7 +86,7 @@ test("a deployment purges what changed, waits, and then warms what is newer", as
         : { status: 200, body: [failed, ended].map((line) => `${JSON.stringify(line)}\n`).join("") },
     { tags: "blog\n  home\n", urls: "https://h/a", prefetch: "https://h/a\nhttps://h/b" },
   );
-  expect(run).toMatchObject({ exit: 0, faults: "", outputs: `receipt=${RECEIPT.id}\nstate=complete\nwarm=2\n` });
+  expect(run).toMatchObject({ exit: 0, stderr: "", outputs: `receipt=${RECEIPT.id}\nstate=complete\nwarm=2\n` });
   expect(run.said).toContain("::warning::https://h/b was not warmed: no answer%0Afrom it\n");
   expect(api.asked).toMatchObject([
     {
@@ -127,7 +127,7 @@ test("a table has the packages installed, without the token, and purges nothing 
   api.stop();
   onTestFinished(() => rmSync(join(folder, "node_modules"), { recursive: true, force: true }));
   const npm = `[ -z "$INPUT_TOKEN" ] && mkdir node_modules && cp -R '${ROOT}node_modules/papaparse' node_modules/`;
-  expect(await deploy(done, { urls }, npm)).toMatchObject({ exit: 0, faults: "" });
+  expect(await deploy(done, { urls }, npm)).toMatchObject({ exit: 0, stderr: "" });
   expect(api.asked).toMatchObject([{ body: { urls: ["https://h/a"], hosts: [] } }]);
 });
 
@@ -142,7 +142,7 @@ test("a deployment that changed nothing purges nothing, and still warms", async 
     urls: "\n",
     prefetch: "https://h/a",
   });
-  expect(run).toMatchObject({ exit: 0, faults: "", outputs: "warm=2\n" });
+  expect(run).toMatchObject({ exit: 0, stderr: "", outputs: "warm=2\n" });
   expect(run.said).toContain("::warning::Nothing was purged");
   expect(api.asked).toMatchObject([{ url: "/v1/prefetch", body: { urls: ["https://h/a"] } }]);
 });
@@ -171,7 +171,7 @@ test("behind Cloudflare Access, the step passes with a service token, and else n
   expect(refused.said).toMatch(/^::error::Cloudflare Access .* access-client-id and access-client-secret\.\n$/);
   api.stop();
   const access = { "access-client-id": SERVICE_TOKEN.clientId, "access-client-secret": SERVICE_TOKEN.clientSecret };
-  expect(await deploy(answering, { tags: "blog", ...access })).toMatchObject({ exit: 0, faults: "" });
+  expect(await deploy(answering, { tags: "blog", ...access })).toMatchObject({ exit: 0, stderr: "" });
 });
 
 test("a refill follows the purge, and its failures are warnings", async () => {

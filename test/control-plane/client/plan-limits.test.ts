@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { limitOfError, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
-import { describeTargetFault } from "../../../control-plane/cli/text/target-fault.node.ts";
+import { describeTargetError } from "../../../control-plane/cli/text/target-error.node.ts";
 import { MeridianClient } from "../../../control-plane/client/client.web.ts";
 import { CLIENT_LIMITS } from "../../../control-plane/client/limits.ts";
 import { reportHit } from "../../../control-plane/deploy/arrival/first-hit.ts";
@@ -52,7 +52,7 @@ test.each([
   });
   expect([lines, requests()]).toEqual([[expect.stringMatching(words)], tries]);
   const target = await inspectTarget(url, "/");
-  expect(target.kind === "unusable" && describeTargetFault(new URL(url), target.failure).detail).toMatch(words);
+  expect(target.kind === "unusable" && describeTargetError(new URL(url), target.failure).detail).toMatch(words);
 });
 
 test.each([

@@ -7,13 +7,13 @@ import { trafficSchema } from "../../../control-plane/api/observe/traffic.ts";
 import { dryRunSchema, receiptPageSchema, regionListSchema, statsSchema } from "../../../control-plane/api/schemas.ts";
 import type { AnswerName } from "../../../control-plane/dashboard/answers.ts";
 import { answerShapes } from "../../../control-plane/dashboard/build.node.ts";
-import { faultIn, type Shapes } from "../../../control-plane/dashboard/check.ts";
+import { errorIn, type Shapes } from "../../../control-plane/dashboard/check.ts";
 import { healthOf, problemOf, type RegionList, reportOf, scopesOf } from "../../../control-plane/dashboard/model.ts";
 import { FakeCluster } from "../../fixtures/fake-cluster.ts";
 import { fakeTraffic } from "../../fixtures/fake-traffic.ts";
 
 const shapes = answerShapes();
-const check = (value: unknown, name: AnswerName) => faultIn(value, name, shapes);
+const check = (value: unknown, name: AnswerName) => errorIn(value, name, shapes);
 
 const cluster = new FakeCluster();
 cluster.advance(25);
@@ -88,8 +88,8 @@ describe("responses that do not fit", () => {
       changed(list, ["regions", 0, "hub", "vector", "weur.k3f9x2"], 1.5),
       "vector.weur.k3f9x2 is not of type integer",
     ],
-  ] as const)("as %s are an error that names its place: %#", (name, answer, fault) => {
-    expect(check(answer, name)).toContain(fault);
+  ] as const)("as %s are an error that names its place: %#", (name, answer, error) => {
+    expect(check(answer, name)).toContain(error);
   });
 
   it("are exactly those that the schemas reject, whichever member is missing or null", () => {
@@ -169,7 +169,7 @@ describe("problems", () => {
 
 it("accepts each of several types", () => {
   const shapes = { $defs: {}, answers: { config: { type: ["number", "null"] } } } as unknown as Shapes;
-  expect([0.5, null, "x"].map((value) => faultIn(value, "config", shapes))).toEqual([
+  expect([0.5, null, "x"].map((value) => errorIn(value, "config", shapes))).toEqual([
     undefined,
     undefined,
     "the body is not of type number or null",

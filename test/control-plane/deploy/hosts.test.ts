@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { ownEnvironment } from "../../../config/deployment/environments.ts";
-import { deployedFaults } from "../../../config/deployment/origin-reach.ts";
+import { deployedConfigErrors } from "../../../config/deployment/origin-reach.ts";
 import { environmentsOf, ingressOf, openOrigins } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
@@ -245,8 +245,8 @@ test.each(["", VPC_SERVICE, VPC_NETWORK, CERTIFICATE])(
       { host: "client" },
     ]) {
       const config = configOf({ origin });
-      const faults = deployedFaults(config, ingressOf(settings, config), bindings, (name) => name in bindings);
-      expect(faults).toEqual(errorsIn(MAIN + binding, { origin }).map(({ path, detail }) => ({ path, detail })));
+      const errors = deployedConfigErrors(config, ingressOf(settings, config), bindings, (name) => name in bindings);
+      expect(errors).toEqual(errorsIn(MAIN + binding, { origin }).map(({ path, detail }) => ({ path, detail })));
     }
   },
 );

@@ -16,10 +16,10 @@ import {
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
 import { checkMachine, type MachineFacts } from "../../../control-plane/doctor/machine-checks.ts";
 import { checkOrigin } from "../../../control-plane/doctor/origin-checks.ts";
-import { connectionFault } from "../../../control-plane/site/connection-faults.ts";
+import { connectionError } from "../../../control-plane/site/connection-errors.ts";
 
 /** The results other than ok, in short form. Each must have advice. */
-const faultsOf = (results: readonly CheckResult[]): string[] =>
+const problemsOf = (results: readonly CheckResult[]): string[] =>
   results
     .filter(({ severity }) => severity !== "ok")
     .map(({ severity, check, detail, advice }) => {
@@ -28,7 +28,7 @@ const faultsOf = (results: readonly CheckResult[]): string[] =>
     });
 
 describe("the checks of a machine", () => {
-  const clone = { npm: "11.0.0", packageFault: undefined, browser: "/usr/bin/chromium" };
+  const clone = { npm: "11.0.0", packageError: undefined, browser: "/usr/bin/chromium" };
   const good: MachineFacts = {
     node: "24.21.0",
     takenPorts: [],
@@ -37,14 +37,14 @@ describe("the checks of a machine", () => {
     clone,
   };
 
-  test("find nothing where all is well", () => expect(faultsOf(checkMachine(good))).toEqual([]));
+  test("find nothing where all is well", () => expect(problemsOf(checkMachine(good))).toEqual([]));
 
   test.each([
     [{ node: "20.1.0" }, "problem node: 20.1.0"],
     [{ npm: undefined }, "problem npm: cannot be run"],
     [{ npm: "9.8.1" }, "warning npm: 9.8.1 is old"],
     [
-      { packageFault: "node_modules/hono is not 4.13.19" },
+      { packageError: "node_modules/hono is not 4.13.19" },
       "problem packages: not as in the lockfile: node_modules/hono",
     ],
     [
@@ -53,9 +53,9 @@ describe("the checks of a machine", () => {
     ],
     [{ availableMemory: bytes(700 * MiB) }, "warning memory: not enough for every region"],
     [{ browser: undefined }, "warning browser: none"],
-  ] as const)("find the one problem in %j", (change, fault) => {
-    expect(faultsOf(checkMachine({ ...good, ...change, clone: { ...clone, ...change } }))).toEqual([
-      expect.stringContaining(fault),
+  ] as const)("find the one problem in %j", (change, problem) => {
+    expect(problemsOf(checkMachine({ ...good, ...change, clone: { ...clone, ...change } }))).toEqual([
+      expect.stringContaining(problem),
     ]);
   });
 });
@@ -69,14 +69,14 @@ describe("the checks of a configuration", () => {
       controlHost: "control.example.com",
     });
     if (checked.kind === "invalid") return expect.unreachable();
-    return faultsOf(checkConfiguration({ kind: "loaded", config: checked.config, settings }, runsOn));
+    return problemsOf(checkConfiguration({ kind: "loaded", config: checked.config, settings }, runsOn));
   };
 
   test("find nothing where all is well", () => expect(check({})).toEqual([]));
 
   test("report an invalid one with its errors", () => {
     const lines = ["x.ts is not a valid configuration:", "  routes[1].match: can never be used"];
-    expect(faultsOf(checkConfiguration({ kind: "unusable", lines }))).toEqual([
+    expect(problemsOf(checkConfiguration({ kind: "unusable", lines }))).toEqual([
       "problem configuration: routes[1].match: can never be used",
     ]);
   });
@@ -100,19 +100,19 @@ describe("the check of an origin", () => {
 
   test("passes one that responds by itself", () => {
     const own = { "cf-cache-status": "DYNAMIC", "x-cache": "MISS from a", age: "0", "cache-status": "a; fwd=miss" };
-    expect(faultsOf([check(own, own), check({}, {})])).toEqual([]);
+    expect(problemsOf([check(own, own), check({}, {})])).toEqual([]);
   });
 
   test("does not take Meridian for a cache, if the origin has the site's own name", () => {
-    expect(faultsOf([check({}, { age: "7", "meridian-request-id": "1" })])).toEqual([]);
+    expect(problemsOf([check({}, { age: "7", "meridian-request-id": "1" })])).toEqual([]);
   });
 
   test("warns of a cache that gave the second response", () => {
-    expect(faultsOf([check({}, { age: "7" })])).toEqual([
+    expect(problemsOf([check({}, { age: "7" })])).toEqual([
       expect.stringMatching(/^warning origin shop: .*behind a cache \(age: 7\), which purges do not reach$/),
     ]);
     // The request from here passes a cache that Meridian's own requests bypass.
-    expect(faultsOf([check({}, { "cf-cache-status": "HIT" })])).toEqual([
+    expect(problemsOf([check({}, { "cf-cache-status": "HIT" })])).toEqual([
       expect.stringContaining("unless it is in the Worker's own zone"),
     ]);
   });
@@ -122,13 +122,13 @@ describe("the check of an origin", () => {
     ["CERT_HAS_EXPIRED", /Renew/],
     ["ECONNREFUSED", /Start it/],
   ])("has advice for %s", (code, advice) => {
-    const answers = { fault: code, advice: connectionFault(code, "").advice };
+    const answers = { error: code, advice: connectionError(code, "").advice };
     expect(checkOrigin({ name: "shop", url: "https://o.example", answers }).advice).toMatch(advice);
   });
 
   test("reports one that cannot be reached", () => {
-    const answers = { fault: "nothing listens there" };
-    expect(faultsOf([checkOrigin({ name: "shop", url: "https://o.example", answers })])).toEqual([
+    const answers = { error: "nothing listens there" };
+    expect(problemsOf([checkOrigin({ name: "shop", url: "https://o.example", answers })])).toEqual([
       "problem origin shop: https://o.example cannot be reached: nothing listens there",
     ]);
   });
@@ -155,7 +155,7 @@ describe("the checks of a running CDN", () => {
   const enam = node("enam", "IAD");
   const edge = { ...FACTS, isolate: "edge" };
   const check = (changes: Partial<Diagnosis>, runsOn: CdnFacts["runsOn"] = "platform") =>
-    faultsOf(
+    problemsOf(
       checkCdn({ diagnosis: { region: "weur", edge, missingSecrets: [], nodes: [weur, enam], ...changes }, runsOn }),
     );
   const withFacts = (change: Partial<NonNullable<DiagnosedNode["facts"]>>): DiagnosedNode =>
@@ -205,28 +205,28 @@ describe("the checks of a running CDN", () => {
       { edge: { ...edge, version: undefined }, nodes: [withFacts({ version: undefined })] },
       "warning cache API: is not used",
     ],
-  ] satisfies [string, Partial<Diagnosis>, string][])("find %s", (_, changes, fault) => {
-    expect(check(changes)).toEqual([expect.stringContaining(fault)]);
+  ] satisfies [string, Partial<Diagnosis>, string][])("find %s", (_, changes, problem) => {
+    expect(check(changes)).toEqual([expect.stringContaining(problem)]);
   });
 
   test("expect no Cache API of a trial, and never advise its owner to change production", () => {
     const trial = { site: "https://cdn-trial.team.workers.dev", boundOrigins: [] };
     expect(check({ trial, edge: { ...edge, cacheApi: "fails" } })).toEqual([]);
-    const faulty: Diagnosis = {
+    const broken: Diagnosis = {
       region: "weur",
       edge,
       trial,
       missingSecrets: ["KEY"],
       nodes: [withFacts({ version: "older" })],
     };
-    const advice = checkCdn({ diagnosis: faulty, runsOn: "platform" }).flatMap((result) => result.advice ?? []);
+    const advice = checkCdn({ diagnosis: broken, runsOn: "platform" }).flatMap((result) => result.advice ?? []);
     expect(advice).toEqual(Array(2).fill(expect.stringMatching(/deploy --trial$/)));
   });
 
   test("report a control API that does not respond, unless nothing says that there is one", () => {
     const failure = { kind: "unreachable", api: "http://127.0.0.1:8786", code: "ECONNREFUSED", detail: "" } as const;
-    expect(faultsOf([checkReach(failure, false)])).toEqual([]);
-    expect(faultsOf([checkReach(failure, true)])).toEqual(["problem CDN: Nothing listens at http://127.0.0.1:8786."]);
+    expect(problemsOf([checkReach(failure, false)])).toEqual([]);
+    expect(problemsOf([checkReach(failure, true)])).toEqual(["problem CDN: Nothing listens at http://127.0.0.1:8786."]);
   });
 
   test("expect one place and shared memory on one machine", () => {

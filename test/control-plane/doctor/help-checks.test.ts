@@ -30,7 +30,7 @@ test.each([
   };
   const route = routeSchema.parse({ name: "all", origin: "site" });
   const page: ObservedUrl = {
-    ...{ url: new URL("https://shop.test/"), destination: "document", faults: {}, varied: [] },
+    ...{ url: new URL("https://shop.test/"), destination: "document", errors: {}, varied: [] },
     plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originFields: {} },
     direct: [[visit], [visit]],
     through: [[visit], [visit]],

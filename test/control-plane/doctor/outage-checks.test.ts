@@ -17,7 +17,7 @@ function siteWith(fields: SeenVisit["fields"], settings: object = {}, status = 2
   const visits = [visit, visit, visit];
   const route = routeSchema.parse({ name: "all", origin: "site", ...settings });
   const page: ObservedUrl = {
-    ...{ url: new URL("https://shop.test/"), destination: "document", faults: {}, varied: [] },
+    ...{ url: new URL("https://shop.test/"), destination: "document", errors: {}, varied: [] },
     plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originFields: {} },
     direct: [visits, visits],
     through: [visits, visits],

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { checkPlainHttp } from "../../../control-plane/doctor/plain-http-checks.ts";
-import { connectionFault } from "../../../control-plane/site/connection-faults.ts";
+import { connectionError } from "../../../control-plane/site/connection-errors.ts";
 import type { NoResponse, SeenResponse } from "../../../control-plane/site/response.ts";
 
 const answer = (status: number, fields: SeenResponse["fields"] = {}): SeenResponse => ({
@@ -32,7 +32,7 @@ test.each<[RegExp, SeenResponse | NoResponse]>([
   [/^warning: .* answers 200 .*unencrypted.*https: true/, answer(200)],
   [/^warning: .* redirects to http:\/\/www.example.com\/en /, answer(302, { location: "/en" })],
   [/^warning: could not be settled.*Bot Fight Mode/, answer(403, { "cf-mitigated": "challenge" })],
-  [/^warning: could not be settled.*cannot ask/, { ...connectionFault("ETIMEDOUT", ""), code: "ETIMEDOUT" }],
+  [/^warning: could not be settled.*cannot ask/, { ...connectionError("ETIMEDOUT", ""), code: "ETIMEDOUT" }],
 ])("the first page gives %s", async (expected, page) => {
   expect(await said(page)).toMatch(expected);
 });

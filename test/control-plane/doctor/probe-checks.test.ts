@@ -27,7 +27,7 @@ interface Seen extends Partial<Probes>, Partial<UrlProbe> {
 }
 
 /** The results other than `ok`, in short form. */
-const faultsOf = (results: readonly CheckResult[]): string[] =>
+const problemsOf = (results: readonly CheckResult[]): string[] =>
   results.flatMap(({ severity, check, detail }) => (severity === "ok" ? [] : [`${severity} ${check}: ${detail}`]));
 
 function resultsOf({
@@ -54,7 +54,7 @@ function resultsOf({
   return checkProbes({ kind: "probed", probes, urls: [url], clocks });
 }
 
-const problemsIn = (seen: Seen): string[] => faultsOf(resultsOf(seen));
+const problemsIn = (seen: Seen): string[] => problemsOf(resultsOf(seen));
 
 const tagged = { etag: '"1"', "cache-tag": "a" };
 
@@ -128,7 +128,7 @@ test.each<[Seen, string]>([
 
 test("a CDN of an earlier release settles nothing, and that is no problem", () => {
   const failure = { kind: "problem", problem: problem("not-found", "no such route"), tokenGiven: true } as const;
-  expect(faultsOf(checkProbes({ kind: "failed", failure }))).toEqual([
+  expect(problemsOf(checkProbes({ kind: "failed", failure }))).toEqual([
     "warning platform: could not be settled, because the CDN has no probes",
   ]);
 });

@@ -97,7 +97,7 @@ test("a wrong sameForAll is named, for two guests and for a login", () => {
     plan: { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originFields: {} },
     direct: [visits("Hello Ann"), visits("Hello guest")],
     through: [visits("Hello guest"), visits("Hello guest")],
-    faults: {},
+    errors: {},
     varied: [],
   } as const;
   const named = [{ advice: expect.stringContaining("Remove sameForAll") }];
@@ -123,7 +123,7 @@ test("an origin that fails only behind Meridian is not referred to the doctor, w
     plan: { route, origin, originPath: "/", originFields: {} },
     direct: visits(200),
     through: visits(502, { "cache-status": "meridian-shard;fwd=miss;detail=origin-connection-terminated" }),
-    faults: {},
+    errors: {},
     varied: [],
   });
   expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian tail/) }]);
@@ -141,7 +141,7 @@ test.each([
   };
   const route = routeSchema.parse({ name: "all", origin: "site" });
   const plan = { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originFields: {} };
-  const page = { url: new URL("https://a.example/"), destination: "document", plan, faults: {}, varied: [] };
+  const page = { url: new URL("https://a.example/"), destination: "document", plan, errors: {}, varied: [] };
   const urls = [{ ...page, direct: visits(direct), through: visits(through) }];
   const results = checkSite({ kind: "observed", urls, forms: [], routes: [route] }, []);
   expect(results.some(({ detail }) => detail.includes("search engines drop"))).toBe(isNamed);
@@ -153,11 +153,11 @@ test("a linked page is no substitute for the named one, but the target of its re
   const good = {
     url: new URL("https://a.example/"),
     destination: "document",
-    faults: {},
+    errors: {},
     direct: visits(200),
     through: visits(200),
   };
-  const failed = { ...good, direct: [[], []], faults: { direct: { clause: "it closed the connection" } } };
+  const failed = { ...good, direct: [[], []], errors: { direct: { clause: "it closed the connection" } } };
   const moved = { ...good, direct: [[], []], through: visits(301, { location: "/new" }) };
   const missing = (...urls: object[]) => whatWasNotCompared({ kind: "observed", urls, forms: [], routes: [] });
   expect([missing(failed, good), missing(moved, failed, good)]).toEqual(["page", "page"]);
@@ -176,7 +176,7 @@ test("a member's page counts as compared although the guests' login page has a r
   const observed = (...both: object[]) => ({
     url: new URL("https://a.example/account"),
     plan: { origin: { url: "https://origin.example", host: "client" }, route: {} },
-    faults: {},
+    errors: {},
     direct: both,
     through: both,
   });
@@ -204,7 +204,7 @@ test("a converted image is a difference only on a route without images", () => {
       },
       direct: [visits("image/jpeg"), visits("image/jpeg")],
       through: [visits("image/webp"), visits("image/webp")],
-      faults: {},
+      errors: {},
       varied: [],
     });
   expect([foundWith().length, foundWith({}).length]).toEqual([1, 0]);

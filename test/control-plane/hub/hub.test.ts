@@ -60,13 +60,13 @@ describe("a purge", () => {
     const network = await met(THREE);
     const { log } = network.site("weur");
     const before = log.length();
-    log.fault = new Error("database or disk is full: SQLITE_FULL");
+    log.error = new Error("database or disk is full: SQLITE_FULL");
     const refusal = refusalOf(await network.purge("weur"));
     expect(refusal.code).toBe("storage-failed");
     expect(refusal.detail).toContain("free space");
     expect(refusal.id).toBeUndefined();
     expect(log.length()).toBe(before);
-    log.fault = undefined;
+    log.error = undefined;
     const receipt = receiptOf(await network.purge("weur", { wait: "applied" }));
     expect(receipt).toMatchObject({ state: "complete", missing: [] });
     expect(log.length()).toBe(before + 1);
@@ -75,11 +75,11 @@ describe("a purge", () => {
   test("is acknowledged only once another hub can write it", async () => {
     const network = await met(THREE);
     const others = [network.site("enam").log, network.site("apac").log];
-    for (const log of others) log.fault = new Error("database or disk is full: SQLITE_FULL");
+    for (const log of others) log.error = new Error("database or disk is full: SQLITE_FULL");
     const refusal = refusalOf(await network.purge("weur"));
     expect(refusal.code).toBe("not-durable");
     expect(refusal.detail).toContain("none could write to its log");
-    for (const log of others) log.fault = undefined;
+    for (const log of others) log.error = undefined;
     await network.run(SETTLING);
     expect(holders(network, dotOf(refusal))).toHaveLength(3);
   });

@@ -43,7 +43,7 @@ export class MemoryLog implements EventLog {
   /** The number of writes. An idle hub makes none. */
   writes = 0;
   /** The error of a full disk, which appending throws. */
-  fault: Error | undefined;
+  error: Error | undefined;
 
   identity(): HubId | undefined {
     return this.#content.identity;
@@ -77,7 +77,7 @@ export class MemoryLog implements EventLog {
   }
 
   saveCheckpoint(checkpoint: Checkpoint): void {
-    if (this.fault !== undefined) throw this.fault;
+    if (this.error !== undefined) throw this.error;
     this.writes++;
     this.#content.checkpoint = JSON.parse(JSON.stringify(checkpoint)) as Checkpoint;
   }
@@ -94,7 +94,7 @@ export class MemoryLog implements EventLog {
   }
 
   append(events: readonly ControlEvent[]): void {
-    if (this.fault !== undefined) throw this.fault;
+    if (this.error !== undefined) throw this.error;
     this.writes++;
     const vector: Record<HubId, number> = { ...this.vector() };
     for (const { dot } of events) {

@@ -77,7 +77,7 @@ export class Network {
   /** What the regions' meters have counted. */
   counts: CountsByRegion = {};
   /** Why the hubs' release cannot use a version of the configuration; undefined if it can. */
-  faultOfVersions: string | undefined;
+  versionError: string | undefined;
   /** What the deployed routes of hubs that start from now on say, by region. Hubs have no heartbeat unless it is given here. */
   readonly deployed = new Map<RegionId, Partial<HubSetup>>();
   /** Regions whose hubs are of a release without long leases, which drops claims. */
@@ -124,7 +124,7 @@ export class Network {
     site.life++;
     site.up = true;
     const { logLimits } = this;
-    const usable = { compiled: "compiled", faultOf: () => this.faultOfVersions };
+    const usable = { compiled: "compiled", errorOf: () => this.versionError };
     const setup = { region, regions, shards: 2, usable, ...(logLimits === undefined ? {} : { logLimits }) };
     site.hub = new HubCore(
       { ...setup, heartbeatFor: millis(0), ...this.deployed.get(region) },

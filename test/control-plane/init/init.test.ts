@@ -764,12 +764,12 @@ describe("an origin's quirks", () => {
     expect([warnings, routes.at(-1)?.route.variantHeaders]).toEqual([[], undefined]);
   });
 
-  test.each(["rate limit", "timeout"])("are not looked for after a %s", async (fault) => {
+  test.each(["rate limit", "timeout"])("are not looked for after a %s", async (failure) => {
     let requests = 0;
     const { warnings } = await advised(
       turning(() => {
         requests++;
-        if (fault === "timeout") throw new Error(fault);
+        if (failure === "timeout") throw new Error(failure);
         return { ...refusal, status: 429 };
       }),
     );

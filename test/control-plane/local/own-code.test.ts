@@ -59,7 +59,7 @@ test("a site's own wrangler file, and a file in UTF-16, are named and not read",
   const foreign = await readBindings(among({ "wrangler.toml": 'main = "site.js"\nvars.A = "1"' }), NO_BINDINGS);
   expect([foreign.variables, foreign.unread]).toEqual([{}, expect.stringContaining("does not deploy Meridian")]);
   const wide = await readBindings(among({ ".env": Buffer.from("\ufeffA=1", "utf16le") }), NO_BINDINGS);
-  expect(wide.fault).toContain("save it as UTF-8");
+  expect(wide.error).toContain("save it as UTF-8");
 });
 
 test("a test's objects with methods are stubs, and its other values must be JSON", () => {

@@ -84,14 +84,14 @@ test("the stand-in refuses what no collector should get", () => {
   const ledger = new MeterLedger(undefined, at(0), "isolate");
   ledger.add(pushOf(3), at(1));
   const [message = ""] = exported(ledger, 2);
-  const faultsOf = (changed: string, streams = new MetricStreams()) => streams.receive(changed).join("\n");
-  expect(faultsOf(message.replace('"asInt":"3"', '"asInt":3'))).toContain("asInt");
-  expect(faultsOf(message.replace('"aggregationTemporality":2', '"aggregationTemporality":1'))).toContain(
+  const errorsOf = (changed: string, streams = new MetricStreams()) => streams.receive(changed).join("\n");
+  expect(errorsOf(message.replace('"asInt":"3"', '"asInt":3'))).toContain("asInt");
+  expect(errorsOf(message.replace('"aggregationTemporality":2', '"aggregationTemporality":1'))).toContain(
     "Temporality",
   );
-  expect(faultsOf(message.replace(`"explicitBounds":[${TIME_BUCKETS[0]},`, '"explicitBounds":['))).toContain("buckets");
+  expect(errorsOf(message.replace(`"explicitBounds":[${TIME_BUCKETS[0]},`, '"explicitBounds":['))).toContain("buckets");
   const streams = new MetricStreams();
-  expect(faultsOf(message, streams)).toBe("");
+  expect(errorsOf(message, streams)).toBe("");
   const [later = ""] = exported(ledger, 3);
-  expect(faultsOf(later.replace('"asInt":"3"', '"asInt":"2"'), streams)).toContain("decreases without a new start");
+  expect(errorsOf(later.replace('"asInt":"3"', '"asInt":"2"'), streams)).toContain("decreases without a new start");
 });

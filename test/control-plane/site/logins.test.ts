@@ -169,7 +169,7 @@ describe("doctor", () => {
       cookies: new Map(),
     });
     const direct = [[get("/", { host: hostAtOrigin(step) })], []] as const;
-    const observed: ObservedUrl = { ...step, destination: "document", direct, through: direct, faults: {}, varied: [] };
+    const observed: ObservedUrl = { ...step, destination: "document", direct, through: direct, errors: {}, varied: [] };
     const results = await checkForms([observed], async ({ method, path, fields }) => {
       expect(method).toBeUndefined();
       return get(path, fields);

@@ -4,14 +4,14 @@ import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import type { Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
-import { loadFaultsOf } from "./load.ts";
+import { loadProblemsOf } from "./load.ts";
 
 /** A text for each run that has a wrong response, a foreign value or a violation of the bounds on the origin's load. */
 export const failuresIn = (runs: readonly Run[], cacheName: string): string[] =>
   runs.filter(hasFailed).map((run) => describe(run, cacheName));
 
 const hasFailed = (run: Run): boolean =>
-  loadFaultsOf(run).length > 0 ||
+  loadProblemsOf(run).length > 0 ||
   run.exchanges.some((exchange) => (differenceIn(run, exchange)?.kind ?? "excepted") !== "excepted");
 
 function describe(run: Run, cacheName: string): string {
@@ -20,7 +20,7 @@ function describe(run: Run, cacheName: string): string {
     `seed ${site.seed}: ${summaryOf(site)}`,
     ...exchanges.flatMap((exchange) => linesOf(run, exchange)),
     `  the origin got: ${arrivals.map((arrival) => nameOf(run, arrival)).join(", ")}`,
-    ...loadFaultsOf(run).map((fault) => `  LOAD: ${fault}`),
+    ...loadProblemsOf(run).map((problem) => `  LOAD: ${problem}`),
     `  again: npm run differential -- --seed ${site.seed} ${optionsFor(site)} --only ${cacheName}`,
   ].join("\n");
 }

@@ -6,7 +6,7 @@ import { ALWAYS_VALIDATE, hasGuestCookie } from "../sites/site.ts";
 import { isWhole } from "./expected.ts";
 
 /** With a right word, each URL and encoding is sent once. A wrong one may add a fill to each visitor's own request. */
-export function sameForAllFaultsOf({ site, exchanges, arrivals }: Run): string[] {
+export function sameForAllProblemsOf({ site, exchanges, arrivals }: Run): string[] {
   const isAlike = site.input === NO_INPUT && site.declaration === "silent" && !hasGuestCookie(site);
   const staysFresh = ["steady", "purged"].includes(site.story) && site.sharedControl !== ALWAYS_VALIDATE;
   // A HEAD or a range may store nothing, and a reload is revalidated.

@@ -67,7 +67,7 @@ function* sequences(known = NOTHING_KNOWN, events = [], spareFills = 0) {
 const count = (events, ...kinds) => events.filter((event) => kinds.includes(event)).length;
 
 test("in no short sequence does one observation let a crowd pass or clear a name", () => {
-  const faults = [];
+  const problems = [];
   const seen = { cleared: 0, passing: 0 };
   for (const { known, events, spareFills } of sequences()) {
     const sincePurge = events.slice(events.lastIndexOf("purged") + 1);
@@ -75,16 +75,16 @@ test("in no short sequence does one observation let a crowd pass or clear a name
     const isPassing = wayOf(known, GUEST) === "private";
     seen.cleared += Number(isCleared);
     seen.passing += Number(isPassing);
-    if (isCleared && count(sincePurge, "same") < AGREEING_VALUES) faults.push(`cleared too soon: ${events}`);
-    if (isCleared && count(events, "shared") === 0) faults.push(`cleared without a page: ${events}`);
+    if (isCleared && count(sincePurge, "same") < AGREEING_VALUES) problems.push(`cleared too soon: ${events}`);
+    if (isCleared && count(events, "shared") === 0) problems.push(`cleared without a page: ${events}`);
     if (isCleared && count(sincePurge, "different", "private") > 0)
-      faults.push(`cleared despite a difference: ${events}`);
+      problems.push(`cleared despite a difference: ${events}`);
     const against = count(sincePurge, "guest is private", "fill differs", "fill fails");
     const isConfirmedByScout = against === 1 && sincePurge.slice(sincePurge.indexOf("fill differs")).includes("guest");
-    if (isPassing && against < 2 && !isConfirmedByScout) faults.push(`a crowd passes: ${events}`);
-    if (spareFills > SPARE_FILLS * (1 + count(events, "purged"))) faults.push(`too many spare fills: ${events}`);
+    if (isPassing && against < 2 && !isConfirmedByScout) problems.push(`a crowd passes: ${events}`);
+    if (spareFills > SPARE_FILLS * (1 + count(events, "purged"))) problems.push(`too many spare fills: ${events}`);
   }
-  expect(faults.slice(0, 5)).toEqual([]);
+  expect(problems.slice(0, 5)).toEqual([]);
   expect(Math.min(seen.cleared, seen.passing)).toBeGreaterThan(0);
 });
 

@@ -187,8 +187,8 @@ test.each([
   ["unknownCookies", "origin"],
   ["unknownCookies", "compare"],
 ])("%s: %j is refused beside the word", (name, value) => {
-  const faults: string[] = [];
+  const problems: string[] = [];
   for (const sameForAll of [true, false])
-    checkRoutes(configWith({ sameForAll, [name]: value }), (text) => faults.push(text));
-  expect(faults).toEqual([expect.stringContaining(`remove ${name}: "${value}", or sameForAll`)]);
+    checkRoutes(configWith({ sameForAll, [name]: value }), (text) => problems.push(text));
+  expect(problems).toEqual([expect.stringContaining(`remove ${name}: "${value}", or sameForAll`)]);
 });

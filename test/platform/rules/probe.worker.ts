@@ -69,5 +69,5 @@ export class Shard extends DurableObject<Environment> {
 }
 
 export default {
-  fetch: (request: Request, env: Environment) => probe(request, env).catch((fault: Error) => new Response(`${fault}`)),
+  fetch: (request: Request, env: Environment) => probe(request, env).catch((error: Error) => new Response(`${error}`)),
 };

@@ -106,14 +106,14 @@ function result(state: PageState, errors: readonly FieldError[]): JSX.Element | 
 }
 
 function refillResult(refill: FormRefill): JSX.Element {
-  const { text, faults } = refillText(refill);
+  const { text, errors } = refillText(refill);
   return (
     <div>
-      <p class={faults.length > 0 ? "error" : ""}>{text}</p>
-      {faults.length > 0 && (
+      <p class={errors.length > 0 ? "error" : ""}>{text}</p>
+      {errors.length > 0 && (
         <ul class="errors">
-          {faults.map((fault) => (
-            <li key={fault}>{fault}</li>
+          {errors.map((error) => (
+            <li key={error}>{error}</li>
           ))}
         </ul>
       )}

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { failuresOf } from "../../../api/observe/site-fault.ts";
+import { failuresOf } from "../../../api/observe/site-problem.ts";
 import { isFailing, latestErrorOf, urlVerdictOf } from "../../../api/observe/url-verdict.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatCount, formatFor, formatMillis, formatMoment } from "../../format.ts";

@@ -3,7 +3,7 @@
 
 import type { JSX } from "preact";
 import { eligibleOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
-import { failuresOf } from "../../../api/observe/site-fault.ts";
+import { failuresOf } from "../../../api/observe/site-problem.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatCount, formatMillis } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";

@@ -17,9 +17,9 @@ function readPieces(pieces: Iterable<string>, max: number, skip: number) {
   try {
     for (const piece of pieces) reader.add(piece);
     return reader.end();
-  } catch (fault) {
-    if (fault instanceof InvalidSitemap) return { kind: "invalid" };
-    throw fault;
+  } catch (error) {
+    if (error instanceof InvalidSitemap) return { kind: "invalid" };
+    throw error;
   }
 }
 

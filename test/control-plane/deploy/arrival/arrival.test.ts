@@ -13,11 +13,11 @@ import {
   verdictOn,
 } from "../../../../control-plane/deploy/arrival/arrival.ts";
 import { type HostAnswer, whyBroken } from "../../../../control-plane/deploy/arrival/first-page.ts";
-import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
+import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
-const fault = (code: string): HostAnswer => ({ code, fault: connectionFault(code, code) });
+const failure = (code: string): HostAnswer => ({ code, error: connectionError(code, code) });
 const proxied = (status: number, fields: object = {}): HostAnswer => ({ status, fields: { "cf-ray": "1", ...fields } });
 const SAME = proxied(409, { "meridian-deployment": "same" });
 const OTHER = proxied(409, { "meridian-deployment": "other" });
@@ -50,12 +50,12 @@ async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {
 const rival = { kind: "route", pattern: "*.example.com/*", worker: "blog", resource: "/" } as const;
 
 test.each<[RegExp, HostAnswer, Partial<AccountHosts>]>([
-  [/^wrong: it has no DNS record/, fault("ENOTFOUND"), {}],
-  [/^unverified: .*does not find/, fault("ENOTFOUND"), { records: [{ name: HOST, isProxied: true }] }],
+  [/^wrong: it has no DNS record/, failure("ENOTFOUND"), {}],
+  [/^unverified: .*does not find/, failure("ENOTFOUND"), { records: [{ name: HOST, isProxied: true }] }],
   [/^wrong: .*not proxied/, { status: 200, fields: {} }, {}],
-  [/^wrong: .*not proxied/, fault("ETIMEDOUT"), { records: [{ name: HOST, isProxied: false }] }],
+  [/^wrong: .*not proxied/, failure("ETIMEDOUT"), { records: [{ name: HOST, isProxied: false }] }],
   [/^wrong: the zone example.com is paused/, SAME, { zones: [{ name: "example.com", isActive: false }] }],
-  [/^wrong: its certificate is not ready/, fault("ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE"), {}],
+  [/^wrong: its certificate is not ready/, failure("ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE"), {}],
   [/^wrong: another Worker.*\(blog\)/, proxied(200), { attachments: [rival] }],
   [/^wrong: Cloudflare answers with 200/, proxied(200), { attachments: [{ ...rival, pattern: `${HOST}/blog/*` }] }],
   [/^wrong: another version/, OTHER, {}],
@@ -63,8 +63,8 @@ test.each<[RegExp, HostAnswer, Partial<AccountHosts>]>([
   [/^unverified: .*challenge/, proxied(403, { "cf-mitigated": "challenge" }), {}],
   [/^unverified: .*Access/, proxied(302, { location: "https://team.cloudflareaccess.com/cdn-cgi/access/login/x" }), {}],
   [/^unverified: a rule .* 301 to https:\/\/a/, proxied(301, { location: "https://a/" }), {}],
-  [/^unverified: this machine cannot/, fault("EAI_AGAIN"), {}],
-  [/^unverified: this machine cannot/, fault("SELF_SIGNED_CERT_IN_CHAIN"), {}],
+  [/^unverified: this machine cannot/, failure("EAI_AGAIN"), {}],
+  [/^unverified: this machine cannot/, failure("SELF_SIGNED_CERT_IN_CHAIN"), {}],
 ])("a host is %s", async (expected, answer, account) => {
   expect((await outcome([answer], account)).said).toMatch(expected);
 });
@@ -85,11 +85,11 @@ test("a site that Meridian serves on plain HTTP gets a warning, unless it redire
   expect(await onHttp(proxied(301, { ...own, location: `http://${HOST}/` }))).toMatch(/^reached: .*redirects to http:/);
   expect(await onHttp(proxied(301, { ...own, location: `https://${HOST}/` }))).toBe("reached");
   expect(await onHttp(proxied(200))).toBe("reached");
-  expect(await onHttp(fault("ETIMEDOUT"))).toBe("reached");
+  expect(await onHttp(failure("ETIMEDOUT"))).toBe("reached");
 });
 
 test("a new version is awaited, but not for ever, and not where waiting cannot help", async () => {
-  const spreading = [fault("ENOTFOUND"), fault("EPROTO"), proxied(200), OTHER, SAME];
+  const spreading = [failure("ENOTFOUND"), failure("EPROTO"), proxied(200), OTHER, SAME];
   expect(await outcome(spreading)).toEqual({ said: "reached", waited: 4 * PROPAGATION_PAUSE_MILLIS });
   expect((await outcome([OTHER])).waited).toBe(PROPAGATION_MILLIS);
   expect((await outcome([proxied(403, { "cf-mitigated": "challenge" })])).waited).toBe(0);
@@ -159,7 +159,7 @@ test("a host is contacted through the proxy, whose refusal is a reported failure
   const answer = await arrivalPorts().ask?.("https://localhost:1/", {});
   proxy.close();
   expect(wanted).toEqual(["localhost:1"]);
-  expect(answer).toMatchObject({ fault: { kind: "connection" } });
+  expect(answer).toMatchObject({ error: { kind: "connection" } });
 });
 
 test.each([

@@ -2,12 +2,12 @@
 
 import { expect, test } from "vitest";
 import { awaitTrial } from "../../../../control-plane/deploy/arrival/trial-readiness.ts";
-import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
+import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
 
 const [SITE, CONTROL] = ["https://a-trial.team.workers.dev", "https://a-trial-control.team.workers.dev"];
 const OWN = { "meridian-request-id": "1" };
 const respond = (status, fields = {}, body = "") => ({ status, fields, body, setCookies: [], isWhole: true });
-const fail = (code) => ({ code, ...connectionFault(code, ""), fault: connectionFault(code, "") });
+const fail = (code) => ({ code, ...connectionError(code, ""), error: connectionError(code, "") });
 const NO_CERTIFICATE = fail("ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE");
 const [NO_ROUTE, NO_SCRIPT] = [respond(404), respond(500, {}, "error code: 1104")];
 const SILENT = respond(409, { "meridian-deployment": "regions-silent" });

@@ -12,7 +12,7 @@ import { configSchema } from "../../../../config/schema/schema.ts";
 import type { HostAnswer } from "../../../../control-plane/deploy/arrival/first-page.ts";
 import type { Rehearsed } from "../../../../control-plane/deploy/arrival/rehearsal.node.ts";
 import { type PublishPorts, publish } from "../../../../control-plane/deploy/publish/publish.node.ts";
-import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
+import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
 import { attach, patternsIn, putVersion, servedAccount, type Uploaded, written } from "../served-account.node.ts";
 
 const [WWW, SHOP, CONTROL] = ["www.example.com/*", "shop.example.net/*", "cdn-control.example.com"];
@@ -26,7 +26,7 @@ const behindRedirect =
   (page: HostAnswer) =>
   ({ pathname }: URL) =>
     pathname === "/" ? ofOrigin(302, { location: "/en/" }) : page;
-const TIMEOUT: HostAnswer = { code: "UND_ERR_HEADERS_TIMEOUT", fault: connectionFault("UND_ERR_HEADERS_TIMEOUT", "") };
+const TIMEOUT: HostAnswer = { code: "UND_ERR_HEADERS_TIMEOUT", error: connectionError("UND_ERR_HEADERS_TIMEOUT", "") };
 const NO_ORIGIN = answer(502, { "proxy-status": "meridian;error=connection_refused" });
 const RECORDED = { MERIDIAN_DEPLOYED_CONTROL_HOST: CONTROL, MERIDIAN_ROUTES: JSON.stringify([{ pattern: WWW }]) };
 

@@ -81,7 +81,7 @@ describe("a version", () => {
   test("is not used by a region whose release cannot, which keeps the last good one and reports why", async () => {
     const network = await joined();
     const first = await apply(network);
-    network.faultOfVersions = "routes[0].new is unknown";
+    network.versionError = "routes[0].new is unknown";
     const second = await apply(network, { replaces: first });
     expect(used(network)).toEqual([first, first, first]);
     const { own, active } = network.hub("weur").rollout.state();
@@ -117,7 +117,7 @@ describe("a version and a deployment", () => {
   /** Restarts hubs with these files. Nobody calls them. */
   async function deploy(network: Network, compiled: string, regions = REGIONS): Promise<void> {
     for (const region of regions) {
-      network.deployed.set(region, { usable: { compiled, faultOf: () => undefined } });
+      network.deployed.set(region, { usable: { compiled, errorOf: () => undefined } });
       network.evict(region);
     }
     await network.run(1_000);

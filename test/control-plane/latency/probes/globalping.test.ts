@@ -41,11 +41,11 @@ const accepted = z.strictObject({
 });
 
 function refusalOf(body: unknown): Answer | undefined {
-  const faults = accepted.safeParse(body).error?.issues.map(({ path, message }) => [path.join("."), message]);
-  if (faults === undefined) return undefined;
+  const errors = accepted.safeParse(body).error?.issues.map(({ path, message }) => [path.join("."), message]);
+  if (errors === undefined) return undefined;
   return [
     400,
-    { error: { type: "validation_error", message: "Validation Failed", params: Object.fromEntries(faults) } },
+    { error: { type: "validation_error", message: "Validation Failed", params: Object.fromEntries(errors) } },
   ];
 }
 

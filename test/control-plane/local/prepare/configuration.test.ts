@@ -9,7 +9,7 @@ import { afterAll, expect, test } from "vitest";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { checkConfiguration } from "../../../../control-plane/deploy/checks/configuration-checks.ts";
 import { configurationFacts } from "../../../../control-plane/deploy/configuration-facts.node.ts";
-import { jsonFault } from "../../../../control-plane/input/json-fault.ts";
+import { jsonError } from "../../../../control-plane/input/json-error.ts";
 import { bundleProject } from "../../../../control-plane/local/bundle/bundle.node.ts";
 import { loadConfiguration, noticesOf } from "../../../../control-plane/local/prepare/configuration.node.ts";
 import { readSettingsFile } from "../../../../control-plane/local/prepare/settings-file.node.ts";
@@ -64,7 +64,7 @@ test.each([
   ['{ "a": \u201Cb\u201D }', 1, 8, "U+201C"],
   ['{ "a": 1', 1, 9, "the file ends"],
 ])("the error in %j is at its line and column", (text, line, column, detail) => {
-  expect(jsonFault(text)).toEqual({ line, column, detail: expect.stringContaining(detail) });
+  expect(jsonError(text)).toEqual({ line, column, detail: expect.stringContaining(detail) });
 });
 
 test("an error is found in exactly the texts that are not JSON", () => {
@@ -73,9 +73,9 @@ test("an error is found in exactly the texts that are not JSON", () => {
     fc.property(fc.json(), fc.nat(), typed, fc.nat(1), (json, number, sign, removed) => {
       const at = number % json.length;
       const text = json.slice(0, at) + sign + json.slice(at + removed);
-      const fault = jsonFault(text);
-      fc.pre(fault?.detail.includes("comes twice") !== true);
-      expect(fault === undefined).toBe(parseJson(text) !== undefined);
+      const error = jsonError(text);
+      fc.pre(error?.detail.includes("comes twice") !== true);
+      expect(error === undefined).toBe(parseJson(text) !== undefined);
     }),
     { numRuns: 1_000 },
   );

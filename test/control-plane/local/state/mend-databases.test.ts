@@ -10,7 +10,7 @@ import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import type { LaunchEvent } from "../../../../control-plane/local/events.ts";
 import {
   type DamagedDatabase,
-  isDiskFault,
+  isDiskError,
   planForDatabases,
 } from "../../../../control-plane/local/state/database-damage.ts";
 import { mendDatabases } from "../../../../control-plane/local/state/mend-databases.node.ts";
@@ -44,7 +44,7 @@ describe("of damaged databases", () => {
     ["a file that is no database (SQLITE_NOTADB)", 26, false],
     ["a folder in its place (SQLITE_CANTOPEN_ISDIR)", 526, false],
   ])("%s is a disk failure, not a damaged log: %i, %s", (_, code, isDisk) => {
-    expect(isDiskFault(code)).toBe(isDisk);
+    expect(isDiskError(code)).toBe(isDisk);
   });
 
   test("a refusal names every log and the command that discards it", () => {

@@ -1,7 +1,7 @@
 // Validation of the state folder's small files: complete, empty, truncated and edited ones.
 
 import { describe, expect, test } from "vitest";
-import { describeFileFault, type FileFault } from "../../../../control-plane/local/state/file-faults.ts";
+import { describeFileError, type FileError } from "../../../../control-plane/local/state/file-errors.ts";
 import { checkRun, checkSecret } from "../../../../control-plane/local/state/state-files.ts";
 
 const OURS = "dhYiqNqSERQ1jCFTdKReCdMc9hK3ziAs2WXu1DGIRaM";
@@ -71,12 +71,12 @@ describe("a record of a run", () => {
 test.each(["EACCES", "EPERM", "EROFS", "ENOSPC", "EDQUOT", "ENOTDIR", "EISDIR", "EEXIST", "EIO"])(
   "a file system error (%s) names the path and gives advice",
   (code) => {
-    const words = describeFileFault({ code, path: "/state/token" });
+    const words = describeFileError({ code, path: "/state/token" });
     expect(words).toMatch(/^\/state\/token: .*--state FOLDER$/);
   },
 );
 
 test("any other error has no such description", () => {
-  expect(describeFileFault(new TypeError("x") as FileFault)).toBeUndefined();
-  expect(describeFileFault({ code: "ECONNREFUSED", path: "/x" })).toBeUndefined();
+  expect(describeFileError(new TypeError("x") as FileError)).toBeUndefined();
+  expect(describeFileError({ code: "ECONNREFUSED", path: "/x" })).toBeUndefined();
 });

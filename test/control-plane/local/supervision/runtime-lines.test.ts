@@ -22,7 +22,7 @@ describe("a line of a region's runtime", () => {
     [
       "a client that hung up",
       "error",
-      logLine("the control API failed to answer", { fault: new Error("Network connection lost.") }),
+      logLine("the control API failed to answer", { thrown: new Error("Network connection lost.") }),
     ],
     ["a peer that is down", "error", "kj/async-io-unix.c++:1: connect(): Connection refused"],
     [
@@ -46,9 +46,9 @@ describe("a line of a region's runtime", () => {
     expect(screenText({ level: "error", message: "TypeError: x is not a function\n    at f" })).toBe(
       "TypeError: x is not a function",
     );
-    const fault = new TypeError("x is not a function");
+    const error = new TypeError("x is not a function");
     expect(
-      screenText({ level: "error", message: logLine("a shard failed to answer", { requestId: "a1", fault }) }),
+      screenText({ level: "error", message: logLine("a shard failed to answer", { requestId: "a1", thrown: error }) }),
     ).toBe("a shard failed to answer: TypeError: x is not a function");
     const long = screenText({ level: "error", message: "x".repeat(5000) });
     expect(long).toHaveLength(SCREEN_LINE_CHARACTERS);

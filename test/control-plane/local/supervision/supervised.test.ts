@@ -9,11 +9,11 @@ class FakeChild implements Child {
   readonly name = "the child";
   starts = 0;
   stops = 0;
-  fault: string | undefined;
+  error: string | undefined;
 
   async start(): Promise<void> {
     this.starts += 1;
-    if (this.fault !== undefined) throw new Error(this.fault);
+    if (this.error !== undefined) throw new Error(this.error);
   }
   async stop(): Promise<void> {
     this.stops += 1;
@@ -68,21 +68,21 @@ test("a start during the pause does not wait for it, and nothing is started twic
 });
 
 test("a child that never starts again fails with its own message, after a clean-up for each attempt", async () => {
-  child.fault = "no memory";
+  child.error = "no memory";
   supervised.lost("killed");
   await vi.runAllTimersAsync();
   expect(supervised.state).toBe("failed");
   expect(child.starts).toBe(1 + RESTARTS_IN_A_ROW);
   expect(child.stops).toBe(RESTARTS_IN_A_ROW);
   expect(events.at(-1)).toEqual({ kind: "failed", why: "no memory", losses: RESTARTS_IN_A_ROW + 1 });
-  child.fault = undefined;
+  child.error = undefined;
   await supervised.start();
   expect(supervised.state).toBe("running");
 });
 
 test("a start with a waiting user fails at once, and is not retried", async () => {
   await supervised.stop();
-  child.fault = "no memory";
+  child.error = "no memory";
   await expect(supervised.start()).rejects.toThrow("no memory");
   await vi.runAllTimersAsync();
   expect([child.starts, supervised.state]).toEqual([2, "stopped"]);

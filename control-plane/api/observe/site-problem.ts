@@ -31,7 +31,7 @@ export interface SiteFacts {
 }
 
 /** What is wrong, as a title without a full stop and as sentences. */
-export interface SiteFault {
+export interface SiteProblem {
   /** Scheme and host. */
   readonly site: string;
   readonly title: string;
@@ -120,10 +120,10 @@ function failingFirstPage(rows: readonly Row[]): Row | undefined {
 }
 
 /** The failure of the first host in `paths` that has one. */
-export function siteFaultOf(
+export function siteProblemOf(
   { paths, configured, servedPerListed }: SiteFacts,
   now: EpochMillis,
-): SiteFault | undefined {
+): SiteProblem | undefined {
   const all = paths.flatMap((path) => rowOf(path, now) ?? []);
   const working = new Set(all.filter(({ hasWorked }) => hasWorked).map(({ site }) => site));
   for (const [site, ofSite] of Map.groupBy(all, (row) => row.site)) {

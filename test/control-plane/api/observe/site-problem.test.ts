@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { mergeTops, type Tops } from "../../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { siteFaultOf } from "../../../../control-plane/api/observe/site-fault.ts";
+import { siteProblemOf } from "../../../../control-plane/api/observe/site-problem.ts";
 import { PathSums } from "../../../../edge/observe/path-sums.ts";
 import { given, recorded, type SentRequest } from "../../../edge/observe/recorded.ts";
 
@@ -27,7 +27,7 @@ const guarded =
 type Step = readonly [urls: string, times: number, status: number, from: From] | number;
 const get = (urls: string, times: number, status = 200, from = OWNER): Step => [urls, times, status, from];
 
-function faultAfter(steps: readonly Step[], servedPerListed = 1) {
+function errorAfter(steps: readonly Step[], servedPerListed = 1) {
   const tops: Tops = {};
   let now = 0;
   for (const step of steps) {
@@ -47,7 +47,7 @@ function faultAfter(steps: readonly Step[], servedPerListed = 1) {
     mergeTops(tops, pushed, Infinity);
   }
   const paths = Object.entries(tops.paths ?? {});
-  return siteFaultOf({ paths, configured: [SITE, SECOND], servedPerListed }, epochMillis(now));
+  return siteProblemOf({ paths, configured: [SITE, SECOND], servedPerListed }, epochMillis(now));
 }
 
 test.each([
@@ -64,7 +64,7 @@ test.each([
   ["the first page has never worked", [get("/", 1, 404), get("/a", 99)], FIRST],
   ["the first page of a quiet site breaks", [get("/", 900), get("/", 2, 502), 30, get("/", 1, 502), 30], FIRST],
   ["a second host's first page breaks", [get(`/ ${SECOND}/`, 9), get(`${SECOND}/`, 3, 404)], FIRST],
-])("a site is failing when %s", (_, steps, title) => expect(faultAfter(steps)?.title).toBe(title));
+])("a site is failing when %s", (_, steps, title) => expect(errorAfter(steps)?.title).toBe(title));
 
 test.each([
   ["the first page was repaired", [get("/", 9, 502), get("/", 1)]],
@@ -83,7 +83,7 @@ test.each([
   ["a scanner tries random paths", [get("/", 5), get("/5f4dcc3b5aa765d6 /5f4dcc3b5aa765d6.html", 90, 404)]],
   ["a scanner sends another host", [get("/", 5), get("http://203.0.113.7/", 90, 404)]],
   ["only a scanner came", [get(list(""), 1, 404)]],
-])("a site is not failing when %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+])("a site is not failing when %s", (_, steps) => expect(errorAfter(steps)).toBeUndefined());
 
 describe.each([401, 403, 429])("refusals with %i", (status) => {
   const visits = get(`/ ${PAGES}`, 6, 200, VISITORS);
@@ -102,7 +102,7 @@ describe.each([401, 403, 429])("refusals with %i", (status) => {
     ["one client of an API", [get("/api/a", 9, 200, VISITORS), refuse("/api/a", 99, ROBOT)]],
     ["an owner who tries a guard", [get("/", 9), refuse("/", 99, guarded(OWNER))]],
     ["a script at the owner's address", [get("/", 9), refuse("/", 99, SCRIPT)]],
-  ])("do not count as a failure for %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+  ])("do not count as a failure for %s", (_, steps) => expect(errorAfter(steps)).toBeUndefined());
 
   test.each([
     ["everybody", [visits, refuse(PAGES, 9, VISITORS)]],
@@ -113,17 +113,17 @@ describe.each([401, 403, 429])("refusals with %i", (status) => {
       [visits, 9, ...[1, 2, 3, 4, 5].map((one) => refuse(`/${one}`, 3, () => VISITORS(one)))],
     ],
     ["the origin's only visitor", [get("/", 9), refuse("/", 20, OWNER)]],
-  ])("count as a failure for %s", (_, steps) => expect(faultAfter(steps)?.title).toBe(MAX));
+  ])("count as a failure for %s", (_, steps) => expect(errorAfter(steps)?.title).toBe(MAX));
 
   test("of a robot hide no outage", () => {
-    expect(faultAfter([visits, get(PAGES, 3, 502), refuse("/x", 500, ROBOT)])?.title).toBe(MAX);
+    expect(errorAfter([visits, get(PAGES, 3, 502), refuse("/x", 500, ROBOT)])?.title).toBe(MAX);
   });
 });
 
 test("a failure names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
   const steps = [get("/", 10), get("/a", 5, 404), get("/b", 9, 502)];
-  expect(faultAfter(steps)?.detail).toBe(
+  expect(errorAfter(steps)?.detail).toBe(
     `${SITE}/b answers 502. In the last minutes, 2 URLs of this host have failed.`,
   );
-  expect(faultAfter(steps, 2)).toBeUndefined();
+  expect(errorAfter(steps, 2)).toBeUndefined();
 });

@@ -8,7 +8,7 @@ import { shellWord } from "../../input/shell-word.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 
-export interface TargetFault {
+export interface TargetError {
   readonly code: "unreachable" | "tls" | "certificate" | "redirects" | "status" | "not-http";
   /** Whole sentences: what happened, then what to do. */
   readonly detail: string;
@@ -16,8 +16,8 @@ export interface TargetFault {
 }
 
 /** Describes why `url` failed, from the first probe that failed. */
-export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFault {
-  const { status, location, fault, limit } = failure;
+export function describeTargetError(url: URL, failure: ProbeFailure): TargetError {
+  const { status, location, error, limit } = failure;
   if (limit !== undefined)
     return { code: "status", exit: EXIT.failed, detail: `${url} cannot be measured: ${explainLimit(limit)}.` };
   if (status !== undefined) {
@@ -33,9 +33,9 @@ export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFaul
     const detail = `${url} answers with status ${status}, so there is nothing to measure.${STATUS_ADVICE.get(status) ?? ""}${ofZone}`;
     return { code: "status", exit: EXIT.failed, detail };
   }
-  const reason = fault === undefined ? failure.reason : fault.clause;
-  const advice = fault?.advice === undefined ? "" : ` ${fault.advice}`;
-  switch (fault?.kind) {
+  const reason = error === undefined ? failure.reason : error.clause;
+  const advice = error?.advice === undefined ? "" : ` ${error.advice}`;
+  switch (error?.kind) {
     case "certificate":
       return {
         code: "certificate",

@@ -2,8 +2,8 @@
 
 import { log } from "../../config/runtime/log.worker.ts";
 
-export function logFault(handler: "fetch" | "fetchOrigin", fault: unknown): void {
-  log("error", "own code failed", { handler, problem: (fault instanceof Error && fault.stack) || String(fault) });
+export function logOwnCodeError(handler: "fetch" | "fetchOrigin", error: unknown): void {
+  log("error", "own code failed", { handler, problem: (error instanceof Error && error.stack) || String(error) });
 }
 
 /** Throws unless a handler has returned a response that can be sent. */

@@ -1,13 +1,13 @@
 // Words file system errors for the user of a local run, with advice, from the system's code and the path.
 
 /** An error as Node reports it. */
-export interface FileFault {
+export interface FileError {
   readonly code?: string;
   readonly path?: string;
 }
 
 /** Describes the error for `path`, with advice; undefined if it is not a file system error. */
-export function describeFileFault({ code, path = "a file of the state folder" }: FileFault): string | undefined {
+export function describeFileError({ code, path = "a file of the state folder" }: FileError): string | undefined {
   switch (code) {
     case "EACCES":
     case "EPERM":

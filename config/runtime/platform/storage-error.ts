@@ -7,7 +7,7 @@ import { refusalIn } from "../stored/format.ts";
 const INTERNAL = /\binternal error; reference = /;
 
 /** The storage failure behind `cause`, and the remedy; undefined for any other error. */
-export function storageFault(cause: unknown): string | undefined {
+export function describeStorageError(cause: unknown): string | undefined {
   const text = String(cause);
   if (/\bSQLITE_FULL\b/.test(text)) return "its disk is full; free space where its state is stored";
   if (/\bSQLITE_(?:CORRUPT|NOTADB)\b/.test(text)) return "its database is damaged; restart the region";
@@ -21,7 +21,7 @@ export function storageFault(cause: unknown): string | undefined {
 export const STORAGE_FAILED_STATUS = 507;
 
 /** The refusal for such a node's callers, in the form of a hub's refusals. `who`: the node's name for people. */
-export const storageRefusal = (who: string, fault: string) => ({
+export const storageRefusal = (who: string, error: string) => ({
   code: "storage-failed" as const,
-  detail: `${who} could not do this: ${fault}, then retry`,
+  detail: `${who} could not do this: ${error}, then retry`,
 });

@@ -1,7 +1,7 @@
 // Finds the first error in a JSON text (RFC 8259), with its place. `JSON.parse` names none for many errors, and of two
 // members with one name it keeps the last without a word, which would drop a rule.
 
-export interface JsonFault {
+export interface JsonError {
   readonly line: number;
   readonly column: number;
   readonly detail: string;
@@ -13,7 +13,7 @@ const TEXT_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y;
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /** Undefined if the text is JSON, and no object has a name twice. */
-export function jsonFault(text: string): JsonFault | undefined {
+export function jsonError(text: string): JsonError | undefined {
   const scanner = new Scanner(text);
   const detail = scanner.scan();
   if (detail === undefined) return undefined;
@@ -35,8 +35,8 @@ class Scanner {
   scan(): string | undefined {
     do {
       const depth = this.#open.length;
-      const fault = this.#name() ?? this.#value() ?? (this.#open.length > depth ? undefined : this.#afterValue());
-      if (fault !== undefined) return fault;
+      const error = this.#name() ?? this.#value() ?? (this.#open.length > depth ? undefined : this.#afterValue());
+      if (error !== undefined) return error;
     } while (this.#open.length > 0);
     this.#match(BLANKS);
     return this.at === this.#text.length ? undefined : this.#expected("the end of the file");
@@ -47,8 +47,8 @@ class Scanner {
     if (!(names instanceof Set)) return undefined;
     if (!this.#take('"')) return this.#expected("a name in double quotes");
     const start = this.at - 1;
-    const fault = this.#restOfText();
-    if (fault !== undefined) return fault;
+    const error = this.#restOfText();
+    if (error !== undefined) return error;
     const name = JSON.parse(this.#text.slice(start, this.at)) as string;
     if (names.has(name)) {
       this.at = start;

@@ -1,7 +1,7 @@
 // The messages for failed connections, and whether they may claim that nothing was sent.
 
 import { describe, expect, test } from "vitest";
-import { connectionFault } from "../../../control-plane/site/connection-faults.ts";
+import { connectionError } from "../../../control-plane/site/connection-errors.ts";
 
 describe("a connection that fails", () => {
   test.each([
@@ -27,8 +27,8 @@ describe("a connection that fails", () => {
     ["UND_ERR_HEADERS_TIMEOUT", "", "did not answer in time", "perhaps"],
     ["EWHATEVER", "no idea", "no idea (EWHATEVER)", "perhaps"],
   ])("with %s (%s) says that %s, and what was sent", (code, detail, clause, sent) => {
-    const fault = connectionFault(code, detail);
-    expect(fault.clause).toContain(clause);
-    expect(fault.sent).toBe(sent);
+    const error = connectionError(code, detail);
+    expect(error.clause).toContain(clause);
+    expect(error.sent).toBe(sent);
   });
 });

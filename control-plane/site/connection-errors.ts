@@ -2,7 +2,7 @@
 // been sent. Used by commands and by the check of origins.
 
 /** An error in words. `sent` is `nothing` if the connection failed or the request was never written. */
-export interface ConnectionFault {
+export interface ConnectionError {
   /** A clause about the server: `its certificate is self-signed`. */
   readonly clause: string;
   /** General advice, one sentence, if there is any. */
@@ -15,19 +15,19 @@ const CERTIFICATE_ADVICE = "If the issuer is your own CA, make Node trust it: NO
 const NOT_TLS_ADVICE = "If that port uses plain HTTP, write http:// instead of https://.";
 const NOT_PLAIN_ADVICE = "If that port uses TLS, write https:// instead of http://.";
 
-const certificate = (clause: string, advice = CERTIFICATE_ADVICE): ConnectionFault => ({
+const certificate = (clause: string, advice = CERTIFICATE_ADVICE): ConnectionError => ({
   kind: "certificate",
   clause,
   advice,
   sent: "nothing",
 });
-const connection = (clause: string, sent: ConnectionFault["sent"] = "nothing"): ConnectionFault => ({
+const connection = (clause: string, sent: ConnectionError["sent"] = "nothing"): ConnectionError => ({
   kind: "connection",
   clause,
   sent,
 });
 
-const FAULTS: ReadonlyMap<string, ConnectionFault> = new Map([
+const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
   ["ECONNREFUSED", connection("nothing listens there")],
   ["ENOTFOUND", connection("its host cannot be found")],
   ["EAI_AGAIN", connection("its host cannot be looked up")],
@@ -79,9 +79,9 @@ const FAULTS: ReadonlyMap<string, ConnectionFault> = new Map([
  * The description of a code (`CERT_HAS_EXPIRED`). An unknown code keeps the error's message, and may have sent
  * something.
  */
-export function connectionFault(code: string, detail: string): ConnectionFault {
+export function connectionError(code: string, detail: string): ConnectionError {
   // The client's own parser has no code for the responses of servers that speak another protocol.
-  const known = FAULTS.get(code === "" && /expected HTTP\//i.test(detail) ? "HPE_INVALID_CONSTANT" : code);
+  const known = ERRORS.get(code === "" && /expected HTTP\//i.test(detail) ? "HPE_INVALID_CONSTANT" : code);
   if (known !== undefined) return known;
   // OpenSSL's own codes, which all occur before a byte of the request is written.
   if (
