@@ -10,7 +10,7 @@ import type { Elsewhere } from "./failover.ts";
 /** Field lines of an origin's response. The platform allows 128 KB, including those that Meridian adds. */
 export const ORIGIN_HEADER_BYTES = 96 * KiB;
 
-interface FailureFacts {
+interface FailureInfo {
   readonly status: 408 | 502 | 503 | 504;
   /** RFC 9209 section 2.3; absent if it is the failure's own name. */
   readonly proxyError?: string;
@@ -59,11 +59,11 @@ const TABLE = {
   "hook-timeout": { status: 504, proxyError: "http_response_timeout", elsewhere: "none" },
   /** The caller cancelled it, so this is never sent. */
   cancelled: { status: 502, proxyError: "connection_terminated", elsewhere: "none" },
-} as const satisfies Record<string, FailureFacts>;
+} as const satisfies Record<string, FailureInfo>;
 
 export type OriginError = keyof typeof TABLE;
 
-export const FAILURES: Readonly<Record<OriginError, FailureFacts>> = TABLE;
+export const FAILURES: Readonly<Record<OriginError, FailureInfo>> = TABLE;
 
 /** A request that got no answer from its origin. */
 export interface OriginFailure {

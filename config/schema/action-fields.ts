@@ -9,7 +9,7 @@ import { HOP_BY_HOP, whyReserved } from "./reserved-fields.ts";
  * Names that other software uses for the client's address and host: from clients they are claims, from Meridian they
  * are trustworthy.
  */
-const FACT_NAMES: ReadonlySet<string> = new Set([
+const CLIENT_INFO_NAMES: ReadonlySet<string> = new Set([
   "x-host",
   "x-original-host",
   "x-real-ip",
@@ -25,7 +25,7 @@ export function whyNotSent(name: string): string | undefined {
   if (name === "cookie") return "cookies belong to the client; key.cookies selects the shared ones";
   if (name === "accept-encoding") return "it selects the encoding of the response";
   if (name === "content-length" || name === "content-encoding") return "it describes the body that the client sends";
-  if (name === "authorization" || FACT_NAMES.has(name)) return undefined;
+  if (name === "authorization" || CLIENT_INFO_NAMES.has(name)) return undefined;
   return whyReserved(name);
 }
 

@@ -135,11 +135,12 @@ function checkFields({ request, response }: Actions, route: Route, config: Confi
  * Why a route's origin cannot receive a piece of information about the client: clients would share a response that
  * depends on it.
  */
-function whyUnkeyed({ mode, forward, key }: Route, fact: string): string | undefined {
+function whyUnkeyed({ mode, forward, key }: Route, property: string): string | undefined {
   if (mode !== "cache" || forward !== "key") return undefined;
-  if (fact === "country" && !key.country) return "needs key.country: true, because the response may differ by country";
-  if (fact === "device" && !key.device) return "needs key.device: true, because the response may differ by device";
-  if (fact !== "address") return undefined;
+  if (property === "country" && !key.country)
+    return "needs key.country: true, because the response may differ by country";
+  if (property === "device" && !key.device) return "needs key.device: true, because the response may differ by device";
+  if (property !== "address") return undefined;
   return 'must not be the client\'s address, because clients share responses; use mode: "bypass" or forward: "all"';
 }
 

@@ -75,7 +75,7 @@ const SAMPLE = {
   timeToFirstByteMillis: { p50: 4.2, p90: 17, p99: 133 },
 };
 
-const FACTS = {
+const NODE_INFO = {
   version: "0c3e5a6b-9d1f-4a52-8f0e-7b6a5c4d3e2f",
   isolate: "5b0c1d2e-3f4a-4b5c-8d7e-9f0a1b2c3d4e",
   colo: "AMS",
@@ -293,14 +293,14 @@ export const EXAMPLES = {
   },
   diagnosis: {
     region: "weur",
-    edge: { ...FACTS, isolate: "9a8b7c6d-5e4f-4a3b-8c1d-0e9f8a7b6c5d" },
+    edge: { ...NODE_INFO, isolate: "9a8b7c6d-5e4f-4a3b-8c1d-0e9f8a7b6c5d" },
     missingSecrets: [],
     nodes: [
-      { kind: "hub", region: "weur", roundTripMillis: 6, clockAheadMillis: 0, facts: FACTS },
+      { kind: "hub", region: "weur", roundTripMillis: 6, clockAheadMillis: 0, facts: NODE_INFO },
       { kind: "shard", region: "weur", index: 0, reason: "did not answer in time" },
     ],
   },
-  edgeClock: { now: 1_798_293_600_000, isolate: FACTS.isolate, colo: "AMS" },
+  edgeClock: { now: 1_798_293_600_000, isolate: NODE_INFO.isolate, colo: "AMS" },
   probesRequest: { urls: [{ origin: "shop", path: "/style.css", clientHost: "shop.example", fields: {} }] },
   probes: {
     acceptEncoding: { field: "br, gzip", client: "identity" },

@@ -23,7 +23,7 @@ export interface ControlEnv {
     readonly token?: TokenRecord;
     /** The response's `Meridian-Request-Id`, by which the log refers to it. */
     readonly requestId: string;
-    /** The rate limits that applied (access/request-facts.worker.ts). */
+    /** The rate limits that applied (access/request-info.worker.ts). */
     readonly limits?: readonly AppliedLimit[];
   };
 }

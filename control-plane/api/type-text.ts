@@ -61,12 +61,12 @@ function membersText(
 }
 
 function commentOf(schema: JsonSchema, indent: string): string {
-  const text = [schema.description, factsOf(schema)].filter(Boolean).join(". ");
+  const text = [schema.description, constraintsOf(schema)].filter(Boolean).join(". ");
   return text === "" ? "" : `${indent}/** ${text.replaceAll("*/", "*\\/")} */\n`;
 }
 
 /** A value's bounds and default, in words. Zod gives every integer the bounds of exact numbers, which say nothing. */
-export function factsOf(schema: JsonSchema): string {
+export function constraintsOf(schema: JsonSchema): string {
   const { minimum, maximum, maxItems, maxLength, default: otherwise } = schema;
   const max = maximum === Number.MAX_SAFE_INTEGER ? undefined : maximum;
   return [
@@ -75,6 +75,6 @@ export function factsOf(schema: JsonSchema): string {
     maxLength === undefined ? "" : `At most ${maxLength} characters`,
     otherwise === undefined ? "" : `Default: ${JSON.stringify(otherwise)}`,
   ]
-    .filter((fact) => fact !== "")
+    .filter((constraint) => constraint !== "")
     .join(". ");
 }

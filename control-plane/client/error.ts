@@ -3,7 +3,7 @@
 import type { Problem, Receipt } from "./messages.ts";
 
 /** What a failed call knows. */
-export interface ErrorFacts {
+export interface ErrorDetails {
   /** The API's response (RFC 9457), if it sent one. `errors` locates the errors in a request. */
   readonly problem?: Problem | undefined;
   /** With the code `not-reached`: the purge as it was then. It continues. */
@@ -25,7 +25,7 @@ export class MeridianError extends Error {
   readonly problem: Problem | undefined;
   readonly receipt: Receipt | undefined;
 
-  constructor(code: MeridianError["code"], message: string, { problem, receipt, cause }: ErrorFacts = {}) {
+  constructor(code: MeridianError["code"], message: string, { problem, receipt, cause }: ErrorDetails = {}) {
     super(message, cause === undefined ? undefined : { cause });
     this.code = code;
     this.problem = problem;

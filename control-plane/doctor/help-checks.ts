@@ -7,7 +7,7 @@ import { detourFrom, RECIPE, whyNoSharedPages } from "../site/limits-of-help.ts"
 import { htmlOf, pathAndQuery } from "../site/response.ts";
 import { type CheckResult, warning } from "./check-result.ts";
 import { hasHits } from "./site/misses.ts";
-import type { SiteFacts } from "./site/site-checks.ts";
+import type { SiteInfo } from "./site/site-checks.ts";
 
 /** A warning for each origin whose `place` is far from every region that the platform has. */
 export const checkDetours = (config: Pick<Config, "origins" | "regions">): CheckResult[] =>
@@ -19,8 +19,8 @@ export const checkDetours = (config: Pick<Config, "origins" | "regions">): Check
   });
 
 /** A warning if the origin lets no two guests share a page. */
-export function checkSharedPages(facts: SiteFacts): CheckResult[] {
-  const urls = facts.kind === "observed" ? facts.urls : [];
+export function checkSharedPages(info: SiteInfo): CheckResult[] {
+  const urls = info.kind === "observed" ? info.urls : [];
   // The owner has turned the cache off on a bypass route.
   const pages = urls.filter(
     ({ plan, direct }) => plan.route.mode === "cache" && direct[0].some((one) => htmlOf(one) !== ""),

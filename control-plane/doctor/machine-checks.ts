@@ -6,7 +6,7 @@ import { regionsThatFit } from "../local/prepare/region-count.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
 /** What only a clone needs: its scripts and tests use them. */
-export interface CloneFacts {
+export interface CloneInfo {
   /** npm's version; undefined if npm does not run. */
   readonly npm: string | undefined;
   /** How the installed packages differ from the lockfile; undefined if they do not. */
@@ -20,7 +20,7 @@ export interface NeededPort {
   readonly purpose: string;
 }
 
-export interface MachineFacts {
+export interface MachineInfo {
   /** The running version of Node. */
   readonly node: string;
   /** The ports that a local run needs and another program uses. Absent if the command checks another CDN. */
@@ -33,37 +33,37 @@ export interface MachineFacts {
   /** The configured regions that do not run yet. */
   readonly regions: readonly RegionId[];
   /** Absent for the installed package. */
-  readonly clone?: CloneFacts;
+  readonly clone?: CloneInfo;
 }
 
 const MIN_NODE = 24;
 const MIN_NPM = 10;
 
-export const checkMachine = (facts: MachineFacts): CheckResult[] => [
-  checkNode(facts),
-  ...(facts.clone ? [checkNpm(facts.clone), checkPackages(facts.clone)] : []),
-  ...(facts.takenPorts ? [checkPorts(facts)] : []),
-  checkMemory(facts),
-  ...(facts.clone ? [checkBrowser(facts.clone)] : []),
+export const checkMachine = (info: MachineInfo): CheckResult[] => [
+  checkNode(info),
+  ...(info.clone ? [checkNpm(info.clone), checkPackages(info.clone)] : []),
+  ...(info.takenPorts ? [checkPorts(info)] : []),
+  checkMemory(info),
+  ...(info.clone ? [checkBrowser(info.clone)] : []),
 ];
 
-const checkNode = ({ node }: MachineFacts): CheckResult =>
+const checkNode = ({ node }: MachineInfo): CheckResult =>
   Number.parseInt(node, 10) >= MIN_NODE
     ? ok("node", node)
     : problem("node", `${node}; ${MIN_NODE} or newer is needed`, "Use npx meridian, which fetches one");
 
-function checkNpm({ npm }: CloneFacts): CheckResult {
+function checkNpm({ npm }: CloneInfo): CheckResult {
   const advice = `Install npm ${MIN_NPM} or newer; npm start and npm test need it`;
   if (npm === undefined) return problem("npm", "cannot be run", advice);
   return Number.parseInt(npm, 10) >= MIN_NPM ? ok("npm", npm) : warning("npm", `${npm} is old`, advice);
 }
 
-const checkPackages = ({ packageError }: CloneFacts): CheckResult =>
+const checkPackages = ({ packageError }: CloneInfo): CheckResult =>
   packageError === undefined
     ? ok("packages", "as in the lockfile")
     : problem("packages", `not as in the lockfile: ${packageError}`, "Install them: npm ci");
 
-function checkPorts({ takenPorts = [], frontDoor }: MachineFacts): CheckResult {
+function checkPorts({ takenPorts = [], frontDoor }: MachineInfo): CheckResult {
   const run = frontDoor === undefined ? "a local run" : `the run at ${frontDoor}`;
   if (takenPorts.length === 0) return ok("ports", `no other program has those of ${run}`);
   const list = takenPorts.map(({ port, purpose }) => `${port} (${purpose})`).join(", ");
@@ -75,7 +75,7 @@ function checkPorts({ takenPorts = [], frontDoor }: MachineFacts): CheckResult {
   );
 }
 
-function checkMemory({ availableMemory, memoryMiB, regions }: MachineFacts): CheckResult {
+function checkMemory({ availableMemory, memoryMiB, regions }: MachineInfo): CheckResult {
   const { leftOut } = regionsThatFit(regions, availableMemory, memoryMiB);
   if (leftOut.length === 0) return ok("memory", "enough for every configured region");
   return warning(
@@ -85,7 +85,7 @@ function checkMemory({ availableMemory, memoryMiB, regions }: MachineFacts): Che
   );
 }
 
-const checkBrowser = ({ browser }: CloneFacts): CheckResult =>
+const checkBrowser = ({ browser }: CloneInfo): CheckResult =>
   browser === undefined
     ? warning("browser", "none: tests of the dashboard are skipped", "Install one: npm run browser")
     : ok("browser", browser);

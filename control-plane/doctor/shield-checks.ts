@@ -2,7 +2,7 @@
 // measured (edge/serve/origin-times.worker.ts). Every time includes the origin's own, so only differences count. The
 // result is `ok` only if every region was timed, and never worse than a warning.
 
-import type { OriginTimes, RegionTimes } from "../../config/rpc/probe-facts.ts";
+import type { OriginTimes, RegionTimes } from "../../config/rpc/probes.ts";
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { CLEARLY_NEARER } from "../../config/schema/places.ts";
@@ -10,7 +10,7 @@ import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operatio
 import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
 
 /** The control API's response, or why there is none. */
-export type ShieldFacts =
+export type ShieldInfo =
   | { readonly kind: "failed"; readonly failure: CommandFailure }
   | { readonly kind: "answer"; readonly value: { readonly origins: readonly OriginTimes[] } };
 
@@ -22,9 +22,9 @@ const FAR_APART_MILLIS = 100;
 const AGAIN = "Run npx meridian doctor later. It requests the origin's checkPath, which should be a fast page";
 
 /** One result for each origin that could have another shield. */
-export function checkShields(facts: ShieldFacts): CheckResult[] {
-  if (facts.kind === "answer") return facts.value.origins.map(checkShield);
-  const { failure } = facts;
+export function checkShields(info: ShieldInfo): CheckResult[] {
+  if (info.kind === "answer") return info.value.origins.map(checkShield);
+  const { failure } = info;
   if (failure.kind === "problem" && failure.problem.code === "not-found")
     return [unsettled("shields", "the CDN cannot time its origins", OLDER_RELEASE)];
   const reason = `the origins were not timed: ${describeFailure(failure)[0]?.replace(/\.$/, "")}`;

@@ -3,7 +3,7 @@
 // or a script's setting. A site makes the links in its mails in the same way.
 
 import { type AskServer, loginHostOf } from "../site/login-library.ts";
-import { referencesIn, titleOf } from "../site/page-facts.ts";
+import { referencesIn, titleOf } from "../site/page-info.ts";
 import { htmlOf, resolved } from "../site/response.ts";
 import { type AskSite, mentions, type Seen } from "./seen.ts";
 

@@ -11,7 +11,7 @@ import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { shellWord } from "../input/shell-word.ts";
-import { hasForm, hasLogin } from "../site/page-facts.ts";
+import { hasForm, hasLogin } from "../site/page-info.ts";
 import { isFromZoneCache, isThroughCloudflare } from "../site/zone-signs.ts";
 import { namesOf } from "./naming.ts";
 import type { Recognized } from "./programs.ts";

@@ -9,7 +9,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { answerFacts, isolateName } from "../../config/rpc/node-facts.worker.ts";
+import { answerFacts, isolateName } from "../../config/rpc/node-info.worker.ts";
 import { NodeObject } from "../../config/rpc/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/rpc/nodes.worker.ts";
 import { collectMillis } from "../../config/rpc/push-rate.worker.ts";

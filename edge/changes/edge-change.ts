@@ -89,7 +89,7 @@ export function purgeAfterLink<Ports extends ReportPorts>(
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): void {
-  if (answer.facts?.answered.by === "origin" && answer.fields.has("location"))
+  if (answer.meta?.answered.by === "origin" && answer.fields.has("location"))
     ports.waitUntil(purgeAnnounced(serving, answer, edge, ports));
 }
 
@@ -131,15 +131,15 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   ports: Ports,
 ): Promise<UpstreamAnswer> {
   const { admitted, method, fields } = serving;
-  const { facts, status } = answer;
+  const { meta, status } = answer;
   // mutant: passed-changes-unreported, with undefined
   const change =
     extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
-  const stored = { url: keyOfAdmitted(admitted, fields).url, regions: facts?.keptIn ?? [] };
+  const stored = { url: keyOfAdmitted(admitted, fields).url, regions: meta?.keptIn ?? [] };
   // If the route says `everywhere`, the tier that contacted the origin has seen to that.
   const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));
   const detail = (await purgeAnnounced(serving, answer, edge, ports)) ?? failure;
-  if (detail === undefined || facts === undefined) return answer;
+  if (detail === undefined || meta === undefined) return answer;
   const own = cacheStatusMember("meridian-edge", {
     kind: "forwarded",
     reason: "method",
@@ -147,5 +147,5 @@ export async function afterInvalidation<Ports extends ReportPorts>(
     stored: false,
     detail,
   });
-  return { ...answer, facts: { ...facts, cacheStatus: [...facts.cacheStatus, own] } };
+  return { ...answer, meta: { ...meta, cacheStatus: [...meta.cacheStatus, own] } };
 }

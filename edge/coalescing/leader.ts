@@ -116,8 +116,8 @@ export class Leader {
     const crowd = this.#crowd;
     const { now } = this.#memory;
     const { answer, share } = reply;
-    const { body, facts } = answer;
-    if (share === undefined || facts === undefined || body.kind !== "stream") return reply;
+    const { body, meta } = answer;
+    if (share === undefined || meta === undefined || body.kind !== "stream") return reply;
     // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
     if (crowd.isStreaming ? !isStored(answer) : crowd.waitingList.followers === 0) return reply;
     const max = body.length ?? SHARED_BODY_BYTES;
@@ -128,7 +128,7 @@ export class Leader {
     const reading = bodyMemory.reserveFor(size, undefined, holder);
     const usual = isStored(answer) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
     // The leader's own client must get the response while its lease lasts.
-    const leaseLeft = releasableUntil({ answer: { ...answer, facts } }) - now();
+    const leaseLeft = releasableUntil({ answer: { ...answer, meta } }) - now();
     const whole = await gathered(body, max, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
     reading.end();
     this.#reservation?.end();
@@ -196,17 +196,17 @@ export class Leader {
     }
     crowd.lateLeaders = 0;
     const { answer, region, share: grant } = reply;
-    const { facts } = answer;
-    const isOvertaken = facts?.overtaken !== undefined;
+    const { meta } = answer;
+    const isOvertaken = meta?.overtaken !== undefined;
     if (isOvertaken) crowd.overtakenAt = this.#memory.now();
-    const isCopied = reply.copy !== undefined || facts?.answered.by === "edge";
+    const isCopied = reply.copy !== undefined || meta?.answered.by === "edge";
     const names = this.#learnNames(reply);
     const isStreamed = grant !== undefined && answer.body.kind === "stream" && crowd.isStreaming;
     if (isStreamed) waitingList.width = LEADERS_OF_OWN;
     else this.#learnWidth(reply, isCopied);
     let shared: SharedAnswer | undefined;
-    if (facts !== undefined && grant !== undefined && answer.body.kind !== "stream") {
-      shared = { answer: { ...answer, facts }, region, grant, variant: variantOf(this.#member.request, grant.vary) };
+    if (meta !== undefined && grant !== undefined && answer.body.kind !== "stream") {
+      shared = { answer: { ...answer, meta }, region, grant, variant: variantOf(this.#member.request, grant.vary) };
       crowd.isStreaming = false;
     }
     const isSplit = names.some((name) => !crowd.names.includes(name));
@@ -249,15 +249,15 @@ export class Leader {
       return;
     }
     // The data centre's store may answer requests for which the memory has no copy.
-    crowd.waitingList.width = reply.answer.facts?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
+    crowd.waitingList.width = reply.answer.meta?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
     if (width === usual) widths.delete(crowd.hash);
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }
 
   /** Whether a response is one client's own only because its request was whole or got no connection, so that a fill follows. */
   #isScouts({ kind, isOwn, answer }: Replied): boolean {
-    if (answer.facts?.handover !== undefined) return true;
-    const isPlain = isOwn && kind !== "referral" && answer.facts?.withheld === undefined;
+    if (answer.meta?.handover !== undefined) return true;
+    const isPlain = isOwn && kind !== "referral" && answer.meta?.withheld === undefined;
     return isPlain && findingOf(this.#member.request.serving, answer, this.#memory.now()) !== undefined;
   }
 }
@@ -268,5 +268,5 @@ const isFromLoad = (reply: RegionsReply): boolean =>
   (reply.code === REGION_FAILURES.late.code || reply.code === REGION_FAILURES.overloaded.code);
 
 /** Whether the shard had the whole response when it answered. */
-const isStored = ({ facts }: UpstreamAnswer): boolean =>
-  facts?.answered.outcome === "hit" || facts?.answered.outcome === "stale";
+const isStored = ({ meta }: UpstreamAnswer): boolean =>
+  meta?.answered.outcome === "hit" || meta?.answered.outcome === "stale";

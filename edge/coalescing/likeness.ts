@@ -17,14 +17,14 @@ import type { AdmittedRequest } from "../request/admit.ts";
 import { type Mismatch, mayAnswer } from "../sharing/recipient.ts";
 import { unclearedTraits } from "../sharing/suitability.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
-import { lastOf, type ResponseFacts, type ShareGrant } from "../tier/wire.ts";
+import { lastOf, type ResponseMeta, type ShareGrant } from "../tier/wire.ts";
 
 /** An edge's clock measures at least this part of a time that a shard's clock has measured: each may drift. */
 const SLOWEST_CLOCK = 1 - 2 * PURGE_LIMITS.driftMargin;
 
 /** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
 export interface SharedAnswer {
-  readonly answer: UpstreamAnswer & { readonly facts: ResponseFacts };
+  readonly answer: UpstreamAnswer & { readonly meta: ResponseMeta };
   readonly region: RegionId;
   readonly grant: ShareGrant;
   /** The variant of the request that received it, by the grant's fields. */
@@ -68,9 +68,9 @@ export const arrivedInTime = ({ answer, grant }: SharedAnswer, arrivedAt: EpochM
  * longer than others.
  */
 export const releasableUntil = ({
-  answer: { facts, requestAt, responseAt },
+  answer: { meta, requestAt, responseAt },
 }: Pick<SharedAnswer, "answer">): EpochMillis =>
-  epochMillis(facts.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + facts.validFor);
+  epochMillis(meta.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + meta.validFor);
 
 /** Whether a request with the same question may take the response now, or why not. */
 export function mayTake(
@@ -91,17 +91,17 @@ export function mayTake(
 
 /** The response for a request that has waited for it. Its times are those of its own wait. */
 export function collapsed({ answer }: SharedAnswer, { arrivedAt }: AdmittedRequest): UpstreamAnswer {
-  const { facts, responseAt } = answer;
+  const { meta, responseAt } = answer;
   const requestAt = epochMillis(Math.min(responseAt, Math.max(arrivedAt, answer.requestAt)));
-  const timings = lastOf(facts.timings, millis(responseAt - requestAt));
-  const { outcome, by } = facts.answered;
-  const own: ResponseFacts = {
-    ...facts,
+  const timings = lastOf(meta.timings, millis(responseAt - requestAt));
+  const { outcome, by } = meta.answered;
+  const own: ResponseMeta = {
+    ...meta,
     // A hit stays a hit, and an error an error. Only one request has caused the fill.
     answered: { outcome: outcome === "miss" || outcome === "revalidated" ? "collapsed" : outcome, by },
-    cacheStatus: [...facts.cacheStatus, COLLAPSED_AT_EDGE],
-    validFor: facts.validFor === undefined ? undefined : millis(facts.validFor - (requestAt - answer.requestAt)),
+    cacheStatus: [...meta.cacheStatus, COLLAPSED_AT_EDGE],
+    validFor: meta.validFor === undefined ? undefined : millis(meta.validFor - (requestAt - answer.requestAt)),
     timings,
   };
-  return { ...answer, facts: own, requestAt, timings };
+  return { ...answer, meta: own, requestAt, timings };
 }

@@ -15,7 +15,7 @@ import { hasGraphqlQuery } from "../request/graphql-url.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 import { wholeDataUrl } from "../request/twins.ts";
-import type { VisitorFacts } from "../sharing/visitor.ts";
+import type { VisitorInfo } from "../sharing/visitor.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { Entry } from "../store/entry.ts";
 import type { CacheKey } from "../tier/tier.ts";
@@ -33,7 +33,7 @@ export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary" | "cleared"> 
 export interface CopyRequest extends CacheKey {
   readonly serving: AdmittedRequest;
   readonly region: RegionId;
-  readonly visitor: VisitorFacts;
+  readonly visitor: VisitorInfo;
 }
 
 /** What one request may use besides the isolate's memory. */

@@ -24,7 +24,7 @@ import { EntryStore } from "../store/entries.ts";
 import { answerFrom } from "../store/release.ts";
 import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
-import type { CopyGrant, ResponseFacts, SegmentSet } from "../tier/wire.ts";
+import type { CopyGrant, ResponseMeta, SegmentSet } from "../tier/wire.ts";
 import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyPorts, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 import { Leases } from "./leases.ts";
@@ -117,7 +117,7 @@ export class EdgeCache {
     if (unclearedTraits(copy.response, request.visitor, copy.cleared, now).length > 0) return undefined;
     const { freshness } = copy.response;
     const details = { key: route.showKey ? key : undefined, detail: from === "store" ? from : undefined };
-    const facts: ResponseFacts = {
+    const meta: ResponseMeta = {
       v: 1,
       answered: { outcome: "hit", by: "edge" },
       cacheStatus: [cacheStatusMember("meridian-edge", { kind: "hit", ttl: ttlOf(freshness, now), ...details })],
@@ -127,11 +127,11 @@ export class EdgeCache {
       timings: {},
     };
     const content = this.#contentOf(copy, request, ports);
-    const answer = { ...content, kind: "answer", facts, requestAt: now, responseAt: now, timings: {} } as const;
+    const answer = { ...content, kind: "answer", meta, requestAt: now, responseAt: now, timings: {} } as const;
     if (copy.segments === undefined || !("segmentsName" in content)) return answer;
     const head = { segments: copy.segments, details: { ttl: ttlOf(freshness, now) } };
     const mayRelease = (): boolean => lease.stateFor(route) !== undefined && lease.isAlive(copy);
-    return { ...answer, facts: { ...facts, head }, mayRelease };
+    return { ...answer, meta: { ...meta, head }, mayRelease };
   }
 
   /**
@@ -145,18 +145,18 @@ export class EdgeCache {
     ports: CopyPorts,
   ): Promise<Content | Referral | undefined> {
     const { answer } = reply;
-    const { facts, requestAt, status, fields } = answer;
+    const { meta, requestAt, status, fields } = answer;
     // Leases and copies under a version that this edge should no longer use are void.
-    const isValid = facts !== undefined && facts.version === undefined;
+    const isValid = meta !== undefined && meta.version === undefined;
     const { admitted } = request.serving;
-    if (isValid && facts.lease !== undefined)
-      this.leases.take({ admitted, region: request.region }, facts.lease, requestAt, ports);
-    const grant = isValid && !isUnvetted(admitted.route, facts) ? reply.copy : undefined;
+    if (isValid && meta.lease !== undefined)
+      this.leases.take({ admitted, region: request.region }, meta.lease, requestAt, ports);
+    const grant = isValid && !isUnvetted(admitted.route, meta) ? reply.copy : undefined;
     if (reply.kind === "confirmation") {
       if (held !== undefined && grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
       return held && contentOf({ ...answer, ...this.#contentOf(held, request, ports) });
     }
-    const isShared = facts?.seen !== undefined && !reply.isOwn;
+    const isShared = meta?.seen !== undefined && !reply.isOwn;
     if (grant === undefined && held === undefined) this.#avoidStore(request.url, UNSTORED_MILLIS);
     else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
     if (grant === undefined) return reply;
@@ -169,7 +169,7 @@ export class EdgeCache {
       case "referral":
         return reply;
       case "manifest": {
-        const copy = keep(new Uint8Array(), reply.answer.facts.head.segments);
+        const copy = keep(new Uint8Array(), reply.answer.meta.head.segments);
         return { ...reply, answer: { ...reply.answer, segmentsName: segmentsName(request, copy) } };
       }
       case "response": {

@@ -7,7 +7,7 @@
 import { marked, markedStrong, unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { acceptedForm } from "./accept-encoding.ts";
 import { listsDirective } from "./cache-control.ts";
-import { isCompressible, plainFacts } from "./compression.ts";
+import { isCompressible, plainMeta } from "./compression.ts";
 import { isWeak, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 
@@ -37,7 +37,7 @@ export function tagForClient(
 ): string | undefined {
   const given = fields.get("etag");
   if (given === undefined) return undefined;
-  const tag = isWeak(given) && plainFacts(fields)?.strong ? marked(given.slice(2)) : given;
+  const tag = isWeak(given) && plainMeta(fields)?.strong ? marked(given.slice(2)) : given;
   if (status !== 304 && status !== 206) return tag;
   // The client's cache finds its copy by the tag in its condition (RFC 9111 section 4.3.4). That copy may have another
   // encoding. A part must also have the tag of the download that it continues (section 3.4).

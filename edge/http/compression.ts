@@ -101,7 +101,7 @@ export function mayEncode(response: { readonly status: number; readonly fields: 
 }
 
 /** The words of `PLAIN_FIELD`, and the encoding in which the response is stored. */
-interface PlainFacts {
+interface PlainMeta {
   readonly shared: boolean;
   readonly strong: boolean;
   readonly file: boolean;
@@ -109,7 +109,7 @@ interface PlainFacts {
 }
 
 /** The internal metadata of a stored response that the origin sent plain; undefined for any other. */
-export function plainFacts(fields: Fields): PlainFacts | undefined {
+export function plainMeta(fields: Fields): PlainMeta | undefined {
   const words = fields.get(PLAIN_FIELD)?.split(" ");
   if (words === undefined) return undefined;
   // Only our encoder sets Content-Encoding together with the internal header.
@@ -121,8 +121,8 @@ export function plainFacts(fields: Fields): PlainFacts | undefined {
  * Whether the origin sends the same response for every Accept-Encoding. The response may have been encoded here since.
  */
 export function isForAllEncodings(fields: Fields): boolean {
-  const facts = plainFacts(fields);
-  if (facts !== undefined) return facts.shared;
+  const meta = plainMeta(fields);
+  if (meta !== undefined) return meta.shared;
   // An encoded response is only for clients that accept the encoding, even if the origin's `Vary` does not say so.
   if (fields.has("content-encoding")) return false;
   const vary = varyOf(fields);
@@ -191,8 +191,8 @@ export function decodedFields(encoded: Fields): Fields {
 /** The entity tag by which the origin knows a stored response; undefined if it has none. */
 export function originTag(stored: Fields): string | undefined {
   const tag = stored.get("etag");
-  const facts = plainFacts(stored);
-  return tag !== undefined && facts?.encoding !== undefined && facts.strong && isWeak(tag) ? tag.slice(2) : tag;
+  const meta = plainMeta(stored);
+  return tag !== undefined && meta?.encoding !== undefined && meta.strong && isWeak(tag) ? tag.slice(2) : tag;
 }
 
 /**
@@ -200,8 +200,8 @@ export function originTag(stored: Fields): string | undefined {
  * even if the origin omits that, and supports ranges only if the stored response does.
  */
 export function confirmedFields(notModified: Fields, stored: Fields): Fields {
-  const facts = plainFacts(stored);
-  if (facts === undefined) return notModified;
+  const meta = plainMeta(stored);
+  if (meta === undefined) return notModified;
   const fields = Fields.from(notModified);
   if (fields.has("vary")) withVary(fields);
   fields.delete("accept-ranges");

@@ -18,7 +18,7 @@ import {
   toMillis,
 } from "../../config/runtime/units.ts";
 import { parseCacheControl } from "./cache-control.ts";
-import { originTag, plainFacts } from "./compression.ts";
+import { originTag, plainMeta } from "./compression.ts";
 import { isWeak } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
@@ -207,7 +207,7 @@ export function isAsset(fields: Fields): boolean {
   return fields.has("last-modified") || parseCacheControl(fields.get("cache-control")).public;
 }
 
-const isFileOnDisk = (fields: Fields): boolean => Boolean(plainFacts(fields)?.file) || isFromFileServer(fields);
+const isFileOnDisk = (fields: Fields): boolean => Boolean(plainMeta(fields)?.file) || isFromFileServer(fields);
 
 /** Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too. */
 export const hasRenderedTag = (fields: Fields): boolean =>

@@ -5,7 +5,7 @@
 
 import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { parseCacheControl, UNLIMITED_WINDOW } from "./cache-control.ts";
-import { originTag, plainFacts } from "./compression.ts";
+import { originTag, plainMeta } from "./compression.ts";
 import { equalsStrongly, equalsWeakly, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { withoutHopByHop, withoutInternal } from "./forwardable.ts";
@@ -88,7 +88,7 @@ export function evaluateConditions(
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {
     // A range needs the same bytes. A whole response only needs the same version, in any encoding.
-    const isForPart = request.has("range") && plainFacts(stored.fields)?.encoding === undefined;
+    const isForPart = request.has("range") && plainMeta(stored.fields)?.encoding === undefined;
     const current = isForPart ? tag : unmarked(originTag(stored.fields) ?? "");
     if (!matches(ifMatch, current, equalsStrongly)) return "precondition-failed";
   } else {

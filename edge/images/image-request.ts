@@ -12,7 +12,7 @@ import { IMAGE_FIELD, isImage, JPEG, typeByName, widthIn, withoutSize } from "..
 import { withoutCredentials } from "../request/keyed-fields.ts";
 import { equalsFill } from "../sharing/suitability.ts";
 import { isCookie } from "../sharing/traits.ts";
-import { type VisitorFacts, visitorOf } from "../sharing/visitor.ts";
+import { type VisitorInfo, visitorOf } from "../sharing/visitor.ts";
 
 /** A fill that stores only a 200, and not the refusal of an origin that demands a `Referer`. */
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
@@ -66,7 +66,7 @@ const acceptedTypes = (accept: string): string[] =>
 /** Why only the origin can say what this visitor gets. As for any asset, cookies count only if it is opened by itself. */
 function objectionTo(
   { admitted, fields }: AdmittedRequest,
-  { traits, wants, isVouchedFor }: VisitorFacts,
+  { traits, wants, isVouchedFor }: VisitorInfo,
 ): ImageReason | undefined {
   const { route, client, host, alias = host } = admitted;
   const isFromOtherSite = fields.has("origin") && fields.get("origin") !== `${client.scheme}://${alias}`;

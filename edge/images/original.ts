@@ -15,7 +15,7 @@ import type { UpstreamAnswer } from "../tier/tier.ts";
 import { bornAtOfAnswer } from "../upstream/origin-answer.ts";
 
 /** A response for an image's URL without its size. */
-export type Original = Pick<UpstreamAnswer, "status" | "fields" | "body" | "facts" | "requestAt" | "responseAt">;
+export type Original = Pick<UpstreamAnswer, "status" | "fields" | "body" | "meta" | "requestAt" | "responseAt">;
 
 /** Why no rendition is made of an original. */
 export type Objection = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
@@ -30,19 +30,19 @@ interface Wanted {
 
 /** The objection to an original; undefined if there is none. */
 export function objectionTo(original: Original, { url, route, policy, rendition }: Wanted): Objection | undefined {
-  const { status, fields, facts, body } = original;
+  const { status, fields, meta, body } = original;
   if (status !== 200) return "status";
   const freshness = freshnessOf(original, policy);
   const isShared =
     freshness && isForBrowsers({ status, fields, freshness }, visitorOf(new Fields(), { url }, route), policy);
-  if (!isShared || facts?.isUnconfirmed || fields.has(GUEST_COOKIES_FIELD)) return "private";
+  if (!isShared || meta?.isUnconfirmed || fields.has(GUEST_COOKIES_FIELD)) return "private";
   if (/\bno-transform\b/i.test(fields.get("cache-control") ?? "")) return "no-transform";
   const type = imageTypeOf(fields, url);
   if (!/^image\/(?:jpeg|png|webp)$/.test(type) || fields.has("content-encoding")) return "type";
   if (type !== JPEG && !hasWidth(rendition)) return "not-asked";
   if ((lengthOf(body) ?? 0) > EDGE_LIMITS.entryBytes) return "too-large";
   // The rendition could not be stored, so each visitor would cost a transformation.
-  return facts?.settling ? "settling" : undefined;
+  return meta?.settling ? "settling" : undefined;
 }
 
 /** Buckets send these for files that were uploaded without a proper type. The service reads the bytes. */

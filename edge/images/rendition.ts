@@ -19,7 +19,7 @@ import { IMAGE_FIELD } from "../request/image-url.ts";
 import { withBodies } from "../segments/manifest.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
-import type { BehindResponse, RequestContext, ResponseFacts } from "../tier/wire.ts";
+import type { BehindResponse, RequestContext, ResponseMeta } from "../tier/wire.ts";
 import { rankOf } from "../upstream/demand.ts";
 import { IMAGE_FILL } from "./image-request.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
@@ -74,10 +74,10 @@ async function madeFrom(
   request: UpstreamRequest,
   route: Route,
 ): Promise<UpstreamAnswer | undefined> {
-  const answer = (status: number, fields: Fields, body: Body, own?: Partial<ResponseFacts>): UpstreamAnswer => {
-    const { seen, bornAt, validFor, answered = { outcome: "miss", by: "origin" } as const } = original.facts ?? {};
-    const facts = { v: 1, answered, cacheStatus: [], timings: {}, seen, bornAt, validFor, ...own } as const;
-    return { ...original, madeOf: "image", status, fields, body, facts, responseAt: now() };
+  const answer = (status: number, fields: Fields, body: Body, own?: Partial<ResponseMeta>): UpstreamAnswer => {
+    const { seen, bornAt, validFor, answered = { outcome: "miss", by: "origin" } as const } = original.meta ?? {};
+    const meta = { v: 1, answered, cacheStatus: [], timings: {}, seen, bornAt, validFor, ...own } as const;
+    return { ...original, madeOf: "image", status, fields, body, meta, responseAt: now() };
   };
   const note = (reason: Objection | Untransformed): UpstreamAnswer => {
     if (reason !== "not-asked") counters.count("meridian_images_total", { image: reason });
@@ -85,7 +85,7 @@ async function madeFrom(
   };
   const policy = policyOf(route, config.maxRetentionSeconds);
   const [{ url }, rendition] = [request.context, request.fields.get(IMAGE_FIELD) ?? ""];
-  const isOwn = original.status === 200 && original.facts?.personal;
+  const isOwn = original.status === 200 && original.meta?.personal;
   const objection = isOwn ? "private" : objectionTo(original, { url, route, policy, rendition });
   if (objection !== undefined) {
     leaveUnread(original);
@@ -122,11 +122,11 @@ async function confirmedOriginal({ askOwnCache, now }: RenditionPorts, fill: Ups
     const requestAt = now();
     const response = await askOwnCache({ method, fields, context });
     if (!("status" in response)) return FAILURES.unknownPurge;
-    const { origin } = response.facts.timings;
+    const { origin } = response.meta.timings;
     return { kind: "answer", ...response, requestAt, responseAt: now(), timings: origin ? { origin } : {} };
   });
   const first = await ask(fill);
-  if (first.kind === "failure" || !first.facts?.isUnconfirmed) return first;
+  if (first.kind === "failure" || !first.meta?.isUnconfirmed) return first;
   leaveUnread(first);
   return ask(fill);
 }
@@ -140,8 +140,8 @@ function fillOfOriginal(request: UpstreamRequest, fill: RequestContext["fill"]):
 }
 
 /** A manifest's body has no source yet, and opening it would request a segment. */
-function leaveUnread({ body, facts }: UpstreamAnswer): void {
-  if (facts?.head === undefined) discard(body);
+function leaveUnread({ body, meta }: UpstreamAnswer): void {
+  if (meta?.head === undefined) discard(body);
 }
 
 /** In a 304, the original's type would replace that of the stored rendition. */

@@ -45,8 +45,8 @@ export function reasonIn(fields: Fields): ImageReason | undefined {
 const ANSWERED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
 
 function whyUnusable(answer: UpstreamAnswer, sent: Fields, whole: AdmittedRequest): ImageReason | undefined {
-  const { status, fields, facts } = answer;
-  if (facts?.failure === FAILURES.tooLate.code) return "slow";
+  const { status, fields, meta } = answer;
+  if (meta?.failure === FAILURES.tooLate.code) return "slow";
   if (!fields.has(IMAGE_FIELD) || (status !== 200 && status !== 304)) return reasonIn(fields) ?? "unavailable";
   const vary = varyOf(fields);
   const differs = (name: string) => !ANSWERED_HERE.includes(name) && whole.fields.get(name) !== sent.get(name);

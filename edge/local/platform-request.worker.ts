@@ -10,7 +10,7 @@ import { CF_FIELD } from "../../config/runtime/testing/test-run.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { localAddress } from "../request/client.ts";
 import { locate } from "../route/geo/locate.ts";
-import { vouchedFacts } from "../serve/serve.worker.ts";
+import { vouchedClient } from "../serve/serve.worker.ts";
 import { databaseFor } from "./addresses.worker.ts";
 
 const EUROPEAN_UNION = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK".split(" ");
@@ -32,7 +32,7 @@ const WITHOUT_TLS = { tlsVersion: "", tlsCipher: "" };
 
 export async function asOnPlatform(sent: Request, env: Environment): Promise<Request> {
   const { headers } = sent;
-  const { assertedAddress, assertedScheme } = await vouchedFacts(env, headers, now());
+  const { assertedAddress, assertedScheme } = await vouchedClient(env, headers, now());
   const from = headers.get("meridian-from")?.trim();
   const recordOf = await databaseFor(headers, env);
   const place = locate({ from, address: assertedAddress, recordOf, region: ownRegion(env) });

@@ -101,7 +101,7 @@ const isFromStore = ({ answered }: RecordedResponse): boolean => FROM_STORE.has(
 /** Whether the store has served the request, or the region's member of `Cache-Status` matches. */
 function isFromStoreOr(member: RegExp, response: RecordedResponse): boolean {
   if (isFromStore(response)) return true;
-  const members = response.given?.facts?.cacheStatus ?? [];
+  const members = response.given?.meta?.cacheStatus ?? [];
   return member.test(members.at(isCollapsedAtEdge(members) ? -2 : -1) ?? "");
 }
 

@@ -34,7 +34,7 @@ const regions = new Map<RegionId, RegionCheck>();
 export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
   const { requestId, arrivedAt, received, admitted } = request;
   const { answeredAt, status, given } = response;
-  if (given?.facts?.seen === undefined || admitted.kind === "refused") return;
+  if (given?.meta?.seen === undefined || admitted.kind === "refused") return;
   let check = regions.get(region);
   if (check === undefined) {
     // Isolates that start together, as after a deploy, query the hub at different times.
@@ -42,7 +42,7 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
     regions.set(region, check);
   }
   if (check.purges?.isFor(arrivedAt)) {
-    const { seen, answered } = given.facts;
+    const { seen, answered } = given.meta;
     const { url } = cacheKey({ url: admitted.url, fields: received.fields }, admitted.route);
     const { fields } = given;
     // A 304 stands for the response that it confirms.

@@ -21,7 +21,7 @@ import { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { cacheKey } from "../request/cache-key.ts";
-import type { Answered, ResponseFacts } from "../tier/wire.ts";
+import type { Answered, ResponseMeta } from "../tier/wire.ts";
 import { causeOf } from "./cause.ts";
 
 /** The URL of a response that an edge reports. It travels in a header, so it is shorter than at a shard. */
@@ -51,7 +51,7 @@ export interface RecordedResponse {
   /** The response of a shard or an origin; absent if Meridian made the response itself. */
   readonly given?: {
     readonly fields: Fields;
-    readonly facts?: ResponseFacts | undefined;
+    readonly meta?: ResponseMeta | undefined;
     /** From sending the request to the region or origin until the response's headers. */
     readonly took: Millis;
   };
@@ -82,9 +82,9 @@ export class RequestRecord {
     const { admitted } = this.request;
     const { answered, given, bytes = 0, code, status } = this.response;
     if (code !== undefined || answered === undefined) return code;
-    const cause = causeOf(answered, given?.facts?.cacheStatus ?? [], {
+    const cause = causeOf(answered, given?.meta?.cacheStatus ?? [], {
       hasQuery: () => admitted.kind === "admitted" && keyedUrl(admitted).includes("?"),
-      isTooLarge: !given?.facts?.inSegments && bytes > EDGE_LIMITS.entryBytes,
+      isTooLarge: !given?.meta?.inSegments && bytes > EDGE_LIMITS.entryBytes,
     });
     // A made-up URL misses on purpose. An error keeps its cause, because visitors may get it too.
     const isMadeUp = cause !== undefined && admitted.kind === "admitted" && isColdKey(admitted.url);
@@ -141,7 +141,7 @@ export class RequestRecord {
     const { answeredAt, route, status, answered, given } = this.response;
     if (answered === undefined || answered.outcome === "hit") return undefined;
     if (admitted.kind === "refused" || !this.mayBeNamedIn(region)) return undefined;
-    const { cacheStatus = [], timings = {} } = given?.facts ?? {};
+    const { cacheStatus = [], timings = {} } = given?.meta ?? {};
     const isAtEdge =
       isCollapsedAtEdge(cacheStatus) ||
       cacheStatus.at(-1) === VERSION_CHANGED_AT_EDGE ||
@@ -172,7 +172,7 @@ export const keyedUrl = ({ url, route, place }: Admitted): string =>
 
 function hitSourceOf({ answered, given }: RecordedResponse): HitSource | undefined {
   if (answered?.outcome !== "hit") return undefined;
-  return answered.by === "edge" ? "edge" : given?.facts?.confirmed ? "confirmed" : "region";
+  return answered.by === "edge" ? "edge" : given?.meta?.confirmed ? "confirmed" : "region";
 }
 
 function shownClient(admitted: Admitted | RefusedRequest): string | undefined {

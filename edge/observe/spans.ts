@@ -59,8 +59,8 @@ interface Period {
 
 /** The tiers behind the edge, each with the time of those behind it. None if no region and no origin was contacted. */
 function tiersOf({ given }: RecordedResponse): { name: SpanName; took: number }[] {
-  if (given?.facts === undefined || given.facts.answered.by === "edge") return [];
-  const { route: _route, ...behind } = given.facts.timings;
+  if (given?.meta === undefined || given.meta.answered.by === "edge") return [];
+  const { route: _route, ...behind } = given.meta.timings;
   let left: number = timeSpent(behind);
   const tiers: { name: SpanName; took: number }[] = [{ name: "route", took: given.took }];
   for (const name of ["shard", "shield", "origin"] as const) {
@@ -107,7 +107,7 @@ const FORWARD = /^[^;]+;fwd=(?:miss;detail=([\w-]+)|[\w-]+(?:;fwd-status=(\d+))?
  * member of the tier that contacted the origin. For a client's span, the conventions count 4xx as an error too.
  */
 function clientSpan({ line, request: { admitted }, response }: RequestRecord) {
-  const [, failure, status, named] = FORWARD.exec(response.given?.facts?.cacheStatus[0] ?? "") ?? [];
+  const [, failure, status, named] = FORWARD.exec(response.given?.meta?.cacheStatus[0] ?? "") ?? [];
   const error = failure ?? (Number(status) >= 400 ? status : undefined);
   const attributes = attributesOf({
     "http.request.method": METHODS.has(line.method) ? line.method : "_OTHER",

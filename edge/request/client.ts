@@ -7,7 +7,7 @@ import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import type { CfPlace } from "../route/geo/locate.ts";
 
 /** The platform's information about a connection. */
-export interface CfFacts extends CfPlace {
+export interface CfInfo extends CfPlace {
   readonly connectingIp?: string | undefined;
   readonly scheme?: "http" | "https" | undefined;
 }
@@ -27,7 +27,7 @@ export interface TrustedClient {
  * `assertedScheme` is from the same header.
  */
 export function clientOf(input: {
-  readonly cf?: CfFacts | undefined;
+  readonly cf?: CfInfo | undefined;
   readonly assertion?: string | undefined;
   readonly assertedScheme?: "http" | "https" | undefined;
   readonly meridianFrom?: string | undefined;

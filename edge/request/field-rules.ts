@@ -9,7 +9,7 @@ import type { Fields } from "../http/fields.ts";
 import type { Device } from "./device.ts";
 
 /** Information about a client that the origin may be sent. */
-export interface ClientFacts {
+export interface ClientInfo {
   readonly country?: string | undefined;
   readonly device?: Device | undefined;
   readonly address?: string | undefined;
@@ -26,15 +26,15 @@ export function withoutRemoved(fields: Fields, names: readonly string[]): Fields
 /**
  * Sets and adds the route's headers in the origin's request. If a client detail is unknown, `set` removes the header.
  */
-export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>, facts: ClientFacts): void {
+export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>, client: ClientInfo): void {
   for (const [name, value] of Object.entries(rules.set ?? {})) {
-    const text = typeof value === "string" ? value : facts[value.client];
+    const text = typeof value === "string" ? value : client[value.client];
     // Also removes other spellings by the client, which gateways in front of an origin would read as the same header.
     for (const [other] of [...fields]) if (readsAs(other, name.toLowerCase())) fields.delete(other);
     if (text !== undefined) fields.set(name, text);
   }
   for (const [name, value] of Object.entries(rules.add ?? {})) {
-    const text = typeof value === "string" ? value : facts[value.client];
+    const text = typeof value === "string" ? value : client[value.client];
     if (text !== undefined) fields.append(name, text);
   }
 }

@@ -18,7 +18,7 @@ import { SURROGATE_CAPABILITY, SURROGATE_FIELD } from "../http/targeted.ts";
 import { candidateNames } from "../http/vary.ts";
 import { CONTENT_FIELDS } from "./content.ts";
 import { deviceOf } from "./device.ts";
-import { type ClientFacts, toOrigin } from "./field-rules.ts";
+import { type ClientInfo, toOrigin } from "./field-rules.ts";
 import { isPersonal, keyCookieField, selectingValue, wholeCookieField } from "./keyed-fields.ts";
 import { traceOf, traceparent } from "./trace.ts";
 
@@ -57,7 +57,7 @@ export function forwardedFields(input: ForwardInput): Fields {
   const fields = extent === "key" ? keyFields(input) : allFields(input);
   if (route.key.device) fields.append("meridian-device", deviceOf(input.request));
   const rules = route.actions?.request;
-  if (rules !== undefined) toOrigin(fields, rules, factsFor(input, extent));
+  if (rules !== undefined) toOrigin(fields, rules, clientInfoFor(input, extent));
   return fields;
 }
 
@@ -72,7 +72,7 @@ export function configuredFields(input: ForwardInput): Fields {
     const value = selectingValue(request, name);
     if (value !== undefined && name !== "authorization" && !name.startsWith("x-amz-")) fields.set(name, value);
   }
-  toOrigin(fields, route.actions?.request ?? {}, factsFor(input, extentOf(input)));
+  toOrigin(fields, route.actions?.request ?? {}, clientInfoFor(input, extentOf(input)));
   return fields;
 }
 
@@ -80,7 +80,7 @@ const extentOf = ({ route, extent }: ForwardInput): "key" | "everything" =>
   extent ?? (route.mode === "cache" && route.forward === "key" ? "key" : "everything");
 
 /** The client details that the route's own headers may contain: on shared fills only those in the key. */
-function factsFor({ route, request, client }: ForwardInput, extent: "key" | "everything"): ClientFacts {
+function clientInfoFor({ route, request, client }: ForwardInput, extent: "key" | "everything"): ClientInfo {
   const { scheme, host } = client;
   if (extent === "everything") return { ...client, device: deviceOf(request) };
   return {

@@ -11,7 +11,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import { discard } from "../body/source.ts";
 import { routeNamed } from "../route/match-route.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
-import type { KeyRules, RequestContext, ResponseFacts } from "../tier/wire.ts";
+import type { KeyRules, RequestContext, ResponseMeta } from "../tier/wire.ts";
 import { keyRulesOf } from "./cache-key.ts";
 
 /** A request that a shard only forwards to its key's owner remains on its hop. */
@@ -51,11 +51,11 @@ export function isForOtherKeys(config: Config, { context }: TierRequest): boolea
 }
 
 /** The metadata that a shard sends with its response to a request that it has not declined. */
-export function factsForSender(config: Config, { context }: TierRequest, facts: ResponseFacts): ResponseFacts {
+export function metaForSender(config: Config, { context }: TierRequest, meta: ResponseMeta): ResponseMeta {
   // mutant: granted-under-other-key-rules
-  if (!isForStore(context) && !agrees(config, context)) return { ...facts, ...NO_GRANTS };
+  if (!isForStore(context) && !agrees(config, context)) return { ...meta, ...NO_GRANTS };
   // After forwarding, the owner's word counts.
-  return { ...facts, hasSameKeyRules: facts.hasSameKeyRules ?? true };
+  return { ...meta, hasSameKeyRules: meta.hasSameKeyRules ?? true };
 }
 
 /** Another node's response, as far as its receiver may use it. The body of an unusable one is discarded. */
@@ -63,11 +63,11 @@ export function underOwnKeyRules(
   { context }: TierRequest,
   answer: UpstreamAnswer,
 ): { readonly kind: "answer"; readonly answer: UpstreamAnswer } | { readonly kind: "other-release" } {
-  const { facts } = answer;
-  if (facts === undefined || facts.hasSameKeyRules) return { kind: "answer", answer };
-  if (!isForStore(context)) return { kind: "answer", answer: { ...answer, facts: { ...facts, ...NO_GRANTS } } };
+  const { meta } = answer;
+  if (meta === undefined || meta.hasSameKeyRules) return { kind: "answer", answer };
+  if (!isForStore(context)) return { kind: "answer", answer: { ...answer, meta: { ...meta, ...NO_GRANTS } } };
   // A client's own response is stored nowhere, and must not be requested twice. But a 304 would renew a stored one.
-  if (facts.personal && answer.status !== 304) return { kind: "answer", answer };
+  if (meta.personal && answer.status !== 304) return { kind: "answer", answer };
   discard(answer.body);
   return { kind: "other-release" };
 }

@@ -35,7 +35,7 @@ export function joinSegments(
 ): Promise<UpstreamAnswer | AskAgain> {
   const { method, fields, admitted } = serving;
   const owners = ports.segmentOwners(serving, region);
-  const { segments, details } = answer.facts.head;
+  const { segments, details } = answer.meta.head;
   // Only a manifest that the edge has copied has a name.
   const { segmentsName: name } = answer;
   const store = name === undefined ? undefined : ports.store(admitted);

@@ -18,7 +18,7 @@ import { releaseFailure } from "../store/release.ts";
 import { FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
 import type { ManifestAnswer } from "../tier/reply.ts";
 import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
-import type { ResponseFacts } from "../tier/wire.ts";
+import type { ResponseMeta } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError, type WindowMode } from "./assemble.ts";
 import { segmentIn, segmentRequest, withContent } from "./manifest.ts";
 import type { NearSegments } from "./near-segments.ts";
@@ -61,9 +61,9 @@ export type AskAgain = "replaced" | "not-near";
 type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "replaced" };
 
 /** Where a segment came from. */
-type SegmentFacts = Pick<ResponseFacts, "answered" | "cacheStatus">;
+type SegmentMeta = Pick<ResponseMeta, "answered" | "cacheStatus">;
 
-const FROM_NEAR: SegmentFacts = { answered: { outcome: "hit", by: "edge" }, cacheStatus: [] };
+const FROM_NEAR: SegmentMeta = { answered: { outcome: "hit", by: "edge" }, cacheStatus: [] };
 
 export class LargeResponse {
   readonly #ports: EdgeSegmentPorts;
@@ -106,24 +106,24 @@ export class LargeResponse {
   }
 
   get #isEdgeHit(): boolean {
-    return this.#manifest.facts.answered.by === "edge";
+    return this.#manifest.meta.answered.by === "edge";
   }
 
   /** If the manifest had to come from a shield, so will the segments. A player may want only the first of them. */
   get #windowMode(): WindowMode {
-    return this.#manifest.facts.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
+    return this.#manifest.meta.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
   }
 
   /** The response from the data centre's store, under the edge's own lease. */
   async #beginNear(): Promise<UpstreamAnswer | "not-near"> {
-    const { head: manifest, ...facts } = this.#manifest.facts;
+    const { head: manifest, ...meta } = this.#manifest.meta;
     const indexes = segmentsWith(manifest.segments, bytesWanted(this.#request, this.#manifest, manifest.segments));
     // A single segment is looked for at once.
     if (indexes.length > 1 && (await this.#ports.near?.listedAmong(indexes))?.size !== indexes.length)
       return "not-near";
     const started = await this.#start();
     if (started.kind !== "begun") return "not-near";
-    if (this.#manifest.mayRelease?.()) return { ...started.answer, facts: { ...facts, inSegments: true } };
+    if (this.#manifest.mayRelease?.()) return { ...started.answer, meta: { ...meta, inSegments: true } };
     discard(started.answer.body);
     return "not-near";
   }
@@ -131,10 +131,10 @@ export class LargeResponse {
   /** Reads the first bytes of the object. Only their owner can renew the lease. */
   async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
     const { segment, onOpen, near, askOrigin } = this.#ports;
-    const { facts } = this.#manifest;
-    const { segments } = facts.head;
+    const { meta } = this.#manifest;
+    const { segments } = meta.head;
     // The manifest's shard has just found that none of the purges it knows invalidates the manifest.
-    const headSeen = join(facts.seen ?? EMPTY_VECTOR, facts.vector ?? EMPTY_VECTOR);
+    const headSeen = join(meta.seen ?? EMPTY_VECTOR, meta.vector ?? EMPTY_VECTOR);
     let first: BegunResponse["first"];
     let requested = 0;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
@@ -151,7 +151,7 @@ export class LargeResponse {
       const result = await segment(segmentRequest(this.#request, this.#manifest, asked, need));
       const opened = segmentIn(result, { ...segments, index });
       if (isFirst && result.kind === "answer") first = result;
-      const hasOtherKeyRules = result.kind === "answer" && result.facts?.hasSameKeyRules === false;
+      const hasOtherKeyRules = result.kind === "answer" && result.meta?.hasSameKeyRules === false;
       const source = near === undefined || hasOtherKeyRules ? opened.source : near.storing(index, opened.source);
       return { source, isStored: opened.isStored && !this.#fetchedEarly.has(index) };
     };
@@ -191,9 +191,9 @@ export class LargeResponse {
 
   /** Nothing is surveyed if the origin has just sent or confirmed the manifest. */
   async #survey(): Promise<Survey> {
-    const { facts } = this.#manifest;
-    if (facts.answered.by === "origin") return { kind: "surveyed", share: undefined };
-    const { segments, arrivingUpTo = -1 } = facts.head;
+    const { meta } = this.#manifest;
+    if (meta.answered.by === "origin") return { kind: "surveyed", share: undefined };
+    const { segments, arrivingUpTo = -1 } = meta.head;
     const ranges = bytesWanted(this.#request, this.#manifest, segments);
     const indexes = segmentsWith(segments, ranges).slice(0, SHARD_LIMITS.heldAsked);
     const [index = 0, ...more] = indexes;
@@ -233,12 +233,12 @@ export class LargeResponse {
    * For how long the response may be released, counted from the manifest's request. The first segment's owner has checked
    * the manifest against the purges that it knows, so its lease counts like that of the manifest's shard.
    */
-  #validFor({ first }: BegunResponse): ResponseFacts["validFor"] {
-    const { facts, requestAt } = this.#manifest;
-    if (first === undefined || first === "near") return facts.validFor;
-    const byOwner = first.facts?.validFor;
-    if (facts.validFor === undefined || byOwner === undefined) return facts.validFor;
-    return millis(Math.max(facts.validFor, between(requestAt, first.requestAt) + byOwner));
+  #validFor({ first }: BegunResponse): ResponseMeta["validFor"] {
+    const { meta, requestAt } = this.#manifest;
+    if (first === undefined || first === "near") return meta.validFor;
+    const byOwner = first.meta?.validFor;
+    if (meta.validFor === undefined || byOwner === undefined) return meta.validFor;
+    return millis(Math.max(meta.validFor, between(requestAt, first.requestAt) + byOwner));
   }
 
   #isOutlived(begun: BegunResponse): boolean {
@@ -248,49 +248,49 @@ export class LargeResponse {
 
   /** `fetching`: the first start, which shows where the first segment came from. */
   #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamAnswer {
-    const first = fetching.first === "near" ? FROM_NEAR : fetching.first?.facts;
-    const facts = { ...this.#factsOf(first, share), validFor: this.#validFor(begun) };
-    return this.#afterWait({ ...begun.answer, facts: { ...facts, inSegments: true } });
+    const first = fetching.first === "near" ? FROM_NEAR : fetching.first?.meta;
+    const meta = { ...this.#metaOf(first, share), validFor: this.#validFor(begun) };
+    return this.#afterWait({ ...begun.answer, meta: { ...meta, inSegments: true } });
   }
 
   /** A response whose manifest is stored is not a hit if its bytes have to be fetched. */
-  #factsOf(first: SegmentFacts | undefined, expected: ServedBytes | undefined): ResponseFacts {
-    const { head: manifest, ...facts } = this.#manifest.facts;
-    if (expected === undefined || first === undefined) return facts;
+  #metaOf(first: SegmentMeta | undefined, expected: ServedBytes | undefined): ResponseMeta {
+    const { head: manifest, ...meta } = this.#manifest.meta;
+    if (expected === undefined || first === undefined) return meta;
     const isFetched = first.answered.outcome !== "hit";
     const above = isFetched ? first.cacheStatus.slice(0, -1) : [];
     const by = isFetched ? first.answered.by : "origin";
-    if (facts.answered.by !== "shard") {
-      if (!isFetched || by !== "origin") return facts;
-      const cacheStatus = [...above, ...facts.cacheStatus.slice(isCollapsedAtEdge(facts.cacheStatus) ? -2 : -1)];
-      return { ...facts, answered: { ...facts.answered, by }, cacheStatus };
+    if (meta.answered.by !== "shard") {
+      if (!isFetched || by !== "origin") return meta;
+      const cacheStatus = [...above, ...meta.cacheStatus.slice(isCollapsedAtEdge(meta.cacheStatus) ? -2 : -1)];
+      return { ...meta, answered: { ...meta.answered, by }, cacheStatus };
     }
     // The only segment counted as stored until now; its response shows that it was fetched.
     const share = isFetched && expected.fetched === 0 ? { stored: 0, fetched: expected.stored } : expected;
-    if (share.fetched === 0) return facts;
+    if (share.fetched === 0) return meta;
     const forwarded = { kind: "forwarded", reason: "partial", stored: true, share, ...manifest.details } as const;
     const member = cacheStatusMember("meridian-shard", isFetched ? { ...forwarded, status: 206 } : forwarded);
     const answered =
       share.stored > 0 ? ({ outcome: "partial", by: "shard" } as const) : ({ outcome: "miss", by } as const);
-    return { ...facts, answered, cacheStatus: [...above, member] };
+    return { ...meta, answered, cacheStatus: [...above, member] };
   }
 
   /** What the client gets instead of a response that could not begin. */
   #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "replaced" {
     if (reason.kind === "replaced" && !this.#isLast) return "replaced";
     const failure = reason.kind === "replaced" ? FAILURES.alwaysPurged : reason;
-    const { vector = EMPTY_VECTOR, drained = [], timings } = this.#manifest.facts;
+    const { vector = EMPTY_VECTOR, drained = [], timings } = this.#manifest.meta;
     const outcome = { kind: "failed", detail: failure.code } as const;
     const failed = releaseFailure(this.#request, failure, { outcome, vector, drained, timings });
     return this.#afterWait({ ...this.#manifest, ...failed });
   }
 
   /** The wait counts as the shards' time. As time on the way, it would make the region look slow. */
-  #afterWait(answer: UpstreamAnswer & { readonly facts: ResponseFacts }): UpstreamAnswer {
+  #afterWait(answer: UpstreamAnswer & { readonly meta: ResponseMeta }): UpstreamAnswer {
     const responseAt = this.#ports.now();
-    const before = answer.facts.timings;
+    const before = answer.meta.timings;
     const timings = { ...before, shard: millis((before.shard ?? 0) + between(answer.responseAt, responseAt)) };
-    return { ...answer, responseAt, timings, facts: { ...answer.facts, timings } };
+    return { ...answer, responseAt, timings, meta: { ...answer.meta, timings } };
   }
 }
 

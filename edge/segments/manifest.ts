@@ -30,7 +30,7 @@ export function withContent(
   answer: ManifestAnswer,
   openAt: (range: ByteRange) => ByteSource,
 ): ManifestAnswer {
-  const length = answer.facts.head.segments.total;
+  const length = answer.meta.head.segments.total;
   const fields = Fields.from(answer.fields);
   fields.set("content-length", `${length}`);
   const body: Body = { kind: "stream", length, open: () => openAt({ first: 0, last: length - 1 }), openAt };
@@ -40,7 +40,7 @@ export function withContent(
 /** The request for a segment of the object whose manifest was the response to `request`. */
 export function segmentRequest(
   request: TierRequest,
-  { fields, facts }: ManifestAnswer,
+  { fields, meta }: ManifestAnswer,
   segment: Pick<SegmentAsked, "index" | "headSeen">,
   need: Need,
 ): TierRequest {
@@ -53,8 +53,8 @@ export function segmentRequest(
       // The origin's limiter admits a request that nobody waits for only when no other is queued.
       ...(need === "ahead" && { demand: { uses: context.demand?.uses ?? 0, waits: false } }),
       budgetMillis: millis(LIMITS.requestBudgetMillis),
-      vector: join(context.vector, facts.vector ?? EMPTY_VECTOR),
-      segment: { ...facts.head.segments, ...segment, isEncoded: fields.has("content-encoding") || undefined },
+      vector: join(context.vector, meta.vector ?? EMPTY_VECTOR),
+      segment: { ...meta.head.segments, ...segment, isEncoded: fields.has("content-encoding") || undefined },
     },
   };
 }
@@ -63,7 +63,7 @@ export function segmentRequest(
 export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSegment {
   if (result.kind === "failure") throw new SegmentError(result);
   if (isSegment(result, asked) && result.body.kind !== "none") {
-    return { source: sourceOf(result.body), isStored: result.facts?.answered.outcome === "hit" };
+    return { source: sourceOf(result.body), isStored: result.meta?.answered.outcome === "hit" };
   }
   discard(result.body);
   if (reportsChallenge(result)) throw new SegmentError(ORIGIN_FAILURES.challenged);
@@ -82,7 +82,7 @@ export const withBodies =
     if (reply?.kind !== "manifest") return result;
     const { answer } = reply;
     discard(answer.body);
-    const { segments } = answer.facts.head;
+    const { segments } = answer.meta.head;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
       const asked = segmentRequest(request, answer, { index }, need);
       const result = await upstream({ ...asked, keyed: request.keyed, vector: request.vector });

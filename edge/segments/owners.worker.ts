@@ -41,7 +41,7 @@ export function segmentPorts(
       });
       if (reply.kind === "lost" && reply.storage) return SEGMENT_FAILURES.noStorage;
       if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
-      knownNodes.rings.learn(region, reply.answer.facts?.ring);
+      knownNodes.rings.learn(region, reply.answer.meta?.ring);
       return reply.answer;
     },
     async stored(request, indexes) {

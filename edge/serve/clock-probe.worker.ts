@@ -3,8 +3,8 @@
 // (config/runtime/time/timers.ts, config/runtime/time/request-clock.ts). A computation makes two timers late, and calls to another
 // object then show how much time has really passed. It observes, and judges nothing.
 
-import { keepBusy } from "../../config/rpc/node-facts.worker.ts";
-import type { ProbedClock } from "../../config/rpc/probe-facts.ts";
+import { keepBusy } from "../../config/rpc/node-info.worker.ts";
+import type { ProbedClock } from "../../config/rpc/probes.ts";
 import { NATIVE_TIMERS } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 

@@ -47,8 +47,8 @@ export const troubleOf = (code: string): ShardTrouble | undefined =>
   FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
 
 /** The trouble that a shard's answer shows, if any. A shard of an earlier release forwards a challenge as it came. */
-export function troubleIn({ fields, facts }: Pick<UpstreamAnswer, "fields" | "facts">): ShardTrouble | undefined {
-  if (facts?.failure !== undefined) return troubleOf(facts.failure);
+export function troubleIn({ fields, meta }: Pick<UpstreamAnswer, "fields" | "meta">): ShardTrouble | undefined {
+  if (meta?.failure !== undefined) return troubleOf(meta.failure);
   return isChallenge(fields) ? "challenged" : undefined;
 }
 

@@ -4,10 +4,10 @@
 
 import { coversHost, hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { trialFacts } from "../../config/rpc/node-facts.worker.ts";
+import { trialInfo } from "../../config/rpc/node-info.worker.ts";
 import { ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { deployedAs } from "../../config/rpc/own-environment.worker.ts";
-import type { OriginTimes, RegionTimes } from "../../config/rpc/probe-facts.ts";
+import type { OriginTimes, RegionTimes } from "../../config/rpc/probes.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
@@ -31,7 +31,7 @@ export async function timeOrigins(env: Environment, controlHost: string): Promis
   const sites = siteRoutes(routes, controlHost).map(hostPattern);
   // A Worker runs where it is called.
   const isWorker = (name: string): boolean =>
-    trialFacts(env)?.boundOrigins.includes(name) ?? bindings[originBinding(name)] === "worker";
+    trialInfo(env)?.boundOrigins.includes(name) ?? bindings[originBinding(name)] === "worker";
   const origins = shieldedOrigins(config).filter(({ name }) => !isWorker(name));
   const until = now() + ORIGIN_TIMES_MILLIS;
   const timed: OriginTimes[] = [];

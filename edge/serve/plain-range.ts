@@ -4,7 +4,7 @@
 // its ranges must stay as they are.
 
 import { discard } from "../body/source.ts";
-import { decodedFields, plainFacts } from "../http/compression.ts";
+import { decodedFields, plainMeta } from "../http/compression.ts";
 import { selectRange } from "../http/range.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
@@ -13,7 +13,7 @@ import type { AdmittedRequest } from "../request/admit.ts";
 export function forPlainRange(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { method, fields } = serving;
   if (method !== "GET" || !fields.has("range") || !fields.has("accept-encoding")) return undefined;
-  if (reply.kind !== "response" || plainFacts(reply.answer.fields)?.encoding === undefined) return undefined;
+  if (reply.kind !== "response" || plainMeta(reply.answer.fields)?.encoding === undefined) return undefined;
   const plain = { status: reply.answer.status, fields: decodedFields(reply.answer.fields) };
   // Any length shows whether the range applies.
   if (selectRange(fields.get("range"), fields.get("if-range"), plain, 1).kind === "whole") return undefined;

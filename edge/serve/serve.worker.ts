@@ -13,7 +13,7 @@ import { clientAcceptEncoding } from "../http/accept-encoding.ts";
 import { Fields } from "../http/fields.ts";
 import { withoutInternal } from "../http/forwardable.ts";
 import type { Arrival } from "../request/admit.ts";
-import type { CfFacts } from "../request/client.ts";
+import type { CfInfo } from "../request/client.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
 import { headersOf, streamOf } from "../tier/message.worker.ts";
 import type { Delivery } from "./deliver.ts";
@@ -40,8 +40,8 @@ async function answerClient(
   const ports = new WorkerPorts(env, sent, waitUntil);
   const isLocal = ports.ownRegion !== undefined;
   if (!isLocal) restoreAcceptEncoding(sent, fields);
-  const cf = isLocal ? undefined : cfFacts(sent, fields);
-  const { assertedAddress, assertedScheme } = isLocal ? await vouchedFacts(env, headers, arrivedAt) : NOT_VOUCHED;
+  const cf = isLocal ? undefined : cfInfo(sent, fields);
+  const { assertedAddress, assertedScheme } = isLocal ? await vouchedClient(env, headers, arrivedAt) : NOT_VOUCHED;
   const received = {
     method,
     url: assertedScheme === "https" ? sent.url.replace(/^http:/, "https:") : sent.url,
@@ -72,7 +72,7 @@ function responseOf({ status, fields, body, upgrade }: Delivery, sent: Request):
 
 // The platform's facts about a client. Only in production, and never from a field that the client could have sent.
 
-function cfFacts(request: Request, fields: Fields): CfFacts {
+function cfInfo(request: Request, fields: Fields): CfInfo {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
   return {
     connectingIp: fields.get("cf-connecting-ip"),
@@ -101,11 +101,11 @@ function restoreAcceptEncoding(request: Request, fields: Fields): void {
 // Verifies the client address that the local front door asserts (config/rpc/client-assertion.ts): signed with the
 // cluster key, and recent. Only in local mode; in production the platform identifies clients.
 
-type VouchedFacts = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;
-const NOT_VOUCHED: VouchedFacts = {};
+type VouchedClient = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;
+const NOT_VOUCHED: VouchedClient = {};
 
 /** The client's address and scheme, as far as the assertion is valid. */
-export async function vouchedFacts(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedFacts> {
+export async function vouchedClient(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedClient> {
   const assertion = parseClientAssertion(sent.get(CLIENT_FIELD) ?? "");
   if (assertion === undefined) return NOT_VOUCHED;
   if (!(await verifyMac(env.CLUSTER_KEY, signedText(assertion), assertion.signature))) return NOT_VOUCHED;

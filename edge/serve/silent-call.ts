@@ -14,7 +14,7 @@ type Take = (answer: UpstreamAnswer) => Promise<CallResult<Content | Referral>>;
 
 /** Whether another region's reply answers the client without a further request to the origin. */
 const isFromCache = (reply: RegionsReply): boolean =>
-  (reply.kind === "response" || reply.kind === "manifest") && reply.answer.facts?.answered.by !== "none";
+  (reply.kind === "response" || reply.kind === "manifest") && reply.answer.meta?.answered.by !== "none";
 
 /** One such call. Its owner must call `choose`. */
 export class SilentCall {

@@ -31,11 +31,11 @@ export class Observed {
 
   /** Remembers a response, and adds what edges need to know about listeners. */
   released({ context, method }: TierRequest, response: TierResponse, now: EpochMillis): TierResponse {
-    const { status, facts } = response;
+    const { status, meta } = response;
     const { requestId, tier, route, url, content } = context;
-    const { answered, cacheStatus, timings, bornAt } = facts;
+    const { answered, cacheStatus, timings, bornAt } = meta;
     // After a referral, the edge records the response that its client gets.
-    if (facts.referred === undefined)
+    if (meta.referred === undefined)
       this.#responses.add({
         requestId,
         at: now,
@@ -51,7 +51,7 @@ export class Observed {
         ageSeconds: bornAt === undefined ? undefined : Math.floor(toSeconds(ageAt(now, bornAt))),
       });
     const watch = this.watch(now);
-    return watch === undefined ? response : { ...response, facts: { ...facts, watch } };
+    return watch === undefined ? response : { ...response, meta: { ...meta, watch } };
   }
 
   /** The responses to the request of this id: several, if a shard of this isolate was also its shield. */

@@ -27,7 +27,7 @@ export function takesOvertaken(
 
 /** Whether this tier or the next has already repeated the fetch, after a purge had overtaken its 304. */
 const isRepetition = (result: StoredResult | UnstoredResult): boolean =>
-  (result.kind === "stored" && result.isRepetition === true) || result.answer.facts?.overtaken === "again";
+  (result.kind === "stored" && result.isRepetition === true) || result.answer.meta?.overtaken === "again";
 
 /** Adds when the origin was asked. A shard needs that of every fetch, since it may learn a purge before its shield. */
 export function withFetchTime(
@@ -38,7 +38,7 @@ export function withFetchTime(
   const at = fetchedAt(answer);
   return at === undefined
     ? response
-    : { ...response, facts: { ...response.facts, fetchedAfter: between(arrivedAt, at) } };
+    : { ...response, meta: { ...response.meta, fetchedAfter: between(arrivedAt, at) } };
 }
 
 /** Marks a response as overtaken. An edge of an earlier release knows only the limit in `share`. */
@@ -47,8 +47,8 @@ export function asOvertaken(
   response: TierResponse,
   result: StoredResult | UnstoredResult,
 ): TierResponse {
-  const { facts } = withFetchTime(asked, response, result);
-  const latest = Math.max(0, facts.fetchedAfter ?? 0);
-  const share = facts.share && { ...facts.share, joinableFor: millis(Math.min(facts.share.joinableFor, latest)) };
-  return { ...response, facts: { ...facts, share, overtaken: isRepetition(result) ? "again" : "once" } };
+  const { meta } = withFetchTime(asked, response, result);
+  const latest = Math.max(0, meta.fetchedAfter ?? 0);
+  const share = meta.share && { ...meta.share, joinableFor: millis(Math.min(meta.share.joinableFor, latest)) };
+  return { ...response, meta: { ...meta, share, overtaken: isRepetition(result) ? "again" : "once" } };
 }

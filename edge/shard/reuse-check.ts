@@ -172,7 +172,7 @@ export class ReuseCheck {
 
   /** Whether a fetched response has been purged, or was fetched without a lease and is past `releasableUntil`. */
   isOutdated(shardRequest: ShardRequest, result: StoredResult): boolean {
-    const isPurged = result.answer.facts?.overtaken !== undefined || this.entryVerdict(result.entry) === "hard";
+    const isPurged = result.answer.meta?.overtaken !== undefined || this.entryVerdict(result.entry) === "hard";
     return isPurged || this.#isTooOld(shardRequest, result);
   }
 
@@ -199,10 +199,10 @@ export class ReuseCheck {
     const isNew =
       answer.status !== 304 || (result.kind === "stored" && isProvenByConfirmation(result.entry.response.fields));
     if (!isNew) return epochMillis(0);
-    const wasLeasedFor = answer.facts?.validFor ?? LIMITS.leaseMillis;
+    const wasLeasedFor = answer.meta?.validFor ?? LIMITS.leaseMillis;
     // mutant: sync-with-a-hub-that-is-cut-off, with now() - purgeState.syncAge
     const syncedAt = Math.min(now() - purgeState.syncAge, answer.requestAt + LIMITS.hearingMillis);
-    const bySync = answer.facts === undefined ? syncedAt + LIMITS.leaseMillis : 0;
+    const bySync = answer.meta === undefined ? syncedAt + LIMITS.leaseMillis : 0;
     return epochMillis(Math.max(bySync, answer.requestAt + wasLeasedFor));
   }
 
@@ -232,9 +232,9 @@ export class ReuseCheck {
   /** Whether an unstored response may be older than a purge. Purges do not apply to one client's own response. */
   isPurgedUnstored(shardRequest: ShardRequest, result: UnstoredResult): boolean {
     const { answer, seen, shared, reason } = result;
-    const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
-    if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
-    if (answer.facts?.overtaken !== undefined || this.#isTooOld(shardRequest, result)) return true;
+    const isForAll = shared || reason === "fill-differs" || answer.meta?.differs === true;
+    if (!isForAll && (answer.meta === undefined || answer.meta.personal === true)) return false;
+    if (answer.meta?.overtaken !== undefined || this.#isTooOld(shardRequest, result)) return true;
     return this.#ports.purgeState.purges.verdict(purgeTargetOf(shardRequest.url, answer), seen) === "hard";
   }
 

@@ -17,7 +17,7 @@ import { expectedOf, type Known } from "./known.ts";
 import { agrees, type ContentVerdict, compareContent, haveOtherTags } from "./outline.ts";
 import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN } from "./traits.ts";
-import type { VisitorFacts } from "./visitor.ts";
+import type { VisitorInfo } from "./visitor.ts";
 
 /** The responses of which a fill must match one. If a guest's is known, only that counts: a fill is like a guest. */
 export function expectationOf(known: Known): readonly ResponseOutline[] {
@@ -66,7 +66,7 @@ export function verdictOf({ outline, traits }: Sample, page: ResponseOutline | u
 }
 
 /** Whether a visitor must wait for a refreshed page's body: their cookies stay cleared only if it is unchanged. */
-export function awaitsContent(known: Known, visitor: VisitorFacts, now: EpochMillis): boolean {
+export function awaitsContent(known: Known, visitor: VisitorInfo, now: EpochMillis): boolean {
   const { page, comparisons } = known;
   if (page === undefined || !comparisons.isSuspended) return false;
   const isClearedBy = (state: Known): boolean => uncleared(state, visitor, headOf(page), now).length === 0;

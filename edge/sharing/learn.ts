@@ -38,7 +38,7 @@ import { agrees, compareContent, hasContent, haveOtherLanguages, haveOtherTags, 
 import type { Disagreement } from "./reasons.ts";
 import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN, isCookie } from "./traits.ts";
-import type { VisitorFacts } from "./visitor.ts";
+import type { VisitorInfo } from "./visitor.ts";
 
 /** The most visitors' responses that wait to be compared with a fill. So many clear a trait after a difference. */
 const MAX_SAMPLES = 10;
@@ -49,7 +49,7 @@ export type Observation =
   /** The headers of a visitor's own response show that it is cacheable. `mayBeOneOff`: see one-off.ts. */
   | {
       readonly kind: "cacheable";
-      readonly visitor: VisitorFacts;
+      readonly visitor: VisitorInfo;
       readonly outline: ResponseOutline;
       readonly mayBeOneOff?: boolean;
     }
@@ -58,7 +58,7 @@ export type Observation =
   /** A visitor's own response is private. `blamed`: the traits that may be the reason. */
   | {
       readonly kind: "private";
-      readonly visitor: VisitorFacts;
+      readonly visitor: VisitorInfo;
       readonly response: PrivateResponse;
       readonly isHtml: boolean;
       readonly blamed: readonly HashedTrait[];

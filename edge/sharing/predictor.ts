@@ -22,7 +22,7 @@ import { learn, type Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
 import { guessFrom, type KnownPath, learnOfPath, longPollPath } from "./paths.ts";
 import { headOf } from "./suitability.ts";
-import type { VisitorFacts } from "./visitor.ts";
+import type { VisitorInfo } from "./visitor.ts";
 
 /** Enough for two to five thousand URLs. It is taken from the memory for entries. */
 export const PREDICTOR_BYTES = 4 * MiB;
@@ -36,7 +36,7 @@ const ITEM_BYTES = 400;
 export interface Predicted extends Pick<CacheKey, "key" | "url"> {
   readonly route: Route;
   readonly request: Pick<TierRequest, "fields">;
-  readonly visitor: VisitorFacts;
+  readonly visitor: VisitorInfo;
 }
 
 /** The calling shard, with its purges and clock. A shard and its shield may share an isolate, but no records. */

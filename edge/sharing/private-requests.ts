@@ -6,30 +6,30 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { visitorGroupOf } from "./hit-for-pass.ts";
-import type { VisitorFacts } from "./visitor.ts";
+import type { VisitorInfo } from "./visitor.ts";
 
 /** The exceptions that an isolate remembers, as hashes. */
 const MAX_EXCEPTIONS = 4_096;
 
 type Sharing = "private" | "shared";
 
-const usualFor = ({ unkeyed, wants }: VisitorFacts): Sharing =>
+const usualFor = ({ unkeyed, wants }: VisitorInfo): Sharing =>
   wants === "events" || (wants !== "asset" && (unkeyed === "session" || unkeyed === "credentials"))
     ? "private"
     : "shared";
 
-const nameOf = (key: string, visitor: VisitorFacts): number => hash32(`${key}\n${visitorGroupOf(visitor)}`);
+const nameOf = (key: string, visitor: VisitorInfo): number => hash32(`${key}\n${visitorGroupOf(visitor)}`);
 
 export class PrivateRequests {
   readonly #exceptions = new Map<number, Sharing>();
 
   /** Notes what a shard's reply for a cache key was. */
-  learn(key: string, visitor: VisitorFacts, sharing: Sharing): void {
+  learn(key: string, visitor: VisitorInfo, sharing: Sharing): void {
     if (sharing !== usualFor(visitor)) setLatest(this.#exceptions, nameOf(key, visitor), sharing, MAX_EXCEPTIONS);
     else if (this.#exceptions.size > 0) this.#exceptions.delete(nameOf(key, visitor));
   }
 
-  has(key: string, visitor: VisitorFacts): boolean {
+  has(key: string, visitor: VisitorInfo): boolean {
     return (this.#exceptions.get(nameOf(key, visitor)) ?? usualFor(visitor)) === "private";
   }
 }

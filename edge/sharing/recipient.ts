@@ -8,10 +8,10 @@ import type { Fields } from "../http/fields.ts";
 import { isOutage } from "../http/store.ts";
 import type { StoredResponse } from "../http/stored-response.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
-import type { ResponseFacts } from "../tier/wire.ts";
+import type { ResponseMeta } from "../tier/wire.ts";
 import { guestCookiesOf, missesCookies } from "./guest-cookies.ts";
 import { isCookie } from "./traits.ts";
-import type { VisitorFacts } from "./visitor.ts";
+import type { VisitorInfo } from "./visitor.ts";
 
 /** The request for which a response was fetched: the headers that selected it, sorted, and their values as one text. */
 export interface MadeFor {
@@ -45,7 +45,7 @@ export type Mismatch =
 /** Whether a response may serve a visitor, or why not. "same-variant": a lookup has already matched the variant. */
 export function mayAnswer(
   response: OfferedResponse,
-  visitor: VisitorFacts,
+  visitor: VisitorInfo,
   pairing: Pairing | "same-variant",
 ): "yes" | Mismatch {
   const { fields, guestCookies = guestCookiesOf(fields) } = response;
@@ -72,17 +72,17 @@ export function mayAnswer(
 }
 
 /** Whether a response may serve any request but the one for which it was fetched. */
-export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorFacts): boolean =>
+export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorInfo): boolean =>
   mayAnswer(response, visitor, "same-variant") !== "vary";
 
 /** Whether a response comes from a node of an older release, which may have skipped `mayAnswer`. */
-export const isUnvetted = ({ forward }: Route, facts: ResponseFacts): boolean =>
-  forward === "all" && facts.cacheStatus.length > 0 && facts.vetted === undefined;
+export const isUnvetted = ({ forward }: Route, meta: ResponseMeta): boolean =>
+  forward === "all" && meta.cacheStatus.length > 0 && meta.vetted === undefined;
 
 const isSameVariant = ({ asked, madeFor }: Pairing): boolean => variantKey(madeFor.vary, asked) === madeFor.variant;
 
 /** `Vary: Authorization` is taken to cover the other ways to log in, too. */
-const isCredentialOf = ({ credentials, unkeyed, traits }: VisitorFacts, name: string): boolean =>
+const isCredentialOf = ({ credentials, unkeyed, traits }: VisitorInfo, name: string): boolean =>
   credentials.includes(name) ||
   (name === "authorization" &&
     (unkeyed === "credentials" || traits.some((one) => one.proof === "none" && !isCookie(one))));

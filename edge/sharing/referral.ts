@@ -30,7 +30,7 @@ export function referredToShield(
   home: RegionId,
   { isOwn, answer, region }: Content & { readonly region: RegionId },
 ): ReferredRequest | undefined {
-  const isStored = !isOwn && answer.facts?.answered.outcome !== "stale";
+  const isStored = !isOwn && answer.meta?.answered.outcome !== "stale";
   return isStored && region !== home ? { serving, region: home, isAtShield: true } : undefined;
 }
 
@@ -79,6 +79,6 @@ export function sharingOf(
   { kind, isOwn, answer }: Content | Referral,
   now: EpochMillis,
 ): "private" | "shared" | undefined {
-  if (serving.method !== "GET" || answer.status >= 400 || answer.facts?.handover !== undefined) return undefined;
+  if (serving.method !== "GET" || answer.status >= 400 || answer.meta?.handover !== undefined) return undefined;
   return kind === "referral" || (isOwn && findingOf(serving, answer, now) === undefined) ? "private" : "shared";
 }

@@ -19,14 +19,14 @@ import type { PrivateReason } from "./reasons.ts";
 import { mayAnswer } from "./recipient.ts";
 import { leavesSite } from "./redirects.ts";
 import { isCleared, traitsInDoubt } from "./traits.ts";
-import type { Trait, VisitorFacts } from "./visitor.ts";
+import type { Trait, VisitorInfo } from "./visitor.ts";
 
 /** Whether a logged-in visitor requests a page or an event stream. That is private whatever is stored. */
-export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>
+export const isOwnPage = ({ unkeyed, wants }: VisitorInfo): boolean =>
   unkeyed === "session" && (wants === "page" || wants === "events");
 
 /** Whether a shared response may serve a visitor, once the visitor's traits are cleared. */
-export const suits = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>
+export const suits = (response: StoredResponse, visitor: VisitorInfo, policy: Policy): boolean =>
   objectionTo(response, visitor, policy) === undefined;
 
 export type Head = Pick<StoredResponse, "status" | "fields">;
@@ -43,7 +43,7 @@ export function headOf({ status, type, location, vary, allowsOrigins, cookies }:
 }
 
 /** The traits of a visitor for which the origin may send another response than this one. */
-export function doubtedTraits(response: Head, visitor: VisitorFacts): readonly Trait[] {
+export function doubtedTraits(response: Head, visitor: VisitorInfo): readonly Trait[] {
   const { fields } = response;
   const vary = varyOf(fields);
   const status = wholeStatus(response.status);
@@ -55,21 +55,17 @@ export function doubtedTraits(response: Head, visitor: VisitorFacts): readonly T
 /** The traits that keep a visitor from a shared response. */
 export const unclearedTraits = (
   response: Head,
-  visitor: VisitorFacts,
+  visitor: VisitorInfo,
   clearance: Clearance | undefined,
   now: EpochMillis,
 ): readonly Trait[] => doubtedTraits(response, visitor).filter((trait) => !isCleared(trait, clearance, now));
 
 /** Whether a fill would omit nothing of this request. Then even its private response is right for this visitor. */
-export const equalsFill = ({ unkeyed, isTrusted, isForwarded }: VisitorFacts): boolean =>
+export const equalsFill = ({ unkeyed, isTrusted, isForwarded }: VisitorInfo): boolean =>
   unkeyed === "nothing" || (isTrusted && isForwarded);
 
 /** Why a cacheable response must not serve this visitor, whatever comparisons show; undefined if it may. */
-export function objectionTo(
-  response: StoredResponse,
-  visitor: VisitorFacts,
-  policy: Policy,
-): PrivateReason | undefined {
+export function objectionTo(response: StoredResponse, visitor: VisitorInfo, policy: Policy): PrivateReason | undefined {
   const { unkeyed } = visitor;
   const objection = objectionByHead(response, visitor);
   if (objection !== undefined || unkeyed === "nothing" || visitor.isTrusted) return objection;
@@ -79,7 +75,7 @@ export function objectionTo(
 }
 
 /** The part of `objectionTo` that does not depend on the response's lifetime. */
-export function objectionByHead(response: Head, visitor: VisitorFacts): PrivateReason | undefined {
+export function objectionByHead(response: Head, visitor: VisitorInfo): PrivateReason | undefined {
   const { unkeyed, wants } = visitor;
   const verdict = mayAnswer(response, visitor, "same-variant");
   if (verdict !== "yes" && verdict !== "other-variant") return verdict;
@@ -99,7 +95,7 @@ export type Shareability =
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly unless?: readonly string[] };
 
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
-export function shareabilityOf(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Shareability {
+export function shareabilityOf(answer: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
   const { status } = answer;
   if (!isOriginError(status)) return shareabilityOfContent(answer, visitor, policy);
   // An error never shows that its URL is private.
@@ -108,7 +104,7 @@ export function shareabilityOf(answer: StoreResponse, visitor: VisitorFacts, pol
   return { kind: isShareable ? "shareable" : "nothing" };
 }
 
-function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Shareability {
+function shareabilityOfContent(answer: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
   if (answer.status === 412 || answer.status === 416) return { kind: "nothing" };
   const given = withoutPlatformCookies(answer.fields);
   const unless = cookiesSetBy(given, answer.receivedAt);
@@ -132,7 +128,7 @@ function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, pol
 }
 
 /** Whether a stored response is a static file, or a page that the origin means caches to share. */
-export const isForBrowsers = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>
+export const isForBrowsers = (response: StoredResponse, visitor: VisitorInfo, policy: Policy): boolean =>
   (isFileFor(visitor, response) && !hasRenderedTag(response.fields)) || isMeantForCaches(response, policy);
 
 /**
@@ -149,5 +145,5 @@ function isMeantForCaches({ fields, freshness }: StoredResponse, policy: Policy)
 const isPublic = ({ fields }: StoredResponse, policy: Policy): boolean =>
   policy.edgeSeconds !== undefined || allowsOthers(selectDirectives(fields, policy.targets));
 
-const isFileFor = ({ wants }: VisitorFacts, response: Head): boolean =>
+const isFileFor = ({ wants }: VisitorInfo, response: Head): boolean =>
   (wants === "asset" || wants === "download") && holdsFile(response);

@@ -15,23 +15,23 @@ import type { StoredResponse } from "../http/stored-response.ts";
 import { evaluateConditions, notModifiedFields } from "../http/validate.ts";
 import { isCausedByClient } from "../tier/failures.ts";
 import type { TierRequest, TierResponse, UpstreamFailure } from "../tier/tier.ts";
-import type { Answered, ResponseFacts, Tier, Timings } from "../tier/wire.ts";
+import type { Answered, ResponseMeta, Tier, Timings } from "../tier/wire.ts";
 import type { Entry } from "./entry.ts";
 
 /** What every response of a shard reports at the moment of release. */
-export interface ReleaseFacts {
+export interface ReleaseMeta {
   readonly outcome: Outcome;
   readonly vector: Vector;
   readonly drained: readonly RegionId[];
   /** The weights of the region's shards, if the request named another version of its ring. */
   readonly ring?: readonly number[] | undefined;
   /** Facts of the next tier's response, if it was asked. */
-  readonly upstream?: ResponseFacts | undefined;
+  readonly upstream?: ResponseMeta | undefined;
   readonly timings: Timings;
   /** The time left on the lease under which it is released. */
   readonly validFor?: Millis | undefined;
   /** The fields it was selected by, and those withheld from its origin. */
-  readonly chosen?: Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted">;
+  readonly chosen?: Pick<ResponseMeta, "selectedBy" | "withheld" | "vetted">;
 }
 
 const NAMES = { edge: "meridian-edge", shard: "meridian-shard", shield: "meridian-shield" } as const satisfies Record<
@@ -39,11 +39,11 @@ const NAMES = { edge: "meridian-edge", shard: "meridian-shard", shield: "meridia
   string
 >;
 /** The facts of a response from this tier. */
-export function factsOf(
+export function metaOf(
   tier: Tier,
-  releasing: ReleaseFacts,
-  entry?: Pick<Entry, "seen"> & { bornAt: ResponseFacts["bornAt"] },
-): ResponseFacts {
+  releasing: ReleaseMeta,
+  entry?: Pick<Entry, "seen"> & { bornAt: ResponseMeta["bornAt"] },
+): ResponseMeta {
   return {
     v: 1,
     answered: answeredBy(tier, releasing.outcome, releasing.upstream),
@@ -60,7 +60,7 @@ export function factsOf(
   };
 }
 
-function failureOf({ outcome, upstream }: ReleaseFacts): string | undefined {
+function failureOf({ outcome, upstream }: ReleaseMeta): string | undefined {
   if (outcome.kind === "failed") return outcome.detail;
   return outcome.kind === "forwarded" ? upstream?.failure : undefined;
 }
@@ -69,7 +69,7 @@ function failureOf({ outcome, upstream }: ReleaseFacts): string | undefined {
  * The outcome as metrics name it, and the tier that the response comes from: this one, or the one further up that
  * answered.
  */
-function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseFacts | undefined): Answered {
+function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseMeta | undefined): Answered {
   switch (outcome.kind) {
     case "hit":
     case "stale":
@@ -86,11 +86,11 @@ function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseFacts | unde
 }
 
 /** A response from an entry. `body` is the entry's body, or its stream if it is still arriving. */
-export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseFacts): TierResponse {
+export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseMeta): TierResponse {
   const { method, fields, context } = request;
   const stored = entry.response;
-  const facts = factsOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.freshness.bornAt });
-  return { ...answerFrom({ method, fields, requestId: context.requestId }, stored, body), facts };
+  const meta = metaOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.freshness.bornAt });
+  return { ...answerFrom({ method, fields, requestId: context.requestId }, stored, body), meta };
 }
 
 /** A request, as far as it selects what a response contains. */
@@ -100,13 +100,13 @@ interface Selecting {
   readonly requestId: string;
 }
 
-function bodiless(status: number, fields: Fields, body: Body): Omit<TierResponse, "facts"> {
+function bodiless(status: number, fields: Fields, body: Body): Omit<TierResponse, "meta"> {
   discard(body);
   return { status, fields, body: NO_BODY };
 }
 
 /** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
-export function answerFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "facts"> {
+export function answerFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "meta"> {
   switch (evaluateConditions(request.fields, stored)) {
     case "not-modified":
       return bodiless(304, notModifiedFields(stored.fields), body);
@@ -122,7 +122,7 @@ export function selectContent(
   request: Selecting,
   stored: Pick<StoredResponse, "status" | "fields">,
   body: Body,
-): Omit<TierResponse, "facts"> {
+): Omit<TierResponse, "meta"> {
   const answer = (status: number, fields: Fields, part: Body) =>
     request.method === "HEAD"
       ? bodiless(status, withLength(status, fields, part), body)
@@ -168,7 +168,7 @@ function withLength(status: number, fields: Fields, body: Body): Fields {
 }
 
 /** This shard's own error, as a problem document that is never cached. */
-export function releaseFailure(request: TierRequest, failure: UpstreamFailure, releasing: ReleaseFacts): TierResponse {
+export function releaseFailure(request: TierRequest, failure: UpstreamFailure, releasing: ReleaseMeta): TierResponse {
   const { status, fields, body } = problem(failure);
   if (failure.retryAfterSeconds !== undefined) fields.set("retry-after", `${Math.ceil(failure.retryAfterSeconds)}`);
   const bytes = new TextEncoder().encode(body);
@@ -176,6 +176,6 @@ export function releaseFailure(request: TierRequest, failure: UpstreamFailure, r
     status,
     fields,
     body: request.method === "HEAD" ? NO_BODY : { kind: "bytes", bytes },
-    facts: { ...factsOf(request.context.tier, releasing), personal: true },
+    meta: { ...metaOf(request.context.tier, releasing), personal: true },
   };
 }

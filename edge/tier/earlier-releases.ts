@@ -3,14 +3,14 @@
 import { NO_BODY } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import type { SharingReport, TierRequest, TierResponse } from "./tier.ts";
-import type { RequestContext, ResponseFacts, ResponseOutline } from "./wire.ts";
+import type { RequestContext, ResponseMeta, ResponseOutline } from "./wire.ts";
 
 /** Adds the metadata that a node of a release up to 0.15.0 gives only as words of `Cache-Status`. */
-export function withTypedFacts(facts: ResponseFacts): ResponseFacts {
-  const { answered, cacheStatus, failure, isTooLarge } = facts;
+export function withTypedMeta(meta: ResponseMeta): ResponseMeta {
+  const { answered, cacheStatus, failure, isTooLarge } = meta;
   if (failure === undefined && answered.by === "none")
-    return { ...facts, failure: /^[\w-]+;fwd=miss;detail=([\w-]+)/.exec(cacheStatus[0] ?? "")?.[1] };
-  return !isTooLarge && cacheStatus.at(-1)?.endsWith(";detail=too-large") ? { ...facts, isTooLarge: true } : facts;
+    return { ...meta, failure: /^[\w-]+;fwd=miss;detail=([\w-]+)/.exec(cacheStatus[0] ?? "")?.[1] };
+  return !isTooLarge && cacheStatus.at(-1)?.endsWith(";detail=too-large") ? { ...meta, isTooLarge: true } : meta;
 }
 
 type ReportingContext = RequestContext & { readonly cacheable?: ResponseOutline; readonly longPoll?: ResponseOutline };
@@ -29,7 +29,7 @@ export const reportTaken = (): TierResponse => ({
   status: 204,
   fields: new Fields(),
   body: NO_BODY,
-  facts: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
+  meta: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
 });
 
 /** Without this mark, releases up to 0.18.0 assume that the sender normalizes URLs, and declare shared responses private. */

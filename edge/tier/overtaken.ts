@@ -21,10 +21,10 @@ export const atLeast = (time: Millis): number => Math.floor(time - 2 * PURGE_LIM
  * The earliest instant, by this node's clock, at which the origin can have been contacted for this response. Undefined
  * if its body was stored before, as for a hit or a 304.
  */
-export function fetchedAt({ status, facts, madeOf, requestAt }: UpstreamAnswer): EpochMillis | undefined {
-  if (status === 304 && facts?.overtaken === undefined) return undefined;
-  if (facts === undefined || madeOf === "under-way") return requestAt;
-  return facts.fetchedAfter === undefined ? undefined : epochMillis(requestAt + atLeast(facts.fetchedAfter));
+export function fetchedAt({ status, meta, madeOf, requestAt }: UpstreamAnswer): EpochMillis | undefined {
+  if (status === 304 && meta?.overtaken === undefined) return undefined;
+  if (meta === undefined || madeOf === "under-way") return requestAt;
+  return meta.fetchedAfter === undefined ? undefined : epochMillis(requestAt + atLeast(meta.fetchedAfter));
 }
 
 /** Whether the origin was certainly contacted for this response after `instant`. */

@@ -2,10 +2,10 @@
 // read here, once, so that the edge handles a closed set of replies.
 
 import type { UpstreamAnswer } from "./tier.ts";
-import type { CopyGrant, ManifestFacts, ResponseFacts, ShareGrant } from "./wire.ts";
+import type { CopyGrant, ManifestMeta, ResponseMeta, ShareGrant } from "./wire.ts";
 
 /** A response that consists of a large object's manifest. */
-export type ManifestAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: ManifestFacts } };
+export type ManifestAnswer = UpstreamAnswer & { readonly meta: ResponseMeta & { readonly head: ManifestMeta } };
 
 /** What the receiver may do with a reply besides sending it to its client. */
 interface Grants {
@@ -33,14 +33,14 @@ export type Reply = Content | Referral | Confirmation;
 /** Decodes a shard's response. */
 export function replyOf(answer: UpstreamAnswer): Reply {
   const content = contentOf(answer);
-  const { referred: reason, confirmed } = answer.facts ?? {};
+  const { referred: reason, confirmed } = answer.meta ?? {};
   if (reason !== undefined) return { ...content, kind: "referral", reason };
   return confirmed ? { ...content, kind: "confirmation" } : content;
 }
 
 /** Decodes a response that is known to have content, such as one that was made from a copy. */
 export function contentOf(answer: UpstreamAnswer): Content {
-  const { personal, copyable: copy, share, head } = answer.facts ?? {};
+  const { personal, copyable: copy, share, head } = answer.meta ?? {};
   const isOwn = personal === true;
   return head === undefined
     ? { kind: "response", answer, isOwn, copy, share }

@@ -7,7 +7,7 @@ import type { CancelSignal, LentSlot, Urgency } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
 import type { PrimaryReason } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
-import { type Finding, type Handover, type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
+import { type Finding, type Handover, type RequestContext, type ResponseMeta, timeSpent } from "./wire.ts";
 
 /** A request that a tier receives. */
 export interface TierRequest {
@@ -30,7 +30,7 @@ export interface TierResponse {
   readonly status: number;
   readonly fields: Fields;
   readonly body: Body;
-  readonly facts: ResponseFacts;
+  readonly meta: ResponseMeta;
   /** A WebSocket or similar connection that came with the response, in the shell's own form. */
   readonly upgrade?: unknown;
 }
@@ -78,7 +78,7 @@ export interface UpstreamAnswer {
   readonly fields: Fields;
   readonly body: Body;
   /** The shield's metadata; absent from an origin's response. */
-  readonly facts?: ResponseFacts;
+  readonly meta?: ResponseMeta;
   /**
    * Set if the response was not fetched from the next tier: it was made from what is stored in another encoding or in
    * another shard, or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has.
@@ -91,7 +91,7 @@ export interface UpstreamAnswer {
   /** When the request was sent, and when the response's headers arrived. */
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
-  readonly timings: ResponseFacts["timings"];
+  readonly timings: ResponseMeta["timings"];
   readonly upgrade?: unknown;
   /** See `OriginResponse`. */
   readonly busy?: Promise<unknown> | undefined;
@@ -108,8 +108,8 @@ export interface UpstreamAnswer {
  * The time until the response's headers, without what the tier reports as spent there and beyond. Undefined if it
  * reports nothing.
  */
-export const timeOnTheWay = ({ facts, requestAt, responseAt }: UpstreamAnswer): Millis | undefined =>
-  facts && millis(Math.max(0, responseAt - requestAt - timeSpent(facts.timings)));
+export const timeOnTheWay = ({ meta, requestAt, responseAt }: UpstreamAnswer): Millis | undefined =>
+  meta && millis(Math.max(0, responseAt - requestAt - timeSpent(meta.timings)));
 
 /** Why there is no response, as reported to the client (RFC 9457, RFC 9209). */
 export interface UpstreamFailure {

@@ -62,11 +62,11 @@ export async function askShard(
   }
   const { response } = reached;
   const answer = readNodeAnswer(response, requestAt, now());
-  if (answer?.facts !== undefined) {
+  if (answer?.meta !== undefined) {
     arrived();
     // How long an upload takes depends on its client.
     const onTheWay = request.upload === undefined ? timeOnTheWay(answer) : undefined;
-    if (onTheWay !== undefined) load.answered(answer.facts.isIdle ? millis(0) : onTheWay, answer.responseAt);
+    if (onTheWay !== undefined) load.answered(answer.meta.isIdle ? millis(0) : onTheWay, answer.responseAt);
     return underOwnKeyRules(request, answer);
   }
   if (response.status === 409) {

@@ -49,11 +49,11 @@ function withFields(request: Request): Response {
  * What the runtime needs for the messages of a shard's hit alone: reads the request's headers and context, and sends
  * headers and metadata.
  */
-function withFacts(request: Request): Response {
+function withMeta(request: Request): Response {
   const received = [...request.headers].length;
   const context = JSON.parse(request.headers.get(CONTEXT_FIELD) ?? "{}") as Partial<RequestContext>;
   const now = Date.now();
-  const facts = {
+  const meta = {
     v: 1,
     answered: { outcome: "hit", by: "shard" },
     cacheStatus: [`meridian-shard;hit;ttl=${received}`],
@@ -69,7 +69,7 @@ function withFacts(request: Request): Response {
     "content-length": `${BODY.byteLength}`,
     "content-type": "text/plain",
     date: "Mon, 21 Dec 2026 10:00:00 GMT",
-    [FACTS_FIELD]: JSON.stringify(facts),
+    [FACTS_FIELD]: JSON.stringify(meta),
   };
   return new Response(BODY, { headers, encodeBody: "manual" });
 }
@@ -102,7 +102,7 @@ export class Constant extends DurableObject<BenchEnvironment> {
         return new Response(await response.arrayBuffer(), response);
       }
       default:
-        return withFacts(request);
+        return withMeta(request);
     }
   }
 }

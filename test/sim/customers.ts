@@ -23,7 +23,7 @@ export interface Selector {
 
 /** What the route needs, so that the origin gets the header. */
 export function routeFor(selector: Selector | undefined): Pick<NonNullable<ConfigInput["routes"]>[number], "actions"> {
-  const client = (["country", "device", "address"] as const).find((fact) => selector?.field === `x-${fact}`);
+  const client = (["country", "device", "address"] as const).find((property) => selector?.field === `x-${property}`);
   return client === undefined ? {} : { actions: { request: { set: { [`X-${client}`]: { client } } } } };
 }
 

@@ -21,7 +21,7 @@ import type { ShardId } from "../../edge/ring/known-rings.ts";
 import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
 import type { CallResult, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
-import type { ResponseFacts } from "../../edge/tier/wire.ts";
+import type { ResponseMeta } from "../../edge/tier/wire.ts";
 import { edgeReader } from "../../edge/upstream/edge-reader.ts";
 import type { ProbeOptions } from "../../edge/upstream/only-once.ts";
 import { askNearest } from "../../edge/upstream/replicas.ts";
@@ -125,8 +125,8 @@ const actionPorts = (): BeforePorts => ({
 });
 
 /** The code of the error that a tier has made in place of a response. */
-const errorOf = (facts: ResponseFacts | undefined): string | undefined =>
-  facts?.answered.by === "none" && facts.referred === undefined ? (facts.failure ?? "unknown") : undefined;
+const errorOf = (meta: ResponseMeta | undefined): string | undefined =>
+  meta?.answered.by === "none" && meta.referred === undefined ? (meta.failure ?? "unknown") : undefined;
 
 /** The port to the origin, with the production code's choice among replicas. */
 const toServers =
@@ -246,13 +246,13 @@ export class EdgeNode {
           onSilent?.();
         };
         const reply = await this.#askShard(isolate.edge, to, request, { usesSlowProbe, onSilent: onSilent && silent });
-        const facts = reply.kind === "answer" ? reply.answer.facts : undefined;
+        const meta = reply.kind === "answer" ? reply.answer.meta : undefined;
         if (reply.kind !== "answer")
           this.site.around.findings.trace(() => `${request.context.requestId} at ${to.region}: ${reply.kind}`);
         // After a silence, the edge takes only what is its client's own.
-        if (journey !== undefined && (!wasSilent || (facts?.personal && errorOf(facts) !== "held-back"))) {
-          journey.lastReply = errorOf(facts) ?? reply.kind;
-          journey.handover = facts?.handover;
+        if (journey !== undefined && (!wasSilent || (meta?.personal && errorOf(meta) !== "held-back"))) {
+          journey.lastReply = errorOf(meta) ?? reply.kind;
+          journey.handover = meta?.handover;
         }
         return reply;
       },
@@ -303,7 +303,7 @@ export class EdgeNode {
     const { object, visitor: kind = "analytics", customer } = wish;
     const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
     const { id, askedAt } = client;
-    const facts = {
+    const arrival = {
       requestId: id,
       assertedAddress: wish.country ? "198.51.100.1" : place?.address,
       recordOf: () => ({ country: wish.country ?? place?.country }),
@@ -313,7 +313,7 @@ export class EdgeNode {
     const ports = this.#ports(isolate, { signal: () => signal, askOrigin }, journey);
     const isNewIsolate = isolate.requests === 1;
     const sent = wish.isWriter ? this.#withJar(fields) : fields;
-    const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields: sent }, facts);
+    const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields: sent }, arrival);
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
       client.outcome = "refused";
@@ -326,19 +326,19 @@ export class EdgeNode {
     const dataCentre = this.site.region;
     const visit: Visit = { id, kind, region: dataCentre, object, askedAt, url, fields: asWhole(admitted, fields, id) };
     sharing.answered(visit, answer.status, admitted);
-    const error = errorOf(answer.facts);
+    const error = errorOf(answer.meta);
     if (error === undefined) this.#answered(isolate, journey, answer.fields);
     else if (client.outcome !== "left") answers.refused(journey, error);
     const delivered = (bytes: Uint8Array): void => {
       releases.delivered(visit, answer, releasedAt, bytes, admitted.requiredPurges);
       copies.delivered(id, answer);
-      const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
+      const longLease = answer.meta?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
       changes.delivered({ dataCentre, region, isNewIsolate }, askedAt, bytes, longLease);
       sharing.delivered(visit, answer, bytes);
       this.#around.replicas?.delivered(visit, answer.status, bytes);
     };
     client.status = answer.status;
-    client.detail = answer.facts?.answered.outcome === "error" ? answer.facts.cacheStatus.at(-1) : undefined;
+    client.detail = answer.meta?.answered.outcome === "error" ? answer.meta.cacheStatus.at(-1) : undefined;
     if (answer.body.kind !== "stream") {
       if (answer.body.kind === "bytes") delivered(answer.body.bytes);
       if (client.outcome === "waiting") client.outcome = "answered";
@@ -454,8 +454,7 @@ export class EdgeNode {
       url,
       fields: Fields.from([["cookie", "editor=1"]]),
     });
-    const hasFailed =
-      served.kind === "refused" || `${served.answer.facts?.cacheStatus}`.includes("invalidation-failed");
+    const hasFailed = served.kind === "refused" || `${served.answer.meta?.cacheStatus}`.includes("invalidation-failed");
     if (!hasFailed) changes.delayed({ object, version });
   }
 
@@ -505,7 +504,7 @@ export class EdgeNode {
     const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
     const fields = Fields.from(also === undefined ? [] : [["cookie", "PHPSESSID=writer"]]);
     const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields });
-    const error = served.kind === "refused" ? served.code : errorOf(served.answer.facts);
+    const error = served.kind === "refused" ? served.code : errorOf(served.answer.meta);
     if (error !== undefined) this.#around.answers.refusedWrite(error, isForm ? "forms" : "pages");
     if (served.kind === "refused") return;
     written.version = Number(served.answer.fields.get("x-version"));
@@ -513,7 +512,7 @@ export class EdgeNode {
     if (cookie !== undefined) this.#jar = { cookie, until: scheduler.now + 1_000 * Number(seconds) };
     if (ownPage !== undefined) changes.confirmed({ dataCentre }, ownPage);
     const isUnreported = failures.length === 0 && !isolate.isTold;
-    const isDelayed = isUnreported || /invalidation-/.test(`${served.answer.facts?.cacheStatus}`);
+    const isDelayed = isUnreported || /invalidation-/.test(`${served.answer.meta?.cacheStatus}`);
     this.site.around.findings.trace(() => `the write of v${written.version} ends${isDelayed ? " with a delay" : ""}`);
     if (isDelayed) return;
     if (!isAhead || !changes.hasLostLog(home, sentAt)) changes.confirmed({ region: home }, written, () => isAhead);

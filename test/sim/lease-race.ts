@@ -222,11 +222,11 @@ class LeaseRace implements Case {
     const requestAt = this.#now();
     const answer = await this.#shard.handle(request);
     if (!("status" in answer)) return { kind: "lost" } as const;
-    const { status, facts } = answer;
+    const { status, meta } = answer;
     const body: Body = answer.body.kind === "bytes" ? streamOf(answer.body.bytes) : answer.body;
     await this.#takesTime("reply");
     const common = { kind: "answer", requestAt, responseAt: this.#now(), timings: {} } as const;
-    return { kind: "answer", answer: { ...common, status, fields: Fields.from(answer.fields), facts, body } } as const;
+    return { kind: "answer", answer: { ...common, status, fields: Fields.from(answer.fields), meta, body } } as const;
   }
 
   /** The hub responds at once, with what it knows then. The response may be delayed. */

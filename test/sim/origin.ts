@@ -345,10 +345,10 @@ export class Origin {
   #withBody(
     fetch: Fetch,
     { status, fields }: Pick<OriginAnswer, "status" | "fields">,
-    facts: Pick<Content, "variant" | "is">,
+    details: Pick<Content, "variant" | "is">,
   ): OriginAnswer {
     const { object, version } = fetch;
-    const content = { fetch: fetch.id, object, version, ...facts };
+    const content = { fetch: fetch.id, object, version, ...details };
     const drawn = this.#plan.size ?? this.#chance.pick([100, 300, 2_500]);
     const size = this.#sizes.get(nameOf(content)) ?? drawn;
     this.#sizes.set(nameOf(content), size);

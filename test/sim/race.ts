@@ -125,7 +125,7 @@ class Race implements Case {
   check(): readonly Finding[] {
     const found = this.#answers.flatMap((answer, index): Finding[] => {
       if (answer === undefined) return [{ check: "never-answered", detail: `request ${index}` }];
-      const detail = `request ${index} got ${answer.status} ${answer.facts.cacheStatus}`;
+      const detail = `request ${index} got ${answer.status} ${answer.meta.cacheStatus}`;
       return answer.status === 200 ? [] : [{ check: "gave-up-for-nothing", detail }];
     });
     const flights = this.#shard.core.flights + this.#shield.core.flights;
@@ -252,9 +252,9 @@ class Race implements Case {
 
   #reply(answer: TierResponse | BehindResponse): ShardReply {
     if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
-    const { status, fields, facts, body } = answer;
+    const { status, fields, meta, body } = answer;
     const common = { kind: "answer", requestAt: this.now, responseAt: this.now, timings: {} } as const;
-    return { kind: "answer", answer: { ...common, status, fields: Fields.from(fields), facts, body } };
+    return { kind: "answer", answer: { ...common, status, fields: Fields.from(fields), meta, body } };
   }
 
   /** A body whose end is an event of its own. */
@@ -344,7 +344,7 @@ class Tier {
   async handle(request: TierRequest): Promise<TierResponse | BehindResponse> {
     const answer = await this.core.handle(request);
     if (!("status" in answer) || answer.body.kind === "none") return answer;
-    if (answer.facts.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return answer;
+    if (answer.meta.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return answer;
     const known = join(this.purgeState.vector, request.context.vector);
     const check = (piece: Uint8Array): void => {
       const [version, ask] = new TextDecoder().decode(piece).split(" ").map(Number);

@@ -55,8 +55,8 @@ export function received(
   requestAt: UpstreamAnswer["requestAt"],
   responseAt: UpstreamAnswer["responseAt"],
 ): UpstreamAnswer {
-  const { status, fields, facts } = answer;
-  return { kind: "answer", status, fields, facts, body, requestAt, responseAt, timings: facts.timings };
+  const { status, fields, meta } = answer;
+  return { kind: "answer", status, fields, meta, body, requestAt, responseAt, timings: meta.timings };
 }
 
 /** Drops a response without a receiver: the platform cancels its body. */

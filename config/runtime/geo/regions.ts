@@ -25,7 +25,7 @@ export interface Coordinates {
 }
 
 /** The defaults of a region: its display name and the place of its usual data centre. */
-export interface RegionFacts {
+export interface RegionInfo {
   readonly name: string;
   readonly city: string;
   readonly country: string;
@@ -37,7 +37,7 @@ export interface RegionFacts {
   readonly runsIn?: RegionId;
 }
 
-export const REGIONS: Readonly<Record<RegionId, RegionFacts>> = {
+export const REGIONS: Readonly<Record<RegionId, RegionInfo>> = {
   wnam: {
     name: "Western North America",
     city: "Los Angeles",

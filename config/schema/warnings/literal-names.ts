@@ -133,8 +133,8 @@ const SERVER_VARIABLE =
 
 function whyNoConstant(side: string, value: string): string | undefined {
   if (!SERVER_VARIABLE.test(value)) return undefined;
-  const facts = ', or { client: "address" }, or the same with "host", "scheme", "country" or "device"';
-  return `is sent literally, because headers have no variables; write a constant${side === "request" ? facts : ""}`;
+  const clientValues = ', or { client: "address" }, or the same with "host", "scheme", "country" or "device"';
+  return `is sent literally, because headers have no variables; write a constant${side === "request" ? clientValues : ""}`;
 }
 
 /** Other text in braces may be for a script of the page. */

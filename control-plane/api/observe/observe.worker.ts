@@ -24,7 +24,7 @@ import { drainedBy, hubStates } from "./regions.worker.ts";
 import { statsAnswer, withheldOn } from "./stats.ts";
 import { topsAnswer, topsSchema } from "./top.ts";
 import { trafficAnswer, trafficSchema } from "./traffic.ts";
-import { trafficFacts } from "./traffic.worker.ts";
+import { trafficInfo } from "./traffic.worker.ts";
 
 /** The maximum age of a cached health response: it is public, and must not cost the hub a request each time. */
 const HEALTH_MILLIS = 1_000;
@@ -54,7 +54,7 @@ export function mountObservation(on: Mount): void {
     const hours = Number(query.hours);
     return jsonResponse(
       trafficSchema,
-      trafficAnswer(await trafficFacts(ports, token, hours), token, hours, ports.now()),
+      trafficAnswer(await trafficInfo(ports, token, hours), token, hours, ports.now()),
     );
   });
   mount(on, ROUTES.top, async ({ token }) =>

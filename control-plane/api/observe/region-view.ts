@@ -17,15 +17,15 @@ export type HubReport = { readonly state: HubState } | { readonly reason: string
 
 /** The region `id` of the configuration. `drained` lists the regions that serve no clients. */
 export function regionView(config: Config, id: RegionId, report: HubReport, drained: readonly RegionId[]): RegionView {
-  const facts = REGIONS[id];
+  const info = REGIONS[id];
   const configured = config.regions[id];
   const ring = "state" in report ? report.state.ring : undefined;
   const view: RegionView = {
     id,
-    name: facts.name,
-    city: facts.city,
-    country: facts.country,
-    place: { ...(configured?.place ?? facts.place) },
+    name: info.name,
+    city: info.city,
+    country: info.country,
+    place: { ...(configured?.place ?? info.place) },
     shards: (ring?.weights ?? weightsOf(configured?.shards ?? 1)).length,
     ring: ring && ringView(ring),
     status: "unreachable",

@@ -22,7 +22,7 @@ const PROBE = /\.(?!html?\??$)/;
 const MADE_UP = new RegExp(`^/${MASK}[^/]*$`);
 
 /** What was counted in the last hour or day. */
-export interface SiteFacts {
+export interface SitePaths {
   readonly paths: readonly (readonly [url: string, counts: TopCounts])[];
   /** The sites that the configuration names. */
   readonly configured: readonly string[];
@@ -55,7 +55,7 @@ interface Row extends NonNullable<TopCounts["latest"]> {
   readonly cause: string | undefined;
 }
 
-function rowOf([url, counts]: SiteFacts["paths"][number], now: EpochMillis): Row | undefined {
+function rowOf([url, counts]: SitePaths["paths"][number], now: EpochMillis): Row | undefined {
   const { latest, requests, recent = requests, failedInRow = 0, served = 0, refused = 0, clientErrors } = counts;
   const [site, path] = [url.slice(0, pathStart(url)), url.slice(pathStart(url))];
   const hasWorked = requests > Math.max(failedInRow, clientErrors?.count ?? 0);
@@ -121,7 +121,7 @@ function failingFirstPage(rows: readonly Row[]): Row | undefined {
 
 /** The failure of the first host in `paths` that has one. */
 export function siteProblemOf(
-  { paths, configured, servedPerListed }: SiteFacts,
+  { paths, configured, servedPerListed }: SitePaths,
   now: EpochMillis,
 ): SiteProblem | undefined {
   const all = paths.flatMap((path) => rowOf(path, now) ?? []);

@@ -124,7 +124,7 @@ export interface Spans {
 }
 
 /** What the nodes have reported. */
-export interface TrafficFacts {
+export interface TrafficInfo {
   /** Of all regions together. */
   readonly traffic: Traffic;
   readonly regions: readonly (Traffic & { readonly region: RegionId })[];
@@ -146,9 +146,9 @@ export function spansOf(traffic: Traffic, now: EpochMillis): Spans {
 }
 
 /** What a token may see of the last `hours`. */
-export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: number, now: EpochMillis): TrafficAnswer {
-  const { samples, tops } = facts.traffic;
-  const { from, spanMillis } = spansOf(facts.traffic, now);
+export function trafficAnswer(info: TrafficInfo, token: TokenRecord, hours: number, now: EpochMillis): TrafficAnswer {
+  const { samples, tops } = info.traffic;
+  const { from, spanMillis } = spansOf(info.traffic, now);
   const empty = Array.from({ length: Math.floor((now - from) / spanMillis) + 1 }, (_, index) =>
     emptySample(epochMillis(from + index * spanMillis)),
   );
@@ -156,14 +156,14 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const listed = urlsOf(tops);
   const urls = listed.filter(({ url }) => isReadable(url));
   const requested = sitesOf(urls);
-  const configured = new Set(facts.sites.filter((site) => mayRead(token, `${site}/`)));
+  const configured = new Set(info.sites.filter((site) => mayRead(token, `${site}/`)));
   const sites = requested.length > 0 ? requested : [...configured];
   const sum = samples.reduce(addSample, emptySample(from));
   const total = { ...figuresOf(sum), endedAt: endingsOf(sum.requests, sum.endings) };
   const paths = Object.entries(tops.paths ?? {}).filter(([url]) => isReadable(url));
   const servedPerListed = isLimited(token) ? 1 : Math.max(1, servedIn([total]) / Math.max(1, servedIn(listed)));
-  const problem = siteProblemOf({ paths, configured: facts.sites, servedPerListed }, now);
-  const own = { sites, urls, ...(problem && { fault: problemAmong(sites, problem) }), missing: [...facts.missing] };
+  const problem = siteProblemOf({ paths, configured: info.sites, servedPerListed }, now);
+  const own = { sites, urls, ...(problem && { fault: problemAmong(sites, problem) }), missing: [...info.missing] };
   if (isLimited(token)) {
     const noHistory = { spanSeconds: QUARTER_MILLIS / 1000, series: [], purges: [], versions: [] };
     const since = instant(startOfHistory(now, hours));
@@ -171,18 +171,18 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   }
   return {
     ...own,
-    since: instant(firstRequestsOf(facts.traffic)?.at ?? startOfHistory(now, hours)),
+    since: instant(firstRequestsOf(info.traffic)?.at ?? startOfHistory(now, hours)),
     total,
     spanSeconds: spanMillis / 1000,
     series: sumSamples([...empty, ...samples.filter((sample) => sample.at >= from)], spanMillis).map((span) => ({
       at: instant(span.at),
       ...figuresOf(span),
     })),
-    purges: facts.purges.map((purgedAt) => instant(purgedAt)),
-    versions: facts.activations
+    purges: info.purges.map((purgedAt) => instant(purgedAt)),
+    versions: info.activations
       .filter((one) => one.at >= from)
       .map((one) => ({ at: instant(one.at), version: one.version })),
-    countries: countriesOf(facts),
+    countries: countriesOf(info),
   };
 }
 
@@ -271,7 +271,7 @@ function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
   return rows.sort((a, b) => b.requests - a.requests);
 }
 
-function countriesOf({ traffic, regions }: TrafficFacts): CountryTraffic[] {
+function countriesOf({ traffic, regions }: TrafficInfo): CountryTraffic[] {
   const regionsServing = (country: string): CountryTraffic["regions"] =>
     regions
       .flatMap(({ region, countries }) => {

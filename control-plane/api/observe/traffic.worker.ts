@@ -7,10 +7,10 @@ import type { RolloutState } from "../../hub/rollout/messages.ts";
 import { sumTraffic, type Traffic } from "../../meter/history.ts";
 import { answersIn, askAll, askHubs, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import { spansOf, type TrafficFacts } from "./traffic.ts";
+import { spansOf, type TrafficInfo } from "./traffic.ts";
 
 /** What the nodes know of the last `hours`. For a limited token, meters list the URLs of its hosts. */
-export async function trafficFacts(ports: ControlPorts, token: TokenRecord, hours: number): Promise<TrafficFacts> {
+export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours: number): Promise<TrafficInfo> {
   const only = isLimited(token) ? `&hosts=${encodeURIComponent(readableHosts(token).join())}` : "";
   const [meters, rollout] = await Promise.all([
     askAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}${only}` }),
@@ -20,12 +20,12 @@ export async function trafficFacts(ports: ControlPorts, token: TokenRecord, hour
   const { bodies, missing } = answersIn(meters);
   const traffic = sumTraffic(bodies, ports.now());
   const regions = meters.flatMap((meter) => (meter.kind === "answer" ? [{ ...meter.body, region: meter.region }] : []));
-  const facts = { traffic, regions, missing, sites: configuredSites(ports) };
-  if (rollout?.kind !== "answer") return { ...facts, purges: [], activations: [] };
+  const info = { traffic, regions, missing, sites: configuredSites(ports) };
+  if (rollout?.kind !== "answer") return { ...info, purges: [], activations: [] };
   const { from, spanMillis } = spansOf(traffic, ports.now());
   const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;
   const purges = await askHubs<EpochMillis[]>(ports, rollout.region, { path });
-  return { ...facts, purges: purges.kind === "answer" ? purges.body : [], activations: rollout.body.activations };
+  return { ...info, purges: purges.kind === "answer" ? purges.body : [], activations: rollout.body.activations };
 }
 
 /** The local run makes its ports aliases of the front door, which therefore comes first. */

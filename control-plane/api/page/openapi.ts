@@ -6,7 +6,7 @@ import { PROBLEMS, type ProblemCode } from "../problems.ts";
 import type { ApiRoute, RouteAnswer } from "../route.ts";
 import { ROUTES } from "../routes.ts";
 import { problemSchema } from "../schemas.ts";
-import { factsOf, type JsonSchema } from "../type-text.ts";
+import { constraintsOf, type JsonSchema } from "../type-text.ts";
 
 /** Problems of every route that needs a token. */
 const OF_TOKENS = [
@@ -70,7 +70,7 @@ function forGenerators(component: JsonSchema): JsonSchema {
   const properties: Record<string, JsonSchema> = {};
   for (const [member, { default: usual, ...schema }] of Object.entries(component.properties as Members)) {
     // The keyword `default` would make the member required.
-    const description = [schema.description, factsOf({ default: usual })].filter(Boolean).join(". ");
+    const description = [schema.description, constraintsOf({ default: usual })].filter(Boolean).join(". ");
     properties[member] = description === "" ? schema : { ...schema, description };
   }
   return { ...component, properties };

@@ -1,7 +1,7 @@
 // The API's reference as one page, made from the OpenAPI document alone: every route with its parameters, an example to
 // copy, its responses and errors, then all types. It has no script, and no text that is not in the document.
 
-import { declarationOf, factsOf, type JsonSchema, typeText } from "../type-text.ts";
+import { constraintsOf, declarationOf, type JsonSchema, typeText } from "../type-text.ts";
 
 type Content = Readonly<Record<string, { readonly schema: JsonSchema }>>;
 
@@ -84,7 +84,7 @@ function routeSection(
   const { parameters = [], requestBody, responses } = route;
   const body = requestBody?.content["application/json"]?.schema;
   const rows = parameters.map(({ name: parameter, in: place, required, schema }) => {
-    const about = [schema.description, factsOf(schema)].filter(Boolean).join(". ");
+    const about = [schema.description, constraintsOf(schema)].filter(Boolean).join(". ");
     return `<tr><td><code>${escaped(parameter)}</code></td><td>${place}${required ? ", required" : ""}</td><td><code>${linked(typeText(schema))}</code></td><td>${prose(about)}</td></tr>`;
   });
   const answers = Object.entries(responses)

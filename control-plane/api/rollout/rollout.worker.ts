@@ -23,7 +23,7 @@ import {
 import type { TokenRecord } from "../../access/access.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import type { EndCanaryCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
-import { requesterOf } from "../access/request-facts.worker.ts";
+import { requesterOf } from "../access/request-info.worker.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import {

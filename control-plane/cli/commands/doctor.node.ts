@@ -28,7 +28,7 @@ import { checkProtection } from "../../doctor/protection-check.node.ts";
 import { checkShields } from "../../doctor/shield-checks.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { checkOutage } from "../../doctor/site/outage-checks.ts";
-import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
+import { adviceOnSite, checkSite, type SiteInfo, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
 import { checkTrial, isOpenQuestion } from "../../doctor/trial-checks.ts";
 import { countryNamed } from "../../input/place-names.ts";
 import { whyNoPlace } from "../../latency/places.ts";
@@ -52,7 +52,7 @@ interface DoctorOptions extends CommonOptions {
   readonly verbose?: boolean;
 }
 
-const NO_CDN: SiteFacts = {
+const NO_CDN: SiteInfo = {
   kind: "not-compared",
   reason: "no running CDN has answered",
   advice:
@@ -108,22 +108,21 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     if (terminal.watched) terminal.err(`Checking ${what} ...`);
   };
   // Imported here, so that the other commands do not load wrangler and a browser's driver.
-  const [{ configurationFacts }, { machineFacts }, { originFacts }, { platformFacts }, { siteFacts }] =
-    await Promise.all([
-      import("../../deploy/configuration-facts.node.ts"),
-      import("../../doctor/machine-facts.node.ts"),
-      import("../../doctor/origin-facts.node.ts"),
-      import("../../doctor/probe-facts.node.ts"),
-      import("../../doctor/site/site-facts.node.ts"),
-    ]);
+  const [{ configurationInfo }, { machineInfo }, { originInfo }, { platformInfo }, { siteInfo }] = await Promise.all([
+    import("../../deploy/configuration-info.node.ts"),
+    import("../../doctor/machine-info.node.ts"),
+    import("../../doctor/origin-info.node.ts"),
+    import("../../doctor/platform-info.node.ts"),
+    import("../../doctor/site/site-info.node.ts"),
+  ]);
 
   begin("the configuration");
   const run = liveRun(terminal.folder);
-  const configuration = await configurationFacts(options.config, new URL(client.api).hostname);
+  const configuration = await configurationInfo(options.config, new URL(client.api).hostname);
   const config = configuration.kind === "loaded" ? configuration.config : undefined;
   begin("the origins");
   const origins =
-    configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
+    configuration.kind === "loaded" ? await originInfo(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
   const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
   const trial = answer.kind === "answer" ? answer.value.trial : undefined;
@@ -147,14 +146,14 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     tops,
     environment: terminal.environment,
   };
-  const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
+  const visited = answer.kind === "answer" ? await siteInfo(sources) : NO_CDN;
   const advice = adviceOnSite(visited);
   const site = checkSite(visited, advice);
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
   const hasZone = isProbed && trial === undefined;
   const plain = hasZone && visited.kind === "observed" ? await checkPlainHttp(visited.urls[0].url, fetchResponse) : [];
   if (isProbed) begin("the platform");
-  const platform = isProbed ? checkProbes(await platformFacts(client, visited, trial)) : [];
+  const platform = isProbed ? checkProbes(await platformInfo(client, visited, trial)) : [];
   const shields = isProbed ? await shieldResults(client, answer.value, begin) : [];
   const protection = answer.kind === "answer" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
   await client.close();
@@ -164,10 +163,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const isOther = answer.kind === "answer" || runsOn === "platform";
   const machineResults = async (): Promise<CheckResult[]> => {
     begin("this machine");
-    const machine = await machineFacts(
-      config ? regionsOf(config) : [],
-      ownRun ?? (isOther ? "other" : (run ?? "none")),
-    );
+    const machine = await machineInfo(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
     return checkMachine({ ...machine, memoryMiB: config?.memoryMiB });
   };
   const results = [

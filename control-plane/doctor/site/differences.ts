@@ -6,7 +6,7 @@
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { isImage } from "../../../edge/request/image-url.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
-import { languageOf } from "../../site/page-facts.ts";
+import { languageOf } from "../../site/page-info.ts";
 import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
 import { departureFrom, patternOf, type TextPattern, wordsOf } from "../../site/stable-text.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";

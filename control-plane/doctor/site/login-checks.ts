@@ -12,7 +12,7 @@ import { onRoute, privateHeaders } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
 import { hostsOfSite, type ObservedUrl } from "./observation.ts";
 
-export type LoginFacts =
+export type LoginInfo =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
   /** `names`: those of the given cookies. */
   | { readonly kind: "observed"; readonly names: readonly string[]; readonly urls: readonly ObservedUrl[] };
@@ -21,21 +21,21 @@ const CHECK = "site login";
 const ANOTHER_PAGE = "Copy the cookie again from a logged-in browser, or name a page that shows the login with --url";
 
 /** Whether the origin has treated the cookie as a login on a URL that was compared. */
-export const isLoginCompared = (facts: LoginFacts): boolean =>
-  facts.kind === "observed" && facts.urls.some((observed) => isComparable(observed) && isPersonal(observed));
+export const isLoginCompared = (info: LoginInfo): boolean =>
+  info.kind === "observed" && info.urls.some((observed) => isComparable(observed) && isPersonal(observed));
 
 /** The problems and the gaps; if there are none, a summary. */
-export function checkLogin(facts: LoginFacts): CheckResult[] {
+export function checkLogin(info: LoginInfo): CheckResult[] {
   const notCompared = (reason: string, advice: string): CheckResult =>
     warning(CHECK, `not compared as a logged-in user: ${reason}`, advice);
-  if (facts.kind === "not-compared") return [notCompared(facts.reason, facts.advice)];
-  const findings = facts.urls.flatMap((observed) => {
+  if (info.kind === "not-compared") return [notCompared(info.reason, info.advice)];
+  const findings = info.urls.flatMap((observed) => {
     const path = pathAndQuery(observed.url);
     if (!isComparable(observed)) return notCompared(`${path} was not answered, or met a rate limit`, "Run this again");
-    return problemsOf(observed, facts.names).map((finding) => ({ ...finding, detail: `${path}: ${finding.detail}` }));
+    return problemsOf(observed, info.names).map((finding) => ({ ...finding, detail: `${path}: ${finding.detail}` }));
   });
   if (findings.length > 0) return findings;
-  const personal = facts.urls.filter(isPersonal).map(({ url }) => pathAndQuery(url));
+  const personal = info.urls.filter(isPersonal).map(({ url }) => pathAndQuery(url));
   if (personal.length === 0) return [notCompared("the origin answers alike with and without the cookie", ANOTHER_PAGE)];
   return [ok(CHECK, `${personal.join(", ")}: the logged-in user and a guest each get their own response`)];
 }

@@ -5,7 +5,7 @@
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { presentedName } from "../../../config/schema/presented-name.ts";
 import { type AskServer, loginHostOf, refusesLoginsFrom } from "../../site/login-library.ts";
-import { generatorOf, hasLogin, postTargetsIn } from "../../site/page-facts.ts";
+import { generatorOf, hasLogin, postTargetsIn } from "../../site/page-info.ts";
 import { hostsIn, htmlOf, type SeenResponse } from "../../site/response.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
 import { hostAtOrigin, type ObservedUrl } from "./observation.ts";

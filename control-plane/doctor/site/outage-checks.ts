@@ -15,14 +15,14 @@ import { fieldsOf, htmlOf, type SeenResponse, sentAt } from "../../site/response
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { hasHits } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
-import { grouped, type SiteFacts } from "./site-checks.ts";
+import { grouped, type SiteInfo } from "./site-checks.ts";
 
 const CHECK = "site outage";
 const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
 
 /** A result for each group of pages that an outage would affect alike. */
-export const checkOutage = (facts: SiteFacts): CheckResult[] =>
-  facts.kind === "observed" ? grouped(facts.urls, outageOf) : [];
+export const checkOutage = (info: SiteInfo): CheckResult[] =>
+  info.kind === "observed" ? grouped(info.urls, outageOf) : [];
 
 function outageOf(observed: ObservedUrl): CheckResult[] {
   const { url, plan, direct } = observed;

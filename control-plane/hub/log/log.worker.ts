@@ -61,7 +61,7 @@ export class SqlLog implements EventLog {
   #dropped: Vector = EMPTY_VECTOR;
   #length = 0;
   #bytes = 0;
-  readonly #facts = new Map<string, string>();
+  readonly #metadata = new Map<string, string>();
 
   /** Opens the log in this object's storage. An empty one has no identity yet. */
   constructor(storage: DurableObjectStorage) {
@@ -71,13 +71,13 @@ export class SqlLog implements EventLog {
     this.#trail = new Trail(storage.sql);
     this.#parts = new TextParts(storage.sql);
     for (const { name, value } of this.#sql.exec<{ name: string; value: string }>("SELECT name, value FROM facts")) {
-      this.#facts.set(name, value);
+      this.#metadata.set(name, value);
     }
     this.#count();
   }
 
   identity(): HubId | undefined {
-    return this.#facts.get("identity");
+    return this.#metadata.get("identity");
   }
 
   begin(hub: HubId): void {
@@ -94,8 +94,8 @@ export class SqlLog implements EventLog {
     this.#dropped = EMPTY_VECTOR;
     this.#length = 0;
     this.#bytes = 0;
-    this.#facts.clear();
-    this.#facts.set("identity", hub);
+    this.#metadata.clear();
+    this.#metadata.set("identity", hub);
   }
 
   vector(): Vector {
@@ -133,15 +133,15 @@ export class SqlLog implements EventLog {
       length: this.#length,
       bytes: this.#bytes,
     };
-    const fact = JSON.stringify(counts);
+    const serialized = JSON.stringify(counts);
     this.#storage.transactionSync(() => {
       this.#parts.delete(CHECKPOINT);
       let groups = 0;
       for (const group of groupsOf(records)) this.#parts.write([CHECKPOINT, HEAD + ++groups], group);
       this.#parts.write([CHECKPOINT, HEAD], JSON.stringify({ ...head, groups }));
-      this.#sql.exec("INSERT OR REPLACE INTO facts (name, value) VALUES (?, ?)", CHECKPOINT, fact);
+      this.#sql.exec("INSERT OR REPLACE INTO facts (name, value) VALUES (?, ?)", CHECKPOINT, serialized);
     });
-    this.#facts.set(CHECKPOINT, fact);
+    this.#metadata.set(CHECKPOINT, serialized);
   }
 
   compact({ records, ...head }: LogBase): void {
@@ -161,7 +161,7 @@ export class SqlLog implements EventLog {
         this.#sql.exec("INSERT INTO base (part, body) VALUES (?, ?)", HEAD + part, body);
       }
     });
-    this.#facts.delete(CHECKPOINT);
+    this.#metadata.delete(CHECKPOINT);
     this.#count();
   }
 
@@ -285,12 +285,12 @@ export class SqlLog implements EventLog {
   }
 
   remembered(name: Remembered): string | undefined {
-    return this.#facts.get(name);
+    return this.#metadata.get(name);
   }
 
   remember(name: Remembered, value: string): void {
     this.#sql.exec("INSERT OR REPLACE INTO facts (name, value) VALUES (?, ?)", name, value);
-    this.#facts.set(name, value);
+    this.#metadata.set(name, value);
   }
 
   /** Returns a purge's summary, and stores it if the purge is large. */
@@ -315,7 +315,7 @@ export class SqlLog implements EventLog {
 
   /** The counts at the checkpoint, unless events were dropped since. An earlier release leaves it behind then. */
   #checkpointCounts(): LogCounts | undefined {
-    const text = this.#facts.get(CHECKPOINT);
+    const text = this.#metadata.get(CHECKPOINT);
     const counts = text === undefined ? undefined : parse<LogCounts>(text);
     return counts !== undefined && coversAll(counts.dropped, this.#dropped) ? counts : undefined;
   }

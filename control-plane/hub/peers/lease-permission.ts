@@ -38,7 +38,7 @@ export interface PeerExchange {
 const HEARING = millis(LIMITS.hearingMillis);
 const PROVISIONAL_HEARING = millis(LIMITS.hearingMillis + LIMITS.cutOffServeMillis);
 
-type Facts = Pick<EventLog, "remembered" | "remember">;
+type LogMetadata = Pick<EventLog, "remembered" | "remember">;
 
 export class LeasePermission {
   readonly #joining: Joining;
@@ -51,7 +51,7 @@ export class LeasePermission {
   /** The regions whose hubs have a query in progress. */
   readonly #queried = new Set<RegionId>();
 
-  constructor(joining: Joining, log: Facts, setup: HubSetup, exchange: PeerExchange) {
+  constructor(joining: Joining, log: LogMetadata, setup: HubSetup, exchange: PeerExchange) {
     const { region, regions, allWaitForServing = true } = setup;
     this.#allWaitForServing = allWaitForServing;
     this.#joining = joining;
@@ -248,14 +248,14 @@ function isWithin(askedAt: EpochMillis | undefined, now: EpochMillis, within: Mi
 // and only while leases are requested, or for a heartbeat.
 
 class LoggedHearing {
-  readonly #log: Facts;
+  readonly #log: LogMetadata;
   readonly #regions: RegionSet;
   #isWanted = false;
   at: EpochMillis | undefined;
   /** When an earlier instance of this hub heard enough hubs, minus a margin, because its clock may have differed. */
   earlierAt: EpochMillis | undefined;
 
-  constructor(log: Facts, regions: RegionSet) {
+  constructor(log: LogMetadata, regions: RegionSet) {
     this.#log = log;
     this.#regions = regions;
     const logged = JSON.parse(log.remembered("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };

@@ -24,9 +24,9 @@ export function checkOrigin(
   ports: EdgePorts,
 ): void {
   const { sample } = edge.common;
-  if (answer.facts?.answered.outcome !== "hit" || !sample.isDue(answer.responseAt)) return;
+  if (answer.meta?.answered.outcome !== "hit" || !sample.isDue(answer.responseAt)) return;
   const { status, fields } = answer;
-  const stored = { status, fields, answered: answer.facts.answered };
+  const stored = { status, fields, answered: answer.meta.answered };
   // The origin has no rendition to compare.
   if (serving.image?.kind === "rendition" || !isComparable(serving, stored)) return;
   ports.waitUntil(compare(serving, stored, { region, responses: sample.take(answer.responseAt) }, edge, ports));
@@ -44,9 +44,9 @@ async function compare(
   const present = await askAsMeridian(edge, ports, own, region);
   const counters = edgeCounters(region);
   if (present.kind === "refused") return counters.count("meridian_origin_checks_total", { compared: "failed" });
-  const { status, fields, facts, body } = present.answer;
+  const { status, fields, meta, body } = present.answer;
   discard(body);
-  const compared = facts ? compareVersions(stored, { status, fields, answered: facts.answered }) : "failed";
+  const compared = meta ? compareVersions(stored, { status, fields, answered: meta.answered }) : "failed";
   counters.count("meridian_origin_checks_total", { compared });
   if (compared !== "different") return;
   const counts = { requests: responses, causes: { "changed-at-origin": responses }, before: 0 };

@@ -23,7 +23,7 @@ export function underConditions(
   if (verdict === "proceed") return answer;
   if (content === undefined) discard(answer.body);
   else void drain(answer.body);
-  const bodiless = { body: NO_BODY, facts: { ...answer.facts, personal: true } } as const;
+  const bodiless = { body: NO_BODY, meta: { ...answer.meta, personal: true } } as const;
   if (verdict === "precondition-failed") return { ...bodiless, status: 412, fields: new Fields() };
   return { ...bodiless, status: 304, fields: notModifiedFields(answer.fields) };
 }

@@ -63,11 +63,11 @@ export function recallIfReplaced(
 }
 
 /** Replaces a response by a 204, which confirms that the edge's copy is current. */
-export const confirmation = ({ facts }: TierResponse): TierResponse => ({
+export const confirmation = ({ meta }: TierResponse): TierResponse => ({
   status: 204,
   fields: new Fields(),
   body: NO_BODY,
-  facts: { ...facts, confirmed: true },
+  meta: { ...meta, confirmed: true },
 });
 
 const ids = new WeakMap<Entry, string>();

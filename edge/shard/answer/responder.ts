@@ -13,11 +13,11 @@ import { ttlOf } from "../../http/stored-response.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { isDisagreement } from "../../sharing/reasons.ts";
 import { bodyOf, type Entry, isManifest } from "../../store/entry.ts";
-import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
+import { metaOf, type ReleaseMeta, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { StoredResult, UnstoredResult } from "../fetch/flight.ts";
-import { selectionFacts } from "../fetch/selection.ts";
+import { selectionMeta } from "../fetch/selection.ts";
 import type { LeaseUse } from "../purges/purge-state.ts";
 import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
@@ -58,12 +58,12 @@ export class Responder {
     if (settling) {
       const outcome = forwarded(why, answer, isFromOtherCache(answer) ? "other-cache" : "settling");
       const released = this.#release(shardRequest, entry, { outcome, body, result });
-      return { ...released, facts: { ...released.facts, settling: true } };
+      return { ...released, meta: { ...released.meta, settling: true } };
     }
     if (result.isTooLarge || result.isInvalidated) {
       const outcome = forwarded(why, answer, result.isTooLarge ? "too-large" : "invalidated");
       const released = this.#release(shardRequest, entry, { outcome, body, result });
-      return result.isTooLarge ? { ...released, facts: { ...released.facts, isTooLarge: true } } : released;
+      return result.isTooLarge ? { ...released, meta: { ...released.meta, isTooLarge: true } } : released;
     }
     const detail = withheld === undefined ? {} : { detail: "vary-withheld" };
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, answer), ...detail }, body, result });
@@ -90,9 +90,9 @@ export class Responder {
       answer,
       until: this.#reuseCheck.releasableUntil(shardRequest, result),
     });
-    const chosen = selectionFacts(this.#ports, shardRequest, result);
+    const chosen = selectionMeta(this.#ports, shardRequest, result);
     const seen = this.#reuseCheck.stampOfUnstored(shardRequest, result);
-    const facts = factsOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.facts?.bornAt });
+    const meta = metaOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.meta?.bornAt });
     const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : answer.body;
     // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
@@ -100,14 +100,14 @@ export class Responder {
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
     const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
     const fields = isEncodedLater ? announcingEncodings(answer) : answer.fields;
-    return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
+    return { status: answer.status, fields, body, meta: { ...meta, ...marks } };
   }
 
   /** Tells the edge to forward the request itself, because it is private or the shard has no free connection. */
   referral(arrival: ShardArrival, reason: string, handover?: Handover): TierResponse {
     const outcome = { kind: "forwarded", reason: "bypass", stored: false, detail: reason } as const;
-    const facts = factsOf(arrival.request.context.tier, this.releasing(arrival, outcome));
-    return { status: 204, fields: new Fields(), body: NO_BODY, facts: { ...facts, referred: reason, handover } };
+    const meta = metaOf(arrival.request.context.tier, this.releasing(arrival, outcome));
+    return { status: 204, fields: new Fields(), body: NO_BODY, meta: { ...meta, referred: reason, handover } };
   }
 
   /** An error of this shard or of the next tier. */
@@ -116,7 +116,7 @@ export class Responder {
   }
 
   /** What every response reports about the shard at the moment of release. */
-  releasing({ request, arrivedAt, route }: ShardArrival, outcome: Outcome, from?: From): ReleaseFacts {
+  releasing({ request, arrivedAt, route }: ShardArrival, outcome: Outcome, from?: From): ReleaseMeta {
     const { purgeState, now, others } = this.#ports;
     const took = millis(Math.max(0, between(arrivedAt, now())));
     const below = lastOf(from?.answer.timings ?? {}, took);
@@ -125,7 +125,7 @@ export class Responder {
     const { vector, drained } = purgeState.isolate;
     const validFor = this.#reuseCheck.validFor(arrivedAt, from?.until, route);
     const ring = others?.ring.weightsUnless(request.context.ring);
-    return { outcome, vector, drained, ring, upstream: from?.answer.facts, timings, validFor };
+    return { outcome, vector, drained, ring, upstream: from?.answer.meta, timings, validFor };
   }
 
   #release(
@@ -137,7 +137,7 @@ export class Responder {
     const from = result && { answer: result.answer, until: this.#reuseCheck.releasableUntil(shardRequest, result) };
     const ttl = ttlOf(entry.response.freshness, this.#ports.now());
     const releasing = this.releasing(shardRequest, withDetails(outcome, shardRequest, ttl), from);
-    const chosen = selectionFacts(this.#ports, shardRequest, result);
+    const chosen = selectionMeta(this.#ports, shardRequest, result);
     const stamped = this.#reuseCheck.stamped(request, entry);
     if (!isManifest(entry)) {
       const effective = this.#large.sendsWholeObject(shardRequest, entry, body) ? withoutRange(request) : request;
@@ -148,8 +148,8 @@ export class Responder {
     // HEAD, conditions and ranges beyond the end need no segments.
     if (released.body.kind === "none") return released;
     const { status, fields } = entry.response;
-    const facts = { ...released.facts, head: this.#large.factsOf(shardRequest, entry, ttl) };
-    return { status, fields: fields.only((name) => name !== "content-length"), body: NO_BODY, facts };
+    const meta = { ...released.meta, head: this.#large.metaOf(shardRequest, entry, ttl) };
+    return { status, fields: fields.only((name) => name !== "content-length"), body: NO_BODY, meta };
   }
 }
 

@@ -31,5 +31,5 @@ export function withShare(
   const cookies = response === undefined ? [] : guestCookiesOf(response.fields);
   const joinableFor = millis(Math.max(0, between(arrivedAt, roundBeganAt ?? joinableAt)));
   const share = { vary, joinableFor, cookies: cookies.length === 0 ? undefined : cookies, cleared };
-  return { ...answer, facts: { ...answer.facts, share } };
+  return { ...answer, meta: { ...answer.meta, share } };
 }

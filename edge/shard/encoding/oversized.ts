@@ -10,7 +10,7 @@ import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { lengthOf } from "../../body/body-parts.ts";
 import { type ByteSource, unsized } from "../../body/source.ts";
-import { plainFacts } from "../../http/compression.ts";
+import { plainMeta } from "../../http/compression.ts";
 import type { Fields } from "../../http/fields.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
@@ -70,7 +70,7 @@ export class OversizedResponses {
 
 /** Whether a response has an entity tag, and an encoding that is not Meridian's own. */
 const isCodedFile = (fields: Fields): boolean =>
-  fields.has("etag") && fields.has("content-encoding") && plainFacts(fields) === undefined;
+  fields.has("etag") && fields.has("content-encoding") && plainMeta(fields) === undefined;
 
 const hasSegments = (fields: Fields, length: number): boolean =>
   segmentSetOf(fields, length, EDGE_LIMITS.entryBytes, { variant: "", tags: [] }) !== undefined;

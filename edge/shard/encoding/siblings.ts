@@ -7,14 +7,14 @@ import type { Route } from "../../../config/schema/schema.ts";
 import { once } from "../../body/body-parts.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 import { ACCEPTED_FORMS, type AcceptedForm, type Encoding } from "../../http/accept-encoding.ts";
-import { decodedFields, fieldsInEncoding, plainFacts } from "../../http/compression.ts";
+import { decodedFields, fieldsInEncoding, plainMeta } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { decideReuse } from "../../http/reuse.ts";
 import type { Policy } from "../../http/stored-response.ts";
 import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import { mayAnswer } from "../../sharing/recipient.ts";
-import type { VisitorFacts } from "../../sharing/visitor.ts";
+import type { VisitorInfo } from "../../sharing/visitor.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { PurgeState } from "../purges/purge-state.ts";
@@ -38,7 +38,7 @@ export interface EncodingRequest extends CacheKey {
   /** The encoding for text; undefined for none. */
   readonly encoding: Encoding | undefined;
   readonly personal: boolean;
-  readonly visitor: VisitorFacts;
+  readonly visitor: VisitorInfo;
 }
 
 /** The response made from a stored response of the same key in any encoding; undefined if none is usable. */
@@ -56,8 +56,8 @@ export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest):
   const { fields, freshness } = response;
   const now = ports.now();
   const answered = { outcome: "hit", by: wanted.request.context.tier } as const;
-  const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: freshness.bornAt, validFor, timings: {} } as const;
-  const answer = { kind: "answer", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, facts } as const;
+  const meta = { v: 1, answered, cacheStatus: [], seen, bornAt: freshness.bornAt, validFor, timings: {} } as const;
+  const answer = { kind: "answer", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
   if (evaluateConditions(wanted.request.fields, response) === "not-modified") {
     const confirming = notModifiedFields(fields);
     // Support for ranges in one encoding says nothing about another.
@@ -65,7 +65,7 @@ export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest):
     return { ...answer, status: 304, fields: confirming, body: { kind: "none" } };
   }
   const bytes = body ?? new Uint8Array();
-  const from = plainFacts(fields)?.encoding;
+  const from = plainMeta(fields)?.encoding;
   if (from === wanted.encoding) return { ...answer, status: 200, fields, body: { kind: "bytes", bytes } };
   if (from === undefined) {
     return {
@@ -125,13 +125,13 @@ export function siblingOf(
   for (const form of ACCEPTED_FORMS) {
     const item = store.inMemory(key, variantKey(names, inForm(request, form).fields));
     if (item?.kind !== "entry" || isManifest(item) || item.part !== undefined) continue;
-    if (!plainFacts(item.response.fields)?.shared) continue;
+    if (!plainMeta(item.response.fields)?.shared) continue;
     if (mayAnswer(item.response, visitor, "same-variant") !== "yes") continue;
     const verdict = purgeState.purges.verdict(item.target, item.seen);
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });
     if (reuse.kind === "fresh") usable.push(item);
   }
   const inEncodingOf = (wantedEncoding: Encoding | undefined) =>
-    usable.find((entry) => plainFacts(entry.response.fields)?.encoding === wantedEncoding);
+    usable.find((entry) => plainMeta(entry.response.fields)?.encoding === wantedEncoding);
   return inEncodingOf(encoding) ?? inEncodingOf(undefined) ?? usable[0];
 }

@@ -80,11 +80,11 @@ export function onceComparable(
 /** Why the response to a fill is not what visitors would get; undefined if nothing shows that. */
 export function disagreementOf(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Disagreement | undefined {
   const { expects } = fetch;
-  const { status, facts } = answer;
+  const { status, meta } = answer;
   if (expects === undefined) return undefined;
   if (isOriginError(status)) {
     const isUnlikeScout = expects.follows === "scout" && !expects.outlines().some((own) => isOriginError(own.status));
-    return isUnlikeScout || facts?.differs ? "fill-fails" : undefined;
+    return isUnlikeScout || meta?.differs ? "fill-fails" : undefined;
   }
   return verdictOn(ports, { ...fetch, expects }, answer) === "same" ? undefined : "fill-differs";
 }
@@ -94,10 +94,10 @@ function verdictOn(
   { expects, policy, url }: Fetch & { readonly expects: Expectation },
   answer: UpstreamAnswer,
 ): ContentVerdict {
-  const { status, fields, body, facts, madeOf } = answer;
-  if (facts?.differs) return "different";
+  const { status, fields, body, meta, madeOf } = answer;
+  if (meta?.differs) return "different";
   // The next tier has already compared what it stores. Of an image, the original was compared.
-  const isFromCache = madeOf === "stored" || ((facts?.cacheStatus.length ?? 0) > 0 && facts?.personal !== true);
+  const isFromCache = madeOf === "stored" || ((meta?.cacheStatus.length ?? 0) > 0 && meta?.personal !== true);
   if (isFromCache || madeOf === "image" || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();
   const fill = outlineOf(answer);

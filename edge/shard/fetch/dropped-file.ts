@@ -11,7 +11,7 @@ import { join } from "../../../control-plane/purge/vector.ts";
 import { once } from "../../body/body-parts.ts";
 import { discard, NO_BODY } from "../../body/source.ts";
 import { acceptedForm, ENCODINGS } from "../../http/accept-encoding.ts";
-import { decodedFields, plainFacts } from "../../http/compression.ts";
+import { decodedFields, plainMeta } from "../../http/compression.ts";
 import { isWeak } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
 import { hasFile } from "../../http/immutable.ts";
@@ -80,17 +80,9 @@ export async function fromDroppedFile(
   const seen = join(entry.seen, purgeState.purges.vector);
   const { timings } = missing;
   const answered = { outcome: "hit", by: request.context.tier } as const;
-  const facts = {
-    v: 1,
-    answered,
-    cacheStatus: [],
-    seen,
-    bornAt: response.freshness.bornAt,
-    validFor,
-    timings,
-  } as const;
+  const meta = { v: 1, answered, cacheStatus: [], seen, bornAt: response.freshness.bornAt, validFor, timings } as const;
   const times = { requestAt: now(), responseAt: now(), timings };
-  const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, facts, ...times } as const;
+  const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, meta, ...times } as const;
   // Keep the file's variant, even if this fill has sent further headers.
   const plain = { ...fetch, selecting: [] };
   if (isOwnVariant(chosen) || isAccepted(fetch, entry)) {
@@ -171,6 +163,6 @@ function fieldsWithoutEncoding(encoded: Fields): Fields {
   const fields = decodedFields(encoded);
   const tag = fields.get("etag");
   // The origin's strong tag names the encoded bytes.
-  if (plainFacts(encoded) === undefined && tag !== undefined && !isWeak(tag)) fields.set("etag", `W/${tag}`);
+  if (plainMeta(encoded) === undefined && tag !== undefined && !isWeak(tag)) fields.set("etag", `W/${tag}`);
   return fields;
 }

@@ -16,7 +16,7 @@ import { mayBeOneOff } from "../../sharing/one-off.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import type { Evidence } from "../../sharing/predictor.ts";
 import { doubtedTraits, equalsFill, headOf, type Shareability, shareabilityOf } from "../../sharing/suitability.ts";
-import { asFill, type VisitorFacts } from "../../sharing/visitor.ts";
+import { asFill, type VisitorInfo } from "../../sharing/visitor.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
@@ -41,11 +41,11 @@ const dated = (answer: UpstreamAnswer): StoreResponse => ({
 
 /** What an answer shows about sharing its URL with visitors like that of the request. */
 export const shareabilityOfAnswer = ({ visitor, policy }: Asked, answer: UpstreamAnswer): Shareability =>
-  answer.facts?.answered.by === "none" ? { kind: "nothing" } : shareabilityOf(dated(answer), visitor, policy);
+  answer.meta?.answered.by === "none" ? { kind: "nothing" } : shareabilityOf(dated(answer), visitor, policy);
 
 export const isLongPoll = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
 
-export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Observation & { kind: "cacheable" } {
+export function cacheable(visitor: VisitorInfo, outline: ResponseOutline): Observation & { kind: "cacheable" } {
   const isGuest = visitor.traits.length === 0 && doubtedTraits(headOf(outline), visitor).length === 0;
   return { kind: "cacheable", visitor, outline: { ...outline, isGuests: isGuest ? true : undefined } };
 }
@@ -105,15 +105,15 @@ function limitEndOf({ status, fields, responseAt }: UpstreamAnswer): EpochMillis
 }
 
 /** An error of a shield itself says nothing about a URL. */
-export const isErrorOfOrigin = ({ status, facts }: UpstreamAnswer): boolean =>
-  isOriginError(status) && facts?.answered.by !== "none";
+export const isErrorOfOrigin = ({ status, meta }: UpstreamAnswer): boolean =>
+  isOriginError(status) && meta?.answered.by !== "none";
 
 /** Whether a fetch was a repeat that no tier has sent to the origin (upstream/only-once.ts). */
 export const wasHeldBack = (result: FetchResult): boolean =>
   result.kind === "failed" ? result.failure === FAILURES.heldBack : isHeldBack(result.answer);
 
 /** Whether no other tier has handled an answer. Only tiers add members to Cache-Status. */
-export const isFromOrigin = ({ facts }: UpstreamAnswer): boolean => (facts?.cacheStatus.length ?? 0) === 0;
+export const isFromOrigin = ({ meta }: UpstreamAnswer): boolean => (meta?.cacheStatus.length ?? 0) === 0;
 
 export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer, "status" | "fields">): Evidence {
   const vary = isOriginError(response.status) ? undefined : outlineOf(response).vary;

@@ -87,7 +87,7 @@ export async function concludePart(
   if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return passedOn("status");
   const fields = fieldsOfWhole(answer.fields, where.total);
   const decision = decideWhole(fetch, fields, answer, bornAt);
-  if (decision.kind === "refuse" || answer.facts?.personal === true) {
+  if (decision.kind === "refuse" || answer.meta?.personal === true) {
     return passedOn(decision.kind === "refuse" ? decision.reason : "personal");
   }
   const response = { status: 200, fields, freshness: decision.freshness };
@@ -157,7 +157,7 @@ const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer)
   fetch.confirm !== undefined &&
   now() - fetch.confirm.storedAt < UNCONFIRMED_MILLIS &&
   !fetch.personal &&
-  answer.facts?.personal !== true &&
+  answer.meta?.personal !== true &&
   shareabilityOfAnswer(fetch, answer).kind === "shareable";
 
 /** Whether an answer is private and will be discarded, because its visitor then sends their whole request. */

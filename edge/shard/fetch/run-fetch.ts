@@ -52,12 +52,12 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   if (conditional !== undefined) {
     discard(result.body);
     ports.finished(fetch.flight);
-    const seen = conditional.facts?.seen ?? vector;
+    const seen = conditional.meta?.seen ?? vector;
     return { kind: "unstored", answer: conditional, seen, shared: false, reason: "status" };
   }
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;
-  const { facts } = result;
+  const { meta } = result;
   const reading = onceRead(ports, fetch, result);
   const read = reading === undefined ? result : await reading;
   if (read.kind === "failure") return { kind: "failed", failure: read };
@@ -67,7 +67,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
     return runFetch(ports, { ...fetch, isAlone: true });
   }
   const answer: UpstreamAnswer =
-    facts !== undefined && isUnvetted(fetch.route, facts) ? { ...read, facts: { ...facts, personal: true } } : read;
+    meta !== undefined && isUnvetted(fetch.route, meta) ? { ...read, meta: { ...meta, personal: true } } : read;
   const withheld = withheldOf(fetch, answer);
   // A response made without a field that it varies by does not answer a request that has the field.
   if (withheld.learned.length > 0 || withheld.unlisted.length > 0) {
@@ -76,9 +76,9 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
     return runFetch(ports, withWithheld(fetch, withheld));
   }
   // The next tier may know more than this one, and answer a whole request with a shared response.
-  const own = answer.facts !== undefined && answer.facts.personal !== true ? undefined : fetch.own;
+  const own = answer.meta !== undefined && answer.meta.personal !== true ? undefined : fetch.own;
   const sent = { ...fetch, own, confirm };
-  const received = isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request, fetch.policy);
+  const received = isOwn || answer.meta !== undefined ? answer : withoutGuestCookies(answer, request, fetch.policy);
   const shareability = own === "whole" ? shareabilityOfAnswer(fetch, answer) : undefined;
   // Do not report withheld headers for a private response: adding them to `variantHeaders` would not help.
   const isPrivate = shareability !== undefined && shareability.kind !== "shareable";
@@ -103,10 +103,10 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
   const { request, confirm, vector } = fetch;
   const ownBy = ownByVary(fetch, answer);
   // mutant: store-time-stamps, with ports.purgeState.vector
-  const seen = answer.facts?.seen ?? vector;
+  const seen = answer.meta?.seen ?? vector;
   const fetched = { answer, seen };
   // The shield's own error, such as an overload, says nothing about the URL. All waiting requests share it.
-  if (answer.facts?.answered.by === "none")
+  if (answer.meta?.answered.by === "none")
     return passOn(ports, fetch, fetched, { reason: "shield-error", isShareable: true });
   if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fetch, confirm, fetched);
   if (ownBy !== undefined) return passOn(ports, fetch, fetched, { reason: ownBy, isShareable: false });
@@ -126,9 +126,9 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
     { status: answer.status, fields: answer.fields, bornAt, receivedAt: answer.responseAt },
     fetch.policy,
   );
-  if (decision.kind === "refuse" || answer.facts?.personal === true || request.method !== "GET") {
+  if (decision.kind === "refuse" || answer.meta?.personal === true || request.method !== "GET") {
     const reason = decision.kind === "refuse" ? decision.reason : request.method === "GET" ? "personal" : "method";
-    const isShareable = decision.kind === "refuse" && decision.shareable && answer.facts?.personal !== true;
+    const isShareable = decision.kind === "refuse" && decision.shareable && answer.meta?.personal !== true;
     return passOn(ports, fetch, fetched, { reason, isShareable });
   }
   // mutant: error-stored-instead
@@ -145,9 +145,9 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
  * own, the origin has said that it is for everybody. A 429 is about its sender even then (RFC 6585 section 4).
  */
 function isOneClientsError(ports: FetchPorts, { route, policy, key, request }: Fetch, answer: UpstreamAnswer): boolean {
-  const { status, fields, facts, responseAt: bornAt } = answer;
+  const { status, fields, meta, responseAt: bornAt } = answer;
   if (status === 429 && !isListedError(status, policy)) return true;
-  if (route.forward !== "all" || !isListedError(status, policy) || facts?.answered.outcome === "hit") return false;
+  if (route.forward !== "all" || !isListedError(status, policy) || meta?.answered.outcome === "hit") return false;
   if (hasExplicitLifetime({ fields, bornAt }, policy)) return false;
   return ports.failedClients.add(key, senderOf(request), ports.now()) === "only-client";
 }
@@ -178,7 +178,7 @@ async function mergeConfirmation(
   // mutant: no-check-after-304
   const isPurged = !knowsAllPurges || purgeState.purges.verdict(confirm.target, confirm.seen) === "hard";
   const answers = answersFor(confirm.response, answer.fields, fetch.policy.notModified);
-  if (isPurged || answer.facts?.overtaken !== undefined) {
+  if (isPurged || answer.meta?.overtaken !== undefined) {
     const vector = purgeState.joined(fetch.vector);
     if (ports.mayRepeat?.(vector) === false) return SUPERSEDED;
     return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });

@@ -19,7 +19,7 @@ import type { ErrorMadeFor } from "../../sharing/after-fetch.ts";
 import { mayAnswerOthers } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
-import type { ResponseFacts } from "../../tier/wire.ts";
+import type { ResponseMeta } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import type { StoredResult, UnstoredResult } from "./flight.ts";
@@ -76,7 +76,7 @@ const NOTHING: Withheld = { learned: [], unlisted: [], constant: [] };
 /** The headers that a response varies by, but that its fill omitted. Empty for an error, which is not worth a retry. */
 export function withheldOf({ route, request, own, selecting = [] }: FetchQuestion, answer: UpstreamAnswer): Withheld {
   // A shield has already sent what its origin needs. Only tiers add members to Cache-Status.
-  if (own !== undefined || isOriginError(answer.status) || (answer.facts?.cacheStatus.length ?? 0) > 0) return NOTHING;
+  if (own !== undefined || isOriginError(answer.status) || (answer.meta?.cacheStatus.length ?? 0) > 0) return NOTHING;
   const vary = varyOf(answer.fields);
   return vary.kind === "any" ? NOTHING : withheldFrom(route, vary.names, request.fields, selecting);
 }
@@ -97,13 +97,13 @@ export function withWithheld<
 /** The fields that a response varies by and that shared fills do not send, if its request had any of them. */
 export function withheldToReport(
   { own, route, request }: FetchQuestion,
-  { fields, facts }: UpstreamAnswer,
+  { fields, meta }: UpstreamAnswer,
   ofFill: Withheld,
 ): readonly string[] | undefined {
   const vary = varyOf(fields);
   const isWhole = own !== undefined && vary.kind === "fields";
   const { unlisted, constant } = isWhole ? withheldFrom(route, vary.names, request.fields, []) : ofFill;
-  const withheld = unlisted.length > 0 ? unlisted : (facts?.withheld ?? constant);
+  const withheld = unlisted.length > 0 ? unlisted : (meta?.withheld ?? constant);
   return withheld.length === 0 ? undefined : withheld;
 }
 
@@ -126,16 +126,16 @@ export function ownByVary(
 export function selection(
   { store }: { readonly store: ShardStore },
   { route, key, request, selecting = [], own, personal }: FetchQuestion,
-  { fields, facts }: Pick<UpstreamAnswer, "fields" | "facts">,
+  { fields, meta }: Pick<UpstreamAnswer, "fields" | "meta">,
 ): { readonly vary: readonly string[]; readonly variant: string; readonly hasUnlisted: boolean } {
   const vary = varyOf(fields);
   const names = selectingNames(route, {
     known: store.varyOf(key) ?? [],
-    named: [...(vary.kind === "fields" ? vary.names : []), ...(facts?.selectedBy ?? [])],
+    named: [...(vary.kind === "fields" ? vary.names : []), ...(meta?.selectedBy ?? [])],
     sent: selecting,
     isCoded: fields.has("content-encoding"),
   });
-  const isOwn = own !== undefined || (facts?.personal === true && !personal);
+  const isOwn = own !== undefined || (meta?.personal === true && !personal);
   const hasUnlisted = isOwn && unlistedIn(route, names, request.fields).length > 0;
   return { vary: names, variant: variantKey(names, request.fields), hasUnlisted };
 }
@@ -143,11 +143,11 @@ export function selection(
 /** Which requests may share an error. For an outage, only the headers that the origin has seen must match. */
 export function errorMadeFor(
   { route, request, selecting = [] }: FetchQuestion,
-  { status, facts }: UpstreamAnswer,
+  { status, meta }: UpstreamAnswer,
   vary: readonly string[],
 ): ErrorMadeFor {
-  const isOfAll = isOutage(status) || facts?.answered.by === "none";
-  const sent = [...selecting, ...learnable(route, facts?.selectedBy ?? [])];
+  const isOfAll = isOutage(status) || meta?.answered.by === "none";
+  const sent = [...selecting, ...learnable(route, meta?.selectedBy ?? [])];
   const names = isOfAll ? vary.filter((name) => isSentByRoute(route, name) || sent.includes(name)) : vary;
   const sender = route.forward === "all" && !isOfAll ? senderOf(request) : undefined;
   return { vary: names, variant: variantKey(names, request.fields), sender };
@@ -157,11 +157,11 @@ export function errorMadeFor(
 export const senderOf = ({ context }: TierRequest): string => context.client.address ?? "unknown";
 
 /** What the tier below must know to store a response: which headers selected it, and which the origin did not get. */
-export function selectionFacts(
+export function selectionMeta(
   { store }: { readonly store: ShardStore },
   { key, request, route }: ShardRequest,
   result?: StoredResult | UnstoredResult,
-): Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted"> {
+): Pick<ResponseMeta, "selectedBy" | "withheld" | "vetted"> {
   const withheld = result?.withheld;
   const vetted = route.forward === "all" ? true : undefined;
   if (request.context.tier !== "shield") return { withheld, vetted };

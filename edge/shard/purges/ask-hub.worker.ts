@@ -4,7 +4,7 @@
 
 import { askNode } from "../../../config/rpc/ask-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
-import { isolateName } from "../../../config/rpc/node-facts.worker.ts";
+import { isolateName } from "../../../config/rpc/node-info.worker.ts";
 import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { isOverloaded } from "../../../config/runtime/platform/object-error.ts";

@@ -7,7 +7,7 @@ import type { FlightKind } from "../../sharing/after-fetch.ts";
 import type { SharingDecision } from "../../sharing/decide.ts";
 import type { ShardRequest } from "./shard-request.ts";
 
-export interface MissFacts {
+export interface MissInfo {
   readonly sharing: SharingDecision;
   /** The kind of flight that an earlier result calls for. */
   readonly needs: FlightKind | undefined;
@@ -25,18 +25,18 @@ export interface MissPlan {
 }
 
 /** The plan for a request that no stored response answers. */
-export function planMiss(shardRequest: ShardRequest, facts: MissFacts): MissPlan {
-  const { sharing, needs, hasUnlistedField } = facts;
+export function planMiss(shardRequest: ShardRequest, info: MissInfo): MissPlan {
+  const { sharing, needs, hasUnlistedField } = info;
   if (sharing.kind === "private" || needs === "own-request" || hasUnlistedField)
     return { flightKind: "own-request", awaitsOthers: false };
   const needsFill = sharing.kind === "compare" || (sharing.kind === "scout" && sharing.awaitsFill === true);
   const awaitsOthers = needsFill && !wantsOnlyStored(shardRequest) && !hasLooped(shardRequest);
-  return { flightKind: flightKindOf(shardRequest, facts), awaitsOthers };
+  return { flightKind: flightKindOf(shardRequest, info), awaitsOthers };
 }
 
 function flightKindOf(
   { request, personal }: ShardRequest,
-  { sharing, needs, wantsOnlyItsRange }: MissFacts,
+  { sharing, needs, wantsOnlyItsRange }: MissInfo,
 ): FlightKind {
   if (sharing.kind === "compare") return "own-request";
   // The response to a HEAD shows nothing that others could wait for.

@@ -10,7 +10,7 @@ import { keyOf } from "../../request/cache-key.ts";
 import { isPersonal, withoutCredentials } from "../../request/keyed-fields.ts";
 import type { Wait } from "../../sharing/decide.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
-import { asFill, type VisitorFacts, visitorOf } from "../../sharing/visitor.ts";
+import { asFill, type VisitorInfo, visitorOf } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest } from "../../tier/tier.ts";
 import type { LeaseState } from "../purges/purge-state.ts";
 
@@ -19,7 +19,7 @@ export interface ShardRequest extends CacheKey {
   readonly request: TierRequest;
   /** The request as it arrived. */
   readonly whole: TierRequest;
-  readonly visitor: VisitorFacts;
+  readonly visitor: VisitorInfo;
   readonly route: Route;
   readonly policy: Policy;
   /** Whether `request` has a client's credentials, so that no other request may share its fill. */

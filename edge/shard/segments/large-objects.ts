@@ -10,7 +10,7 @@ import { WHOLE_BYTES } from "../../segments/segments.ts";
 import { type Entry, type Manifest, segmentsOfManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { ManifestFacts, SegmentAsked } from "../../tier/wire.ts";
+import type { ManifestMeta, SegmentAsked } from "../../tier/wire.ts";
 import { detailsOf } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ReuseCheck } from "../reuse-check.ts";
@@ -54,7 +54,7 @@ export class LargeObjects {
     { answer, covered, isUnranged }: { answer: UpstreamAnswer; covered: ByteRange; isUnranged: boolean },
   ): void {
     const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
-    const above = answer.facts?.head;
+    const above = answer.meta?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
     // The next tier has the segments, and their owners will ask it. This body has not been opened.
     if (above !== undefined || answer.body.kind !== "stream") return;
@@ -68,7 +68,7 @@ export class LargeObjects {
   }
 
   /** What an edge or shard needs to fetch a manifest's segments. `ttl`: the manifest's remaining freshness. */
-  factsOf(asked: ShardRequest, manifest: Manifest, ttl: Millis): ManifestFacts {
+  metaOf(asked: ShardRequest, manifest: Manifest, ttl: Millis): ManifestMeta {
     const segments = segmentsOfManifest(manifest);
     this.unsteady.noteReleased(asked.url, segments);
     const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));

@@ -9,7 +9,7 @@ import type { Outcome } from "../../http/cache-status.ts";
 import { Fields } from "../../http/fields.ts";
 import { rangeOf, SEGMENT_ABSENT, SEGMENT_REPLACED } from "../../segments/segments.ts";
 import type { Entry } from "../../store/entry.ts";
-import { factsOf, type ReleaseFacts, releaseFailure } from "../../store/release.ts";
+import { metaOf, type ReleaseMeta, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { stampFor } from "../purges/stamp.ts";
 import type { WantedSegment } from "./wanted-segment.ts";
@@ -64,7 +64,7 @@ export function segmentResponse(
   answer: SegmentAnswer,
   request: TierRequest,
   purges: PurgeSet,
-  releasing: (outcome: Outcome, upstream?: UpstreamAnswer) => ReleaseFacts,
+  releasing: (outcome: Outcome, upstream?: UpstreamAnswer) => ReleaseMeta,
 ): TierResponse {
   const { tier } = request.context;
   switch (answer.kind) {
@@ -72,22 +72,19 @@ export function segmentResponse(
       return releaseFailure(request, answer.failure, releasing({ kind: "failed", detail: answer.failure.code }));
     case "replaced":
     case "absent": {
-      const facts = factsOf(tier, releasing({ kind: "failed", detail: answer.kind }));
+      const meta = metaOf(tier, releasing({ kind: "failed", detail: answer.kind }));
       return {
         status: answer.kind === "replaced" ? SEGMENT_REPLACED : SEGMENT_ABSENT,
         fields: new Fields(),
         body: { kind: "none" },
-        facts: { ...facts, personal: true },
+        meta: { ...meta, personal: true },
       };
     }
     case "segment": {
       const { target, response } = answer.entry;
       const seen = stampFor(request.context, purges, target, answer.entry.seen);
-      const facts = factsOf(tier, releasing(answer.outcome, answer.answer), {
-        seen,
-        bornAt: response.freshness.bornAt,
-      });
-      return { status: 206, fields: response.fields, body: answer.body, facts };
+      const meta = metaOf(tier, releasing(answer.outcome, answer.answer), { seen, bornAt: response.freshness.bornAt });
+      return { status: 206, fields: response.fields, body: answer.body, meta };
     }
   }
 }

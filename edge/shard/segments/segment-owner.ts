@@ -120,7 +120,7 @@ export class SegmentOwner {
       finished();
       return refusal;
     }
-    const stamp = { seen: answer.facts?.seen ?? vector, bornAt: bornAtOfAnswer(answer) };
+    const stamp = { seen: answer.meta?.seen ?? vector, bornAt: bornAtOfAnswer(answer) };
     const { first, last } = rangeOf(segment, segment.index);
     const length = last - first + 1;
     void pump(this.#ports.after, received(answer.body, route.origin, this.#ports), buffer, length).then(() => {
@@ -163,11 +163,11 @@ export class SegmentOwner {
     const segment = { ...wanted.segment, fromWhole, onlyStored: true } as const;
     const context = { ...request.context, vector, segment, askedAs: "owner" } as const;
     const answer = await this.#ports.askManifest({ ...request, keyed: wanted, context });
-    if (answer?.facts === undefined) return undefined;
+    if (answer?.meta === undefined) return undefined;
     if (answer.status === SEGMENT_ABSENT) return void discard(answer.body);
     // The manifest's shard is in the same tier, so it appears in neither `Cache-Status` nor `Server-Timing`.
-    const madeOf = answer.facts.answered.outcome === "hit" ? "stored" : undefined;
-    return { ...answer, madeOf, facts: { ...answer.facts, cacheStatus: [] }, timings: {} };
+    const madeOf = answer.meta.answered.outcome === "hit" ? "stored" : undefined;
+    return { ...answer, madeOf, meta: { ...answer.meta, cacheStatus: [] }, timings: {} };
   }
 }
 

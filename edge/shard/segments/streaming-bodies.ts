@@ -99,7 +99,7 @@ export class StreamingBodies {
     setLatest(this.#above, hash32(setId), { last, until }, REMEMBERED_OBJECTS);
   }
 
-  /** See `ManifestFacts`. */
+  /** See `ManifestMeta`. */
   arrivingUpTo(wanted: WantedSegment): number | undefined {
     if (this.#isUnranged(wanted)) return countOf(wanted.segment) - 1;
     const lasts = this.#current(wanted).map(({ body }) => body.last);
@@ -173,7 +173,7 @@ export class StreamingBodies {
       if (answer.kind === "failure") return failed(answer);
       const covered = mayBeStored(wanted, answer) ? coveredBy(answer, segment) : undefined;
       if (answer.body.kind === "stream" && covered !== undefined && covered.first <= first && covered.last >= last) {
-        const stamp = { seen: answer.facts?.seen ?? request.vector, bornAt: bornAtOfAnswer(answer) };
+        const stamp = { seen: answer.meta?.seen ?? request.vector, bornAt: bornAtOfAnswer(answer) };
         const source = received(answer.body, route.origin, this.#ports, "segmentReadBytes");
         return this.#from(this.take(wanted, { source, covered, stamp }), wanted);
       }

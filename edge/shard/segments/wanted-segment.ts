@@ -11,7 +11,7 @@ import { selectDirectives } from "../../http/targeted.ts";
 import { withoutOwnFields } from "../../http/validate.ts";
 import { segmentKey } from "../../segments/segments.ts";
 import { mayAnswerOthers } from "../../sharing/recipient.ts";
-import type { VisitorFacts } from "../../sharing/visitor.ts";
+import type { VisitorInfo } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import type { SegmentAsked } from "../../tier/wire.ts";
 import type { PurgeState } from "../purges/purge-state.ts";
@@ -36,7 +36,7 @@ export type ObjectRequest = Pick<ShardRequest, keyof CacheKey | "request" | "rou
 export interface WantedSegment extends CacheKey {
   readonly request: TierRequest;
   readonly route: Route;
-  readonly visitor: VisitorFacts;
+  readonly visitor: VisitorInfo;
   readonly segment: SegmentAsked;
   /** The segment's key. */
   readonly id: string;

@@ -23,8 +23,8 @@ export async function askOwner(
   if (owner === undefined) return undefined;
   const reply = await ask(owner, { ...request, context: { ...request.context, askedAs: "owner" } }, signal);
   if (reply.kind === "overloaded") return reply.kind;
-  const facts = reply.kind === "answer" ? reply.answer.facts : undefined;
-  return reply.kind === "answer" && facts ? { ...reply.answer, facts } : undefined;
+  const meta = reply.kind === "answer" ? reply.answer.meta : undefined;
+  return reply.kind === "answer" && meta ? { ...reply.answer, meta } : undefined;
 }
 
 /** Wraps the next tier, so that a key's earlier owner is asked first. */
@@ -50,7 +50,7 @@ async function askEarlierOwner(
   const reply = await ask(owner, asked, request.signal);
   if (reply.kind !== "answer") return undefined;
   const { answer } = reply;
-  if (answer.facts !== undefined && answer.facts.answered.by !== "none") return answer;
+  if (answer.meta !== undefined && answer.meta.answered.by !== "none") return answer;
   discard(answer.body);
   return undefined;
 }

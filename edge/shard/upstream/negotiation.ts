@@ -26,7 +26,7 @@ import {
   isForAllEncodings,
   mayEncode,
   originTag,
-  plainFacts,
+  plainMeta,
 } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { loopOf } from "../../http/forwardable.ts";
@@ -259,8 +259,8 @@ export class Negotiation {
     const { timings } = shared.answer;
     const answered = { outcome: "collapsed", by: "origin" } as const;
     // The stamp is that of the original fetch, not of the moment of joining.
-    const facts = { v: 1, answered, cacheStatus: [], seen: known.vector, timings } as const;
-    return { ...this.#inEncoding(wanted, joined(shared)), facts, madeOf: "under-way" };
+    const meta = { v: 1, answered, cacheStatus: [], seen: known.vector, timings } as const;
+    return { ...this.#inEncoding(wanted, joined(shared)), meta, madeOf: "under-way" };
   }
 
   /** Checked against all purges known now; the tags are known once the response has arrived. */
@@ -321,7 +321,7 @@ export class Negotiation {
     const { store } = this.#ports;
     const tag = request.fields.get("if-none-match");
     const item = store.inMemory(key, variantKey(store.varyOf(key) ?? [], request.fields));
-    if (item?.kind !== "entry" || plainFacts(item.response.fields) === undefined) return undefined;
+    if (item?.kind !== "entry" || plainMeta(item.response.fields) === undefined) return undefined;
     return tag === item.response.fields.get("etag") ? item.response.fields : undefined;
   }
 }

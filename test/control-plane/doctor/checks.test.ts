@@ -7,14 +7,14 @@ import { validate } from "../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { checkConfiguration } from "../../../control-plane/deploy/checks/configuration-checks.ts";
 import {
-  type CdnFacts,
+  type CdnInfo,
   checkCdn,
   checkOwnCode,
   checkReach,
   checkRefusedPurges,
 } from "../../../control-plane/doctor/cdn-checks.ts";
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
-import { checkMachine, type MachineFacts } from "../../../control-plane/doctor/machine-checks.ts";
+import { checkMachine, type MachineInfo } from "../../../control-plane/doctor/machine-checks.ts";
 import { checkOrigin } from "../../../control-plane/doctor/origin-checks.ts";
 import { connectionError } from "../../../control-plane/site/connection-errors.ts";
 
@@ -29,7 +29,7 @@ const problemsOf = (results: readonly CheckResult[]): string[] =>
 
 describe("the checks of a machine", () => {
   const clone = { npm: "11.0.0", packageError: undefined, browser: "/usr/bin/chromium" };
-  const good: MachineFacts = {
+  const good: MachineInfo = {
     node: "24.21.0",
     takenPorts: [],
     availableMemory: bytes(8192 * MiB),
@@ -61,7 +61,7 @@ describe("the checks of a machine", () => {
 });
 
 describe("the checks of a configuration", () => {
-  const check = (origin: object, settings = {}, runsOn: CdnFacts["runsOn"] = "platform") => {
+  const check = (origin: object, settings = {}, runsOn: CdnInfo["runsOn"] = "platform") => {
     const checked = validate({
       origins: { shop: { url: "https://shop.example.com", secretHeader: { name: "X-Key", secret: "K" }, ...origin } },
       regions: { weur: {} },
@@ -135,7 +135,7 @@ describe("the check of an origin", () => {
 });
 
 describe("the checks of a running CDN", () => {
-  const FACTS = {
+  const NODE_INFO = {
     version: "v1",
     isolate: "a",
     colo: "AMS",
@@ -148,18 +148,18 @@ describe("the checks of a running CDN", () => {
     region,
     roundTripMillis: 20,
     clockAheadMillis: 2,
-    facts: { ...FACTS, colo, isolate: colo },
+    facts: { ...NODE_INFO, colo, isolate: colo },
     ...more,
   });
   const weur = node("weur", "AMS");
   const enam = node("enam", "IAD");
-  const edge = { ...FACTS, isolate: "edge" };
-  const check = (changes: Partial<Diagnosis>, runsOn: CdnFacts["runsOn"] = "platform") =>
+  const edge = { ...NODE_INFO, isolate: "edge" };
+  const check = (changes: Partial<Diagnosis>, runsOn: CdnInfo["runsOn"] = "platform") =>
     problemsOf(
       checkCdn({ diagnosis: { region: "weur", edge, missingSecrets: [], nodes: [weur, enam], ...changes }, runsOn }),
     );
-  const withFacts = (change: Partial<NonNullable<DiagnosedNode["facts"]>>): DiagnosedNode =>
-    node("enam", "IAD", { facts: { ...FACTS, colo: "IAD", isolate: "IAD", ...change } });
+  const withInfo = (change: Partial<NonNullable<DiagnosedNode["facts"]>>): DiagnosedNode =>
+    node("enam", "IAD", { facts: { ...NODE_INFO, colo: "IAD", isolate: "IAD", ...change } });
 
   test("find nothing where all is well", () => expect(check({})).toEqual([]));
 
@@ -187,7 +187,7 @@ describe("the checks of a running CDN", () => {
     ],
     [
       "an old version",
-      { nodes: [weur, withFacts({ version: "v0" })] },
+      { nodes: [weur, withInfo({ version: "v0" })] },
       "warning versions: several run: v1 (2 nodes), v0 (1 nodes)",
     ],
     ["a missing secret", { missingSecrets: ["SHOP_KEY"] }, "problem secrets: not set: SHOP_KEY"],
@@ -197,12 +197,12 @@ describe("the checks of a running CDN", () => {
       { nodes: [weur, { ...enam, clockAheadMillis: -3000 }] },
       "warning clocks: ahead of the control API's: hub of enam by -3000 ms",
     ],
-    ["a slow processor", { nodes: [withFacts({ computationMillis: 900 })] }, "warning processor"],
+    ["a slow processor", { nodes: [withInfo({ computationMillis: 900 })] }, "warning processor"],
     ["late overwrites", { edge: { ...edge, cacheOverwrite: "late" } }, "warning cache API: does not show an overwrite"],
     ["no Cache API", { edge: { ...edge, cacheApi: "fails" } }, "warning cache API: keeps nothing"],
     [
       "a script without a version",
-      { edge: { ...edge, version: undefined }, nodes: [withFacts({ version: undefined })] },
+      { edge: { ...edge, version: undefined }, nodes: [withInfo({ version: undefined })] },
       "warning cache API: is not used",
     ],
   ] satisfies [string, Partial<Diagnosis>, string][])("find %s", (_, changes, problem) => {
@@ -217,7 +217,7 @@ describe("the checks of a running CDN", () => {
       edge,
       trial,
       missingSecrets: ["KEY"],
-      nodes: [withFacts({ version: "older" })],
+      nodes: [withInfo({ version: "older" })],
     };
     const advice = checkCdn({ diagnosis: broken, runsOn: "platform" }).flatMap((result) => result.advice ?? []);
     expect(advice).toEqual(Array(2).fill(expect.stringMatching(/deploy --trial$/)));

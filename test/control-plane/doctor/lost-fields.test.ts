@@ -8,7 +8,7 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
-import { ORIGIN_PAGES, originFacts } from "../../../control-plane/doctor/origin-facts.node.ts";
+import { ORIGIN_PAGES, originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
 import { runCommand } from "../cli/run-command.ts";
 
 /** A site whose first page is a redirect away. Only its articles have `fields`, and each links to a further one. */
@@ -26,7 +26,7 @@ async function siteWith(fields: OutgoingHttpHeaders): Promise<{ readonly url: st
 }
 
 const checked = async (url: string): Promise<CheckResult[]> =>
-  checkOrigins(await originFacts({ shop: originSchema.parse({ url }) }));
+  checkOrigins(await originInfo({ shop: originSchema.parse({ url }) }));
 
 const RELYING = { "cache-tag": "all,post-7", "surrogate-key": "all", "cloudflare-cdn-cache-control": "no-store" };
 const SAFE = { ...RELYING, "surrogate-key": "all post-7", "meridian-cdn-cache-control": "no-store" };
@@ -58,6 +58,6 @@ it("neither warns of a site that also sends headers which arrive", async () => {
 it("names the region to which a bucket redirects", async () => {
   const { url } = await siteWith({});
   const s3 = { region: "us-east-1", accessKeyId: "KEY_ID", secretAccessKey: "KEY" };
-  const results = checkOrigins(await originFacts({ media: originSchema.parse({ url, s3 }) }));
+  const results = checkOrigins(await originInfo({ media: originSchema.parse({ url, s3 }) }));
   expect(JSON.stringify(results)).toContain("the bucket redirects to the region eu-west-1");
 });

@@ -7,9 +7,9 @@ import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import type { ObservedUrl, SeenVisit } from "../../../control-plane/doctor/site/observation.ts";
 import { credentialsOf } from "../../../control-plane/doctor/site/origin-credentials.ts";
 import { checkOutage } from "../../../control-plane/doctor/site/outage-checks.ts";
-import { checkSite, type SiteFacts } from "../../../control-plane/doctor/site/site-checks.ts";
+import { checkSite, type SiteInfo } from "../../../control-plane/doctor/site/site-checks.ts";
 
-function siteWith(fields: SeenVisit["fields"], settings: object = {}, status = 200): SiteFacts {
+function siteWith(fields: SeenVisit["fields"], settings: object = {}, status = 200): SiteInfo {
   const visit: SeenVisit = {
     ...{ status, setCookies: [], body: "<p>", isWhole: true, sent: {}, cookies: new Map() },
     fields: { "content-type": "text/html", "meridian-request-id": "1", ...fields },

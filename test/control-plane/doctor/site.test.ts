@@ -9,7 +9,7 @@ import { checkLogin } from "../../../control-plane/doctor/site/login-checks.ts";
 import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../control-plane/doctor/site/misses.ts";
 import { checkSite, whatWasNotCompared } from "../../../control-plane/doctor/site/site-checks.ts";
-import { whyNoCookie } from "../../../control-plane/doctor/site/site-facts.node.ts";
+import { whyNoCookie } from "../../../control-plane/doctor/site/site-info.node.ts";
 import { CookieJar } from "../../../control-plane/site/cookie-jar.ts";
 import { departureFrom, wordsOf } from "../../../control-plane/site/stable-text.ts";
 

@@ -21,7 +21,7 @@ interface Content {
   applied: Map<string, EpochMillis>;
   completions: Map<string, EpochMillis>;
   peers: Map<string, HeldBy>;
-  facts: Map<Remembered, string>;
+  metadata: Map<Remembered, string>;
   trail: AuditedEvent[];
 }
 
@@ -34,7 +34,7 @@ const empty = (identity: HubId | undefined): Content => ({
   applied: new Map(),
   completions: new Map(),
   peers: new Map(),
-  facts: new Map(),
+  metadata: new Map(),
   trail: [],
 });
 
@@ -186,12 +186,12 @@ export class MemoryLog implements EventLog {
   }
 
   remembered(name: Remembered): string | undefined {
-    return this.#content.facts.get(name);
+    return this.#content.metadata.get(name);
   }
 
   remember(name: Remembered, value: string): void {
     this.writes++;
-    this.#content.facts.set(name, value);
+    this.#content.metadata.set(name, value);
   }
 
   snapshot(): Content {

@@ -10,7 +10,7 @@ import { KiB } from "../../../config/runtime/units.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { arrivalPorts } from "../../../control-plane/deploy/arrival/arrival.node.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
-import { originFacts } from "../../../control-plane/doctor/origin-facts.node.ts";
+import { originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
 import { askerOf } from "../../../control-plane/init/look.node.ts";
 import { measureNewConnections } from "../../../control-plane/latency/new-connection.node.ts";
 import { Prober } from "../../../control-plane/latency/probe.node.ts";
@@ -38,7 +38,7 @@ test("init accepts the headers that the cache accepts, and no longer ones", asyn
 
 test("doctor accepts them too, and reports longer ones as a problem", async () => {
   const origins = { good: originSchema.parse({ url }), bad: originSchema.parse({ url, host: "too-long.test" }) };
-  expect(checkOrigins(await originFacts(origins))).toMatchObject([
+  expect(checkOrigins(await originInfo(origins))).toMatchObject([
     { severity: "ok" },
     { severity: "problem", advice: expect.stringContaining("fewer tags") },
   ]);

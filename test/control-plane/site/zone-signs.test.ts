@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
-import { originFacts } from "../../../control-plane/doctor/origin-facts.node.ts";
+import { originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
 import { runCommand } from "../cli/run-command.ts";
 
 interface Zone {
@@ -38,7 +38,7 @@ async function siteBehind({ files = "max-age=60", footer = "", challenges }: Zon
 const init = async (zone: Zone) => runCommand(register, ["init", await siteBehind(zone), "--print"]);
 
 async function doctor(zone: Zone): Promise<string> {
-  const results = checkOrigins(await originFacts({ shop: originSchema.parse({ url: await siteBehind(zone) }) }));
+  const results = checkOrigins(await originInfo({ shop: originSchema.parse({ url: await siteBehind(zone) }) }));
   return results.map(({ severity, detail, advice }) => `${severity}: ${detail}. ${advice}`).join("\n");
 }
 

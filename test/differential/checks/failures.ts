@@ -43,10 +43,10 @@ function nameOf({ exchanges }: Run, arrival: Arrival): string {
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
   const { api, app, encodings, framing } = rest;
-  const facts = Object.entries(
+  const properties = Object.entries(
     api || app ? { ...api, ...app, encodings, framing } : { input: input.name, type: resource.type, ...rest },
   );
-  return facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
+  return properties.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
 }
 
 function linesOf(run: Run, exchange: Exchange): string[] {

@@ -33,13 +33,13 @@ describe("removing the parameters", () => {
   });
 });
 
-const check = (parameters: string, url = "https://h.example/films/7/a.ts?q=1", facts: object = {}) =>
+const check = (parameters: string, url = "https://h.example/films/7/a.ts?q=1", overrides: object = {}) =>
   checkSignature(parameters === "" ? [] : parameters.split("&"), {
     url,
     hosts: new Set(["h.example"]),
     address: "192.0.2.1",
     now: NOW,
-    ...facts,
+    ...overrides,
   });
 const codeOf = (checked: ReturnType<typeof check>) => (checked.kind === "refused" ? checked.code : "verify");
 

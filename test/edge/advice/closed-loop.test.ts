@@ -66,7 +66,7 @@ class Browsers {
     const got = await this.cdn.get(target, sent, method, { address: `192.0.2.${id}` });
     const [name, value] = got.answer.fields.get("set-cookie")?.split("=") ?? [];
     if (name !== undefined) this.#jars.set(id, { ...this.#jars.get(id), [name]: value });
-    if (got.answer.facts.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
+    if (got.answer.meta.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
     return { ...got, sent: new Map(Object.entries(sent)), renewed: value };
   }
 

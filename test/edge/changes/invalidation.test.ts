@@ -142,8 +142,8 @@ describe("everywhere", () => {
   test("only the tier that contacted the origin sends the purge", async () => {
     const world = new ShardWorld(EVERYWHERE);
     const answer = world.send("/a", {}, {}, "POST");
-    const facts = { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {} } as const;
-    (await world.only()).answer(200, {}, "", { facts });
+    const meta = { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {} } as const;
+    (await world.only()).answer(200, {}, "", { meta });
     await answer;
     expect(world.told).toEqual([]);
   });

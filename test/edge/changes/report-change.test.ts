@@ -12,7 +12,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type AdmittedRequest, admit } from "../../../edge/request/admit.ts";
 import { RegionHealth, VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
-import type { ResponseFacts } from "../../../edge/tier/wire.ts";
+import type { ResponseMeta } from "../../../edge/tier/wire.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 
 const SITE = "http://site.test";
@@ -84,21 +84,21 @@ class Edge {
   }
 
   /** A POST that passes a shard. Returns the members of `Cache-Status`. */
-  async pass(path: string, fields: Record<string, string>, more: Partial<ResponseFacts> = {}) {
-    const facts = {
+  async pass(path: string, fields: Record<string, string>, more: Partial<ResponseMeta> = {}) {
+    const meta = {
       v: 1,
       answered: { outcome: "bypass", by: "origin" },
       cacheStatus: ["shard"],
       timings: {},
       ...more,
     } as const;
-    const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, facts };
+    const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, meta };
     const answer = { kind: "answer", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
     const { admitted, method, fields: sent } = this.#serving(path);
     const askShard = async () => ({ kind: "answer", answer }) as const;
     const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, askShard, isAlive: async () => true });
     const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, fields: sent });
-    return this.#ended(reply.kind === "answer" ? reply.answer.facts?.cacheStatus : undefined);
+    return this.#ended(reply.kind === "answer" ? reply.answer.meta?.cacheStatus : undefined);
   }
 
   /** The reports of the last request; those after its response are behind a bar. */

@@ -47,8 +47,8 @@ class Client {
   async got(): Promise<string> {
     if (this.reply?.kind !== "answer") return this.reply?.code ?? "waits";
     const { answer } = this;
-    const facts = answer.facts ?? expect.unreachable();
-    const text = await textOf({ ...answer, facts });
+    const meta = answer.meta ?? expect.unreachable();
+    const text = await textOf({ ...answer, meta });
     return text === "referred" ? text : `${answer.status} ${text}`.trim();
   }
 }
@@ -90,10 +90,10 @@ describe("a crowd on a cold page", () => {
     await answer(world, "page");
     expect([world.came, await countOutcomes(clients)]).toEqual([1, { "200 page": 100 }]);
     const [first, second] = clients.map(({ answer }) => answer);
-    expect(first?.facts?.answered.outcome).toBe("miss");
-    expect(second?.facts?.answered).toEqual({ outcome: "collapsed", by: "origin" });
-    expect(second?.facts?.cacheStatus.at(-1)).toBe("meridian-edge;fwd=uri-miss;collapsed");
-    expect(second?.facts?.timings.shard).toBe(400);
+    expect(first?.meta?.answered.outcome).toBe("miss");
+    expect(second?.meta?.answered).toEqual({ outcome: "collapsed", by: "origin" });
+    expect(second?.meta?.cacheStatus.at(-1)).toBe("meridian-edge;fwd=uri-miss;collapsed");
+    expect(second?.meta?.timings.shard).toBe(400);
   });
 
   test("of 10,000 browsers costs a scout and a fill, and fits into the flights' memory", async () => {
@@ -148,7 +148,7 @@ describe("a crowd on a cold page", () => {
     (await world.only()).fail();
     await world.settle();
     expect([world.came, await countOutcomes(clients)]).toEqual([2, { "502 down": 50 }]);
-    expect(new Set(later.map(({ answer }) => answer.facts?.answered.outcome))).toEqual(new Set(["error"]));
+    expect(new Set(later.map(({ answer }) => answer.meta?.answered.outcome))).toEqual(new Set(["error"]));
   });
 
   test("is not refused as excess load", async () => {
@@ -265,7 +265,7 @@ describe("a follower does not take", () => {
     const reply = world.reply({}, { invocation: { after } });
     await world.pass(100);
     await answer(world, "page");
-    expect(await reply).toMatchObject({ answer: { facts: { answered: { outcome: "hit" } } } });
+    expect(await reply).toMatchObject({ answer: { meta: { answered: { outcome: "hit" } } } });
     expect(world.came).toBe(2);
   });
 
@@ -367,7 +367,7 @@ describe("a body", () => {
     way.resolve();
     await world.settle();
     await pass(world, ARRIVING_BODY_MILLIS, 10);
-    expect(first?.answer.facts?.answered.outcome).toBe("miss");
+    expect(first?.answer.meta?.answered.outcome).toBe("miss");
   });
 
   test("that breaks off fails for the leader's client, and reaches no follower", async () => {

@@ -184,7 +184,7 @@ describe("a new isolate", () => {
   test("serves a copy from the store that is older than hundreds of purges", async () => {
     const world = await afterPurges(RECENT_SCOPES);
     const reply = await world.reply();
-    expect(reply).toMatchObject({ answer: { facts: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
+    expect(reply).toMatchObject({ answer: { meta: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
   });
 
   test.each([1, RECENT_SCOPES + 1])("does not serve one that the first of %i has purged", async (count) => {
@@ -254,8 +254,8 @@ describe("the lease that a response brings while the hub is hearing the others",
   test("covers no other route", async () => {
     const lease = new EdgeLease(() => epochMillis(1));
     const world = await afterPause();
-    const { facts } = await world.send("/page", {}, { lease: lease.request() });
-    lease.take(facts.lease as LeaseGrant, epochMillis(0));
+    const { meta } = await world.send("/page", {}, { lease: lease.request() });
+    lease.take(meta.lease as LeaseGrant, epochMillis(0));
     const routes = ["serve", "revalidate", "refuse"] as const;
     expect(routes.filter((whenCutOff) => lease.stateFor({ whenCutOff }))).toEqual(["serve"]);
   });

@@ -14,7 +14,7 @@ import {
   mayEncode,
   originTag,
   PLAIN_FIELD,
-  plainFacts,
+  plainMeta,
 } from "../../../edge/http/compression.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
@@ -124,7 +124,7 @@ describe("the headers of an encoded representation", () => {
 
   it("name Accept-Encoding once, and share nothing, if the origin varies by it", () => {
     const fields = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, vary: "accept-encoding" })), "gzip");
-    expect([fields.get("vary"), plainFacts(fields)]).toEqual([
+    expect([fields.get("vary"), plainMeta(fields)]).toEqual([
       "accept-encoding",
       { shared: false, strong: false, file: false, encoding: "gzip" },
     ]);

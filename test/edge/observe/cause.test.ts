@@ -32,8 +32,8 @@ test("if the shield got no response, the cause is the shield's", () => {
     "meridian-shield;fwd=miss;detail=origin-dns-error",
     "meridian-shard;fwd=uri-miss;fwd-status=502;detail=shield-error",
   ];
-  const facts = { hasQuery: () => false, isTooLarge: false };
-  expect(causeOf({ outcome: "miss", by: "none" }, members, facts)).toBe("origin-dns-error");
+  const info = { hasQuery: () => false, isTooLarge: false };
+  expect(causeOf({ outcome: "miss", by: "none" }, members, info)).toBe("origin-dns-error");
 });
 
 test("a new URL with a query, and one whose response is too large, have causes of their own", () => {

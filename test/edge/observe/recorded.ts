@@ -6,7 +6,7 @@ import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
 import { admit } from "../../../edge/request/admit.ts";
-import type { ResponseFacts } from "../../../edge/tier/wire.ts";
+import type { ResponseMeta } from "../../../edge/tier/wire.ts";
 
 export interface SentRequest {
   readonly requestId?: string;
@@ -51,10 +51,10 @@ export function recorded(request: SentRequest = {}, response: Partial<RecordedRe
 }
 
 /** The parts of a response that came from a shard or an origin; by default a miss. */
-export function given(more: Partial<ResponseFacts>, fields: Readonly<Record<string, string>> = {}, took = 1) {
-  const facts = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, ...more } as const;
+export function given(more: Partial<ResponseMeta>, fields: Readonly<Record<string, string>> = {}, took = 1) {
+  const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, ...more } as const;
   return {
-    answered: facts.answered,
-    given: { fields: Fields.from(Object.entries(fields)), facts, took: millis(took) },
+    answered: meta.answered,
+    given: { fields: Fields.from(Object.entries(fields)), meta, took: millis(took) },
   };
 }

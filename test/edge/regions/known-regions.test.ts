@@ -66,9 +66,9 @@ describe("round trips in production", () => {
       const requestAt = now;
       now = epochMillis(now + took);
       const answered = { outcome: "hit", by: "shard" } as const;
-      const facts = { v: 1, answered, cacheStatus: [], timings: { shard: millis(spent) } } as const;
+      const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(spent) } } as const;
       const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, facts, timings: {}, requestAt, responseAt: now } };
+      return { kind: "answer", answer: { ...answer, meta, timings: {}, requestAt, responseAt: now } };
     };
     const admitted = fromParis();
     for (let count = 0; count <= TRIP_MEASURED_MILLIS / 1_000; count += 1) {

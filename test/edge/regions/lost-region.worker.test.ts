@@ -41,9 +41,9 @@ class BusyIsolate {
       if (reached.kind === "unreachable") return { kind: "lost" };
       if (reached.kind !== "response") return { kind: "late" };
       const answered = { outcome: "hit", by: "shard" } as const;
-      const facts = { v: 1, answered, cacheStatus: [], timings: { shard: millis(0) } } as const;
+      const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(0) } } as const;
       const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, facts, timings: {}, requestAt, responseAt: this.#now() } };
+      return { kind: "answer", answer: { ...answer, meta, timings: {}, requestAt, responseAt: this.#now() } };
     },
   };
 

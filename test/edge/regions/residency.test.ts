@@ -120,9 +120,9 @@ function replyOf(state: State, times: Pick<UpstreamAnswer, "requestAt" | "respon
     case "live":
     case "slow": {
       const answered = { outcome: "hit", by: "shard" } as const;
-      const facts = { v: 1, answered, cacheStatus: [], timings: {} } as const;
+      const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
       const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, ...times, facts, timings: {} } };
+      return { kind: "answer", answer: { ...answer, ...times, meta, timings: {} } };
     }
     case "lost":
       return { kind: "lost" };

@@ -2,15 +2,15 @@
 
 import { expect, test } from "vitest";
 import { Fields } from "../../../edge/http/fields.ts";
-import { type ClientFacts, toOrigin, withoutRemoved } from "../../../edge/request/field-rules.ts";
+import { type ClientInfo, toOrigin, withoutRemoved } from "../../../edge/request/field-rules.ts";
 
-const FACTS: ClientFacts = { scheme: "https", host: "h.example", country: "DE", device: "bot", address: "192.0.2.1" };
-const send = (rules: Parameters<typeof toOrigin>[1], facts: ClientFacts = FACTS) => {
+const INFO: ClientInfo = { scheme: "https", host: "h.example", country: "DE", device: "bot", address: "192.0.2.1" };
+const send = (rules: Parameters<typeof toOrigin>[1], info: ClientInfo = INFO) => {
   const fields = Fields.from([
     ["x-a", "old"],
     ["accept", "*/*"],
   ]);
-  toOrigin(fields, rules, facts);
+  toOrigin(fields, rules, info);
   return [...fields].map((line) => line.join(": "));
 };
 
@@ -29,7 +29,7 @@ test.each([
 });
 
 test("unknown client information sets nothing, and removes the client's header of that name", () => {
-  const nobody: ClientFacts = { scheme: "https", host: "h.example" };
+  const nobody: ClientInfo = { scheme: "https", host: "h.example" };
   expect(send({ set: { "X-A": { client: "country" } } }, nobody)).toEqual(["accept: */*"]);
   expect(send({ add: { "X-A": { client: "country" } } }, nobody)).toEqual(["x-a: old", "accept: */*"]);
 });

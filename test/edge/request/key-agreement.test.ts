@@ -6,21 +6,21 @@ import { NO_BODY } from "../../../edge/body/source.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { keyRulesOf } from "../../../edge/request/cache-key.ts";
 import {
-  factsForSender,
   isForOtherKeys,
+  metaForSender,
   underOwnKeyRules,
   withOwnKeyRules,
 } from "../../../edge/request/key-agreement.ts";
 import { markedExact } from "../../../edge/tier/earlier-releases.ts";
 import type { TierRequest, UpstreamAnswer } from "../../../edge/tier/tier.ts";
-import type { RequestContext, ResponseFacts } from "../../../edge/tier/wire.ts";
+import type { RequestContext, ResponseMeta } from "../../../edge/tier/wire.ts";
 
 const configWith = (rules: object) =>
   configSchema.parse({ origins: {}, regions: { weur: {} }, routes: [{ name: "pages", origin: "shop", ...rules }] });
 const KEYED = { key: { headers: ["Authorization"] } };
 const [plain, keyed] = [configWith({}), configWith(KEYED)];
-const GRANTS = { v: 1, copyable: { vary: [] }, share: { vary: [] } } as unknown as ResponseFacts;
-const UNGRANTED = { v: 1, hasSameKeyRules: false } as ResponseFacts;
+const GRANTS = { v: 1, copyable: { vary: [] }, share: { vary: [] } } as unknown as ResponseMeta;
+const UNGRANTED = { v: 1, hasSameKeyRules: false } as ResponseMeta;
 
 /** The request of an edge whose route has these rules. */
 function requestOf(rules: object, more: object = {}): TierRequest {
@@ -29,9 +29,9 @@ function requestOf(rules: object, more: object = {}): TierRequest {
   return { method: "GET", fields: new Fields(), context };
 }
 
-function taken(request: TierRequest, facts: ResponseFacts, status = 200) {
-  const reply = underOwnKeyRules(request, { status, facts, body: NO_BODY } as UpstreamAnswer);
-  return reply.kind === "answer" ? reply.answer.facts : reply.kind;
+function taken(request: TierRequest, meta: ResponseMeta, status = 200) {
+  const reply = underOwnKeyRules(request, { status, meta, body: NO_BODY } as UpstreamAnswer);
+  return reply.kind === "answer" ? reply.answer.meta : reply.kind;
 }
 
 describe("an edge", () => {
@@ -50,24 +50,24 @@ describe("an edge", () => {
     { images: {} },
   ])("is served without grants if only one side has %j", (rules) => {
     expect(isForOtherKeys(plain, requestOf(rules))).toBe(false);
-    expect(factsForSender(plain, requestOf(rules), GRANTS)).toEqual(UNGRANTED);
-    expect(factsForSender(configWith(rules), requestOf({}), GRANTS)).toEqual(UNGRANTED);
+    expect(metaForSender(plain, requestOf(rules), GRANTS)).toEqual(UNGRANTED);
+    expect(metaForSender(configWith(rules), requestOf({}), GRANTS)).toEqual(UNGRANTED);
   });
 
   test.each([{}, { name: "renamed" }, { ttl: { defaultSeconds: 7 } }])("keeps its grants with %j", (rules) => {
     const request = requestOf(rules);
-    expect(taken(request, factsForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
+    expect(taken(request, metaForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
   });
 
   test("has no grants if it or its shard is of an earlier release", () => {
-    expect(factsForSender(plain, requestOf({}, { keyRules: undefined }), GRANTS)).toEqual(UNGRANTED);
+    expect(metaForSender(plain, requestOf({}, { keyRules: undefined }), GRANTS)).toEqual(UNGRANTED);
     expect(taken(requestOf({}), GRANTS)).toEqual(UNGRANTED);
   });
 
   test("is compared with the owner to which its request is forwarded", () => {
     const forwarded = withOwnKeyRules(keyed, requestOf({}, { askedAs: "owner" }));
-    expect(factsForSender(keyed, forwarded, GRANTS)).toEqual(UNGRANTED);
-    expect(factsForSender(plain, requestOf({}), UNGRANTED)).toEqual(UNGRANTED);
+    expect(metaForSender(keyed, forwarded, GRANTS)).toEqual(UNGRANTED);
+    expect(metaForSender(plain, requestOf({}), UNGRANTED)).toEqual(UNGRANTED);
   });
 });
 
@@ -81,7 +81,7 @@ describe.each([
 
   test("is served only under its own rules, whatever its edge has", () => {
     expect([plain, keyed].map((config) => isForOtherKeys(config, request))).toEqual([false, true]);
-    expect(taken(request, factsForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
+    expect(taken(request, metaForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
   });
 
   test("is declined if it is of an earlier release, and has copied its edge's rules", () => {
@@ -89,7 +89,7 @@ describe.each([
   });
 
   test("takes only a client's own response from an earlier release", () => {
-    const own = { v: 1, personal: true } as ResponseFacts;
+    const own = { v: 1, personal: true } as ResponseMeta;
     expect([taken(request, GRANTS), taken(request, own, 304), taken(request, own)]).toEqual([
       "other-release",
       "other-release",

@@ -60,8 +60,8 @@ describe("a large object that a shard has served", () => {
     const { segment } = world.owners;
     vi.spyOn(world.owners, "segment").mockImplementation(async (request) => {
       const result = await segment(request);
-      return result.kind === "answer" && result.facts
-        ? { ...result, facts: { ...result.facts, hasSameKeyRules: false } }
+      return result.kind === "answer" && result.meta
+        ? { ...result, meta: { ...result.meta, hasSameKeyRules: false } }
         : result;
     });
     await near();

@@ -18,7 +18,7 @@ function large(total = 6 * SIZE) {
     const { bytes, broke } = await untilDone(world, origin, taken(answer));
     await world.settle();
     const served = { stored: world.served.stored - before.stored, fetched: world.served.fetched - before.fetched };
-    return { answer, bytes, broke, served, status: statusOf(answer), answered: answer.facts.answered };
+    return { answer, bytes, broke, served, status: statusOf(answer), answered: answer.meta.answered };
   };
   return { origin, world, ask };
 }

@@ -65,8 +65,8 @@ test("a request begins again under each new version, but only four times", async
 
 test("an open breaker's error that arrives after its lease does not send the request to the origin", async () => {
   const cacheStatus = ["meridian-shard;fwd=miss;detail=origin-breaker-open"];
-  const facts = { v: 1, answered: { outcome: "error", by: "none" }, cacheStatus, validFor: 1_000, timings: {} };
-  const answer = { status: 503, fields: new Fields(), body: { kind: "none" }, facts, requestAt: 0, responseAt: 0 };
+  const meta = { v: 1, answered: { outcome: "error", by: "none" }, cacheStatus, validFor: 1_000, timings: {} };
+  const answer = { status: 503, fields: new Fields(), body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
   const { served, asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
   expect([served, asked.origin]).toMatchObject([{ answer: { status: 503 } }, []]);
 });
@@ -76,9 +76,9 @@ test.each([
   [{}, 0],
 ])("a 403 with %j from a shard of an earlier release causes %i requests from the edge", async (sent, requests) => {
   const cacheStatus = ["meridian-shard;fwd=uri-miss;fwd-status=403;detail=private"];
-  const facts = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
+  const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
   const fields = Fields.from(Object.entries(sent));
-  const answer = { status: 403, fields, body: { kind: "none" }, facts, requestAt: 0, responseAt: 0 };
+  const answer = { status: 403, fields, body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
   const { asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
   expect(asked.origin).toHaveLength(requests);
 });

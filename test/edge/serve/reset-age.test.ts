@@ -26,7 +26,7 @@ async function visit(cdn: TwoTiers, asked = {}, edge = cdn.newEdge()) {
     record: () => undefined,
   });
   const ageByDate = (cdn.shard.now - Date.parse(fields.get("date"))) / 1_000;
-  return { status, age: fields.get("age"), ageByDate, by: answer.facts.answered.by };
+  return { status, age: fields.get("age"), ageByDate, by: answer.meta.answered.by };
 }
 
 test.each([
@@ -78,7 +78,7 @@ test.each([
   [['meridian-shard;fwd=uri-miss;key="/a;ttl=1"'], "120"],
 ])("the metadata that earlier releases send suffices: %j gives the age %s", (cacheStatus, age) => {
   const fields = Fields.from([["age", "120"]]);
-  const facts = { v: 1, answered: { outcome: "miss", by: "shield" }, cacheStatus, timings: {} };
-  resetAge(fields, { status: 200, facts }, 0);
+  const meta = { v: 1, answered: { outcome: "miss", by: "shield" }, cacheStatus, timings: {} };
+  resetAge(fields, { status: 200, meta }, 0);
   expect(fields.get("age")).toBe(age);
 });

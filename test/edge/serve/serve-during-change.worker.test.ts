@@ -23,9 +23,9 @@ test("an upload waits for the version of which a cached page's shard has just to
   const events: string[] = [];
   const told = Promise.withResolvers<object>();
   const answered = { outcome: "hit", by: "shard" };
-  const facts = { v: 1, answered, cacheStatus: [], timings: {}, version: NEW_VERSION.version };
+  const meta = { v: 1, answered, cacheStatus: [], timings: {}, version: NEW_VERSION.version };
   const shard = async (url: string) => {
-    if (url.endsWith("/request")) return new Response("", { headers: { [FACTS_FIELD]: JSON.stringify(facts) } });
+    if (url.endsWith("/request")) return new Response("", { headers: { [FACTS_FIELD]: JSON.stringify(meta) } });
     if (!url.endsWith("/version")) return Response.json({ v: 1 });
     events.push("asked for the version");
     return Response.json(await told.promise);

@@ -100,8 +100,8 @@ function useShards(host: string, route: object, versionOf = (): string => `weur.
     if (pathname === "/turns") return Response.json({ turn: 0 });
     if (pathname !== "/request") return Response.json({ v: 1, version, content: { settings, kept: {} } });
     const answered = { outcome: "miss", by: "origin" };
-    const facts = { v: 1, answered, cacheStatus: [], timings: {}, personal: true, version };
-    return new Response(`page ${++pages}`, { headers: { [FACTS_FIELD]: JSON.stringify(facts) } });
+    const meta = { v: 1, answered, cacheStatus: [], timings: {}, personal: true, version };
+    return new Response(`page ${++pages}`, { headers: { [FACTS_FIELD]: JSON.stringify(meta) } });
   };
   env = { ...env, SHARD: { getByName: () => ({ fetch: shard }) } } as unknown as Environment;
 }

@@ -163,16 +163,16 @@ describe("one client's own request", () => {
     const first = await world.only();
     world.purge({ kind: "tag", tag: "t" });
     world.push();
-    const facts = {
+    const meta = {
       v: 1,
       answered: { outcome: "hit", by: "shield" },
       cacheStatus: [],
       seen: {},
       timings: {},
     } as const;
-    first.answer(200, { ...FRESH, "cache-tag": "t" }, "purged", { facts });
+    first.answer(200, { ...FRESH, "cache-tag": "t" }, "purged", { meta });
     const next = await world.only();
-    next.answer(200, { ...FRESH, "cache-tag": "t" }, "new", { facts: { ...facts, seen: next.request.vector } });
+    next.answer(200, { ...FRESH, "cache-tag": "t" }, "new", { meta: { ...meta, seen: next.request.vector } });
     expect(await textOf(await asked)).toBe("new");
   });
 });
@@ -189,17 +189,17 @@ describe("validators", () => {
     const confirming = await world.only();
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
-    const facts = {
+    const meta = {
       v: 1,
       answered: { outcome: "miss", by: "origin" },
       cacheStatus: [],
       seen: world.purgeState.vector,
       timings: {},
     } as const;
-    confirming.answer(304, { ...FRESH, etag: '"same"' }, "", { facts });
+    confirming.answer(304, { ...FRESH, etag: '"same"' }, "", { meta });
     const again = await world.only();
     expect(again.request.fields.has("if-none-match")).toBe(false);
-    again.answer(200, { ...FRESH, etag: '"same"' }, "new", { facts });
+    again.answer(200, { ...FRESH, etag: '"same"' }, "new", { meta });
     expect(await textOf(await asked)).toBe("new");
   });
 });

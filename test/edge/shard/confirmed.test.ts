@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
 
 const DATED = { "cache-control": "max-age=1", "last-modified": "Wed, 31 Dec 2025 00:00:00 GMT" };
-const FACTS = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {} } as const;
+const META = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {} } as const;
 
 /** A shard that has a stale page and revalidates it with its shield. */
 async function asking() {
@@ -25,10 +25,10 @@ async function asking() {
 test("a 304 does not confirm a body that a purge known only to the shield has invalidated", async () => {
   const { world, again, asked } = await asking();
   const seen = world.purge({ kind: "everything" });
-  asked.answer(304, DATED, "", { facts: { ...FACTS, seen, vector: seen } });
+  asked.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
   expect(fetched.request.fields.has("if-modified-since")).toBe(false);
-  fetched.answer(200, DATED, "new", { facts: { ...FACTS, seen, vector: seen } });
+  fetched.answer(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
   expect(await textOf(await again)).toBe("new");
   world.push();
   expect(await textOf(await world.send("/page"))).toBe("new");
@@ -38,17 +38,17 @@ test("if the shard cannot learn the shield's purges, it fetches the object again
   const { world, again, asked } = await asking();
   const seen = world.purge({ kind: "everything" });
   world.hubReachable = false;
-  asked.answer(304, DATED, "", { facts: { ...FACTS, seen, vector: seen } });
+  asked.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
   expect(fetched.request.fields.has("if-modified-since")).toBe(false);
-  fetched.answer(200, DATED, "new", { facts: { ...FACTS, seen, vector: seen } });
+  fetched.answer(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
   expect(await textOf(await again)).toBe("new");
 });
 
 test("a shield that knows more purges can still confirm if none of them matches", async () => {
   const { world, again, asked } = await asking();
   const seen = world.purge({ kind: "tag", tag: "unrelated" });
-  asked.answer(304, DATED, "", { facts: { ...FACTS, seen, vector: seen } });
+  asked.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const answer = await again;
   expect(await textOf(answer)).toBe("old");
   expect(statusOf(answer)).toContain("fwd-status=304");

@@ -63,7 +63,7 @@ test("a client that joins a fill is told only the time that it has waited itself
   const joining = world.send("/slow");
   await world.pass(100);
   asked.answer(200, FRESH, "late", { timings: { origin: millis(990), shield: millis(10) } });
-  expect((await joining).facts.timings).toEqual({ origin: 100, shield: 0, shard: 0 });
+  expect((await joining).meta.timings).toEqual({ origin: 100, shield: 0, shard: 0 });
 });
 
 test("a second shield gets the time that the first one has left", async () => {

@@ -69,12 +69,12 @@ describe("after a restart", () => {
     await written(world, "/a", "one");
     const again = restarted(world);
     const answer = await again.send("/a");
-    expect([await textOf(answer), answer.facts.cacheStatus.at(-1)]).toEqual([
+    expect([await textOf(answer), answer.meta.cacheStatus.at(-1)]).toEqual([
       "one",
       "meridian-shard;hit;ttl=599;detail=shelf",
     ]);
     // From there on it is in memory.
-    expect((await again.send("/a")).facts.cacheStatus.at(-1)).toBe("meridian-shard;hit;ttl=599");
+    expect((await again.send("/a")).meta.cacheStatus.at(-1)).toBe("meridian-shard;hit;ttl=599");
   });
 
   test("a prefetched page is served, although no visitor had requested it", async () => {
@@ -96,7 +96,7 @@ describe("after a restart", () => {
     await world.pass(1_000);
     const answer = world.send("/a", {}, { ...PREFETCH, vector: world.purge({ kind: "everything" }, "soft") });
     (await world.only()).answer(status, fields, status === 200 ? text : undefined);
-    expect((await answer).facts.answered.outcome).not.toBe("stale");
+    expect((await answer).meta.answered.outcome).not.toBe("stale");
     await world.pass(1_000);
     expect(await stored(restarted(world), "/a")).toBe(text);
   });

@@ -47,7 +47,7 @@ describe.each([
   test("that page keeps its age", async () => {
     const cdn = await visited(40);
     const { answer, cache } = await cdn.get("/", BROWSER);
-    expect(cdn.shard.now - (answer.facts.bornAt ?? 0)).toBe(40 * MINUTE);
+    expect(cdn.shard.now - (answer.meta.bornAt ?? 0)).toBe(40 * MINUTE);
     expect(cache).toContain("ttl=-2100");
   });
 

@@ -94,7 +94,7 @@ test("a shield fetches again for a request that comes after a tag's purge, while
   shield.push();
   const sent = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
   (await shield.only()).answer(200, FRESH, "new");
-  expect([(await sent).facts.overtaken, await textOf(await sent)]).toEqual([undefined, "new"]);
+  expect([(await sent).meta.overtaken, await textOf(await sent)]).toEqual([undefined, "new"]);
 });
 
 test("a request still shares an arriving body after the purge of another tag", async () => {
@@ -113,7 +113,7 @@ test("a response that a purge has overtaken at the shield is not stored by a sha
   await purgeFill(shield);
   const sent = world.send("/a");
   // Without a body, it is complete before a waiting request can check it.
-  (await world.only()).answer(204, FRESH, "", { facts: (await overtaken).facts, body: { kind: "none" } });
+  (await world.only()).answer(204, FRESH, "", { meta: (await overtaken).meta, body: { kind: "none" } });
   (await world.only()).answer(200, FRESH, "new");
   expect(await textOf(await sent)).toBe("new");
 });

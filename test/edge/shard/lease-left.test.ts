@@ -20,16 +20,16 @@ async function holding(leaseLeft: number) {
 
 test("a response under a lease that is about to expire waits for the next lease", async () => {
   const world = await holding(LEASE_SHORT_MILLIS);
-  const { facts } = await world.send("/page");
-  expect(facts.validFor).toBe(SHARD_LIMITS.sentValidMillis);
+  const { meta } = await world.send("/page");
+  expect(meta.validFor).toBe(SHARD_LIMITS.sentValidMillis);
 });
 
 test("a lease that cannot be renewed is used until it expires", async () => {
   const world = await holding(LEASE_SHORT_MILLIS);
   world.hubReachable = false;
-  const { status, facts } = await world.send("/page");
+  const { status, meta } = await world.send("/page");
   expect(status).toBe(200);
-  expect(facts.validFor).toBe(LEASE_SHORT_MILLIS);
+  expect(meta.validFor).toBe(LEASE_SHORT_MILLIS);
 });
 
 test("a clock that was set back ends a lease, because its age is unknown", async () => {

@@ -35,7 +35,7 @@ function release(
     status: 200,
     fields: Fields.from([["set-cookie", "secret"]]),
     body: { kind: "none" },
-    facts: {
+    meta: {
       v: 1,
       answered: { outcome, by: outcome === "hit" ? "shard" : "origin" },
       cacheStatus: [member],
@@ -86,9 +86,9 @@ test("a long URL is shortened", () => {
 
 test("edges learn of listeners from responses, until the listeners have left", () => {
   const observed = new Observed();
-  expect(release(observed, "a", "hit").facts.watch).toBeUndefined();
+  expect(release(observed, "a", "hit").meta.watch).toBeUndefined();
   observed.listen({ lasts: millis(1_000), filters: [{ path: "/a" }] }, epochMillis(NOW - 400));
-  expect(release(observed, "a", "hit").facts.watch).toEqual({ lasts: 600, filters: [{ path: "/a" }] });
+  expect(release(observed, "a", "hit").meta.watch).toEqual({ lasts: 600, filters: [{ path: "/a" }] });
   observed.listen({ lasts: millis(1_000), filters: [{}] }, epochMillis(NOW - 1_000));
-  expect(release(observed, "a", "hit").facts.watch).toBeUndefined();
+  expect(release(observed, "a", "hit").meta.watch).toBeUndefined();
 });

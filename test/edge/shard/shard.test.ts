@@ -311,15 +311,15 @@ describe("purges", () => {
     const request = world.send("/a");
     const first = await world.only();
     expect(first.request.vector).toEqual(vector);
-    const facts = {
+    const meta = {
       v: 1,
       answered: { outcome: "hit", by: "shield" },
       cacheStatus: [],
       seen: EMPTY_VECTOR,
       timings: {},
     } as const;
-    first.answer(200, FRESH, "old", { facts });
-    (await world.only()).answer(200, FRESH, "new", { facts: { ...facts, seen: vector } });
+    first.answer(200, FRESH, "old", { meta });
+    (await world.only()).answer(200, FRESH, "new", { meta: { ...meta, seen: vector } });
     expect(await textOf(await request)).toBe("new");
   });
 

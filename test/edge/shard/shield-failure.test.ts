@@ -16,7 +16,7 @@ const FAILED = {
 test("a shield's own error goes to all waiting requests", async () => {
   const world = new ShardWorld();
   const waiting = [world.send("/page"), world.send("/page"), world.send("/page")];
-  (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { facts: FAILED });
+  (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
   expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([503, 503, 503]);
   expect(world.asked).toHaveLength(0);
 });
@@ -24,7 +24,7 @@ test("a shield's own error goes to all waiting requests", async () => {
 test("a shield's own error does not prevent the next requests from sharing a fill", async () => {
   const world = new ShardWorld();
   const first = world.send("/page");
-  (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { facts: FAILED });
+  (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
   expect((await first).status).toBe(503);
   const next = [world.send("/page"), world.send("/page")];
   (await world.only()).answer(200, { "cache-control": "max-age=60" }, "page");
@@ -36,6 +36,6 @@ test("an origin's error that a shield shares with all waiting requests is also s
   const asked = world.raw("/page", {}, { tier: "shield" });
   (await world.only()).answer(503, { "cache-control": "max-age=0" }, "sorry");
   const answer = await asked;
-  expect(answer).toMatchObject({ status: 503, facts: { v: 1 } });
-  expect(answer).not.toMatchObject({ facts: { personal: true } });
+  expect(answer).toMatchObject({ status: 503, meta: { v: 1 } });
+  expect(answer).not.toMatchObject({ meta: { personal: true } });
 });

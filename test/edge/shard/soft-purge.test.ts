@@ -23,7 +23,7 @@ const crowd = (world: ShardWorld) => Promise.all(Array.from({ length: 100 }, () 
 test("a hundred later requests are served stale at once, and one of them refreshes the entry", async () => {
   const world = await softlyPurged(KIND);
   const stale = await crowd(world);
-  expect(new Set(stale.map(({ facts }) => facts.answered.outcome))).toEqual(new Set(["stale"]));
+  expect(new Set(stale.map(({ meta }) => meta.answered.outcome))).toEqual(new Set(["stale"]));
   expect(await textOf(stale[0] as (typeof stale)[0])).toBe("old");
 
   const refresh = await world.only();
@@ -43,7 +43,7 @@ test("a revalidated response is fresh again, and later requests do not revalidat
   await crowd(world);
   (await world.only()).answer(304, { ...KIND });
   await world.settle();
-  expect((await crowd(world)).map(({ facts }) => facts.answered.outcome)).toEqual(Array(100).fill("hit"));
+  expect((await crowd(world)).map(({ meta }) => meta.answered.outcome)).toEqual(Array(100).fill("hit"));
   expect(world.asked).toEqual([]);
 });
 
@@ -53,7 +53,7 @@ test("a failed refresh leaves it stale, and the next request tries again", async
   (await world.only()).fail();
   await world.settle();
   const again = await world.send("/a");
-  expect([again.facts.answered.outcome, await textOf(again)]).toEqual(["stale", "old"]);
+  expect([again.meta.answered.outcome, await textOf(again)]).toEqual(["stale", "old"]);
   expect((await world.only()).request.fields.get("if-none-match")).toBe('"1"');
 });
 
@@ -65,7 +65,7 @@ test.each([
   const waiting = Promise.all(Array.from({ length: 100 }, () => world.send("/a", {}, context)));
   (await world.only()).answer(200, { ...fields, etag: '"2"' }, "new");
   const answers = await waiting;
-  expect(answers.filter(({ facts }) => facts.answered.outcome === "stale")).toEqual([]);
+  expect(answers.filter(({ meta }) => meta.answered.outcome === "stale")).toEqual([]);
   expect(await textOf(answers[99] as (typeof answers)[0])).toBe("new");
   expect(world.asked).toEqual([]);
 });

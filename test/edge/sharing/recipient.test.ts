@@ -111,7 +111,7 @@ describe("the headers that Meridian sets for each client", () => {
   test("are reported as withheld, and the URL is shared again once its origin stops naming them", async () => {
     let fields: Sent = { ...PUBLIC, vary: "X-Forwarded-For" };
     const world = new TwoTiers({}, () => ({ fields }));
-    expect((await world.get("/a")).answer.facts.withheld).toEqual(["x-forwarded-for"]);
+    expect((await world.get("/a")).answer.meta.withheld).toEqual(["x-forwarded-for"]);
     fields = PUBLIC;
     await world.get("/a");
     await world.get("/a");
@@ -274,8 +274,8 @@ describe("release 0.4.0, on a route that forwards everything", () => {
     const askShield = world.shard.upstream ?? expect.unreachable();
     world.shard.upstream = async (request) => {
       const answer = await askShield(request);
-      return answer.kind === "answer" && answer.facts
-        ? { ...answer, facts: { ...answer.facts, vetted: undefined } }
+      return answer.kind === "answer" && answer.meta
+        ? { ...answer, meta: { ...answer.meta, vetted: undefined } }
         : answer;
     };
     await world.get("/a");
@@ -290,7 +290,7 @@ describe("release 0.4.0, on a route that forwards everything", () => {
     const handle = world.shard.handle.bind(world.shard);
     world.shard.handle = async (request) => {
       const answer = await handle(request);
-      return "status" in answer ? { ...answer, facts: { ...answer.facts, vetted } } : answer;
+      return "status" in answer ? { ...answer, meta: { ...answer.meta, vetted } } : answer;
     };
     await world.fetched("page");
     await world.visit();
@@ -302,6 +302,6 @@ describe("release 0.4.0, on a route that forwards everything", () => {
     await world.get("/a");
     const answer = world.shield.send("/a", { "x-api-key": "k1" }, { tier: "shield", fill: { cookies: [] } });
     await world.shield.settle();
-    expect([(await answer).facts.personal, world.values("x-api-key")]).toEqual([true, ["-", "k1"]]);
+    expect([(await answer).meta.personal, world.values("x-api-key")]).toEqual([true, ["-", "k1"]]);
   });
 });

@@ -88,7 +88,7 @@ test("an error of our own is a problem document that no tier below stores", () =
   expect(given.fields.get("content-type")).toBe("application/problem+json");
   expect(given.fields.get("retry-after")).toBe("1");
   expect(given.fields.get("proxy-status")).toContain("proxy_internal_error");
-  expect(given.facts.personal).toBe(true);
+  expect(given.meta.personal).toBe(true);
 });
 
 describe("in metrics", () => {
@@ -96,7 +96,7 @@ describe("in metrics", () => {
     const request = { method: "GET", fields: new Fields(), context: { tier: "shard", requestId: "r" } };
     const outcome = { kind: "failed", detail: failure.code } as const;
     const releasing = { outcome, vector: {}, drained: [], timings: {} };
-    return releaseFailure(request as unknown as TierRequest, failure, releasing).facts.answered.outcome;
+    return releaseFailure(request as unknown as TierRequest, failure, releasing).meta.answered.outcome;
   };
 
   test.each([

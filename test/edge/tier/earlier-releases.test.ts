@@ -3,25 +3,25 @@
 import { expect, test } from "vitest";
 import { forgetOf } from "../../../edge/changes/invalidation.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { reportIn, withTypedFacts } from "../../../edge/tier/earlier-releases.ts";
-import type { RequestContext, ResponseFacts } from "../../../edge/tier/wire.ts";
+import { reportIn, withTypedMeta } from "../../../edge/tier/earlier-releases.ts";
+import type { RequestContext, ResponseMeta } from "../../../edge/tier/wire.ts";
 
-const facts = (by: ResponseFacts["answered"]["by"], ...cacheStatus: string[]) =>
-  withTypedFacts({ v: 1, answered: { outcome: "miss", by }, cacheStatus, timings: {} });
+const meta = (by: ResponseMeta["answered"]["by"], ...cacheStatus: string[]) =>
+  withTypedMeta({ v: 1, answered: { outcome: "miss", by }, cacheStatus, timings: {} });
 
 test("a shield's error keeps its code behind a shard", () => {
   const members = ["meridian-shield;fwd=miss;detail=held-back", "meridian-shard;fwd=uri-miss;fwd-status=503"];
-  expect(facts("none", ...members).failure).toBe("held-back");
+  expect(meta("none", ...members).failure).toBe("held-back");
 });
 
 test("an error that a stale response has replaced is none", () => {
-  expect(facts("shard", "meridian-shield;fwd=miss;detail=held-back", "meridian-shard;hit").failure).toBeUndefined();
+  expect(meta("shard", "meridian-shield;fwd=miss;detail=held-back", "meridian-shard;hit").failure).toBeUndefined();
 });
 
 test("only the responding tier says that a response is too large", () => {
   const tooLarge = "meridian-shield;fwd=uri-miss;detail=too-large";
-  expect(facts("origin", tooLarge).isTooLarge).toBe(true);
-  expect(facts("origin", tooLarge, "meridian-shard;fwd=uri-miss;stored").isTooLarge).toBeUndefined();
+  expect(meta("origin", tooLarge).isTooLarge).toBe(true);
+  expect(meta("origin", tooLarge, "meridian-shard;fwd=uri-miss;stored").isTooLarge).toBeUndefined();
 });
 
 const outline = { status: 200, allowsOrigins: false, vary: [] };

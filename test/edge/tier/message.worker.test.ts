@@ -14,7 +14,7 @@ import {
   toNodeInit,
   toNodeResponse,
 } from "../../../edge/tier/message.worker.ts";
-import type { RequestContext, ResponseFacts } from "../../../edge/tier/wire.ts";
+import type { RequestContext, ResponseMeta } from "../../../edge/tier/wire.ts";
 
 test.each(["constructor", "__proto__", "toString", "x-plain"])("a header named %s arrives as it was sent", (name) => {
   const headers = headersOf(
@@ -28,9 +28,9 @@ test.each(["constructor", "__proto__", "toString", "x-plain"])("a header named %
   expect(new Map(Object.entries(headers)).get(name.toLowerCase())).toBe("one, two");
 });
 
-const facts: ResponseFacts = { v: 1, answered: { outcome: "hit", by: "shard" }, cacheStatus: [], timings: {} };
+const meta: ResponseMeta = { v: 1, answered: { outcome: "hit", by: "shard" }, cacheStatus: [], timings: {} };
 const respond = (body: Body, caller: AbortController): Response =>
-  toNodeResponse({ status: 200, fields: new Fields(), body, facts }, caller);
+  toNodeResponse({ status: 200, fields: new Fields(), body, meta }, caller);
 
 test("a stored body without Content-Length reaches the edge with its length, which a copy needs", () => {
   const body = { kind: "bytes", bytes: new Uint8Array(7) } as const;

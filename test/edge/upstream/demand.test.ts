@@ -99,7 +99,7 @@ test("after a soft purge the background refresh ranks below requests that a clie
   world.push();
   const visits = Promise.all([world.send("/blocks"), world.send("/page"), world.send("/new")]);
   expect(await answerAll(world)).toEqual(["/blocks", "/new", "/page"]);
-  expect((await visits).map(({ facts }) => facts.answered.outcome)).toEqual(["miss", "stale", "miss"]);
+  expect((await visits).map(({ meta }) => meta.answered.outcome)).toEqual(["miss", "stale", "miss"]);
 });
 
 test("more use means a higher rank, also among background refreshes", () => {

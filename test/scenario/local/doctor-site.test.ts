@@ -8,7 +8,7 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TopsAnswer } from "../../../control-plane/api/observe/top.ts";
 import { checkSite } from "../../../control-plane/doctor/site/site-checks.ts";
-import { siteFacts } from "../../../control-plane/doctor/site/site-facts.node.ts";
+import { siteInfo } from "../../../control-plane/doctor/site/site-info.node.ts";
 import { COMPARED_FILES, COMPARED_PAGES, COMPARED_URLS } from "../../../control-plane/doctor/site/walk.ts";
 import { ApiClient } from "../../../control-plane/operations/client.node.ts";
 import { COMPARED_BYTES } from "../../../control-plane/site/fetch-response.node.ts";
@@ -181,9 +181,9 @@ async function report(page: string, cookies?: readonly string[], tops?: TopsAnsw
   const client = new ApiClient(cdn.cluster.control, cdn.cluster.token);
   const configuration = { kind: "unusable", lines: [] } as const;
   const environment = { SITE_KEY: "s3cret" };
-  const facts = await siteFacts({ client, configuration, run: undefined, page, cookies, environment, tops });
+  const info = await siteInfo({ client, configuration, run: undefined, page, cookies, environment, tops });
   await client.close();
-  return checkSite(facts).map(({ severity, check, detail, advice }) =>
+  return checkSite(info).map(({ severity, check, detail, advice }) =>
     `${severity} ${check}: ${detail} -> ${advice}`.replaceAll("\n", " "),
   );
 }

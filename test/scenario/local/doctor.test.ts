@@ -58,7 +58,7 @@ it("every node of a run reports itself, from where it is", async () => {
   expect(roundTripTo("enam")).toBeGreaterThan(80);
   expect(roundTripTo("apac")).toBeGreaterThan(120);
   // Each region is one process, whose nodes share its memory.
-  expect(new Set(diagnosis?.nodes.map(({ region, facts }) => `${region} ${facts?.isolate}`)).size).toBe(3);
+  expect(new Set(diagnosis?.nodes.map(({ region, facts: nodeInfo }) => `${region} ${nodeInfo?.isolate}`)).size).toBe(3);
 });
 
 it("a cookie from the environment that is no login ends with code 3, and is not printed", async () => {

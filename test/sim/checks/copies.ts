@@ -42,10 +42,10 @@ export class CopyChecks {
   }
 
   /** A client gets the first bytes of a response. */
-  delivered(client: string, { facts }: Pick<UpstreamAnswer, "facts">): void {
-    const said = facts?.cacheStatus.at(-1) ?? "";
+  delivered(client: string, { meta }: Pick<UpstreamAnswer, "meta">): void {
+    const said = meta?.cacheStatus.at(-1) ?? "";
     const fromCopy = said.includes("detail=store") ? "store" : "memory";
-    const own = facts?.confirmed ? "confirmed" : facts?.answered.by === "edge" ? fromCopy : undefined;
+    const own = meta?.confirmed ? "confirmed" : meta?.answered.by === "edge" ? fromCopy : undefined;
     const how = said === COLLAPSED_AT_EDGE ? "coalesced" : own;
     if (how === undefined) return;
     this.counts[how] += 1;

@@ -43,8 +43,8 @@ function findingsOf(knewBefore: Vector, knewAtRelease: Vector): readonly Check[]
   purges.logged("weur", [PURGE]);
   const shard = { life: new Life("weur", "shard"), knewBefore, purgeState: { vector: WITH_PURGE } } as ObservedShard;
   const request = { context: { tier: "shard", url: urlOf(0), vector: {} } } as TierRequest;
-  const facts = { cacheStatus: [], answered: { outcome: "hit", by: "shard" }, vector: knewAtRelease };
-  const hit = { status: 200, fields, facts, body: { kind: "bytes", bytes: pieces[0] } } as unknown as TierResponse;
+  const meta = { cacheStatus: [], answered: { outcome: "hit", by: "shard" }, vector: knewAtRelease };
+  const hit = { status: 200, fields, meta, body: { kind: "bytes", bytes: pieces[0] } } as unknown as TierResponse;
   checks.released(checks.arrived(shard, request), hit);
   return findings.found.map(({ check }) => check);
 }

@@ -54,7 +54,7 @@ export function receiptDialog(state: PageState, controls: PageControls): JSX.Ele
             {downloadProblem && <p class="error">{`Nothing was downloaded. ${problemText(downloadProblem)}`}</p>}
             {open && stateSentence(open.purge)}
           </div>
-          {open && [facts(open.purge), timeline(open.purge, state), scopeList(open.purge), signature(open)]}
+          {open && [details(open.purge), timeline(open.purge, state), scopeList(open.purge), signature(open)]}
         </>
       )}
     </Modal>
@@ -81,7 +81,7 @@ function stateSentence(purge: Purge): JSX.Element {
   );
 }
 
-function facts(purge: Purge): JSX.Element {
+function details(purge: Purge): JSX.Element {
   const { completeAt, completeBy, settleSeconds } = purge;
   const acceptedAt = instantOf(purge.acceptedAt);
   const kind = purge.soft ? "Soft: marks responses stale" : "Hard: removes responses";

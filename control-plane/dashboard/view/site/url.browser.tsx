@@ -78,7 +78,7 @@ function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: bo
 }
 
 function details({ advice, live = [], regions: [first], route, origin, key }: PageExplanation): JSX.Element {
-  const facts = `Route ${route}, origin ${origin.name} (${origin.url}).${first ? ` ${first.region} serves this visitor.` : ""}`;
+  const summary = `Route ${route}, origin ${origin.name} (${origin.url}).${first ? ` ${first.region} serves this visitor.` : ""}`;
   return (
     <>
       {table<Live>({
@@ -93,7 +93,7 @@ function details({ advice, live = [], regions: [first], route, origin, key }: Pa
         ],
       })}
       {advice && adviceList(advice)}
-      <p class="note">{prose(key === undefined ? facts : `${facts} Cache key: \`${key}\``)}</p>
+      <p class="note">{prose(key === undefined ? summary : `${summary} Cache key: \`${key}\``)}</p>
     </>
   );
 }

@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { checkConfiguration } from "../../../../control-plane/deploy/checks/configuration-checks.ts";
-import { configurationFacts } from "../../../../control-plane/deploy/configuration-facts.node.ts";
+import { configurationInfo } from "../../../../control-plane/deploy/configuration-info.node.ts";
 import { jsonError } from "../../../../control-plane/input/json-error.ts";
 import { bundleProject } from "../../../../control-plane/local/bundle/bundle.node.ts";
 import { loadConfiguration, noticesOf } from "../../../../control-plane/local/prepare/configuration.node.ts";
@@ -121,7 +121,7 @@ test("config and doctor give the same warnings, and only the first of a generate
     "regex.json",
     JSON.stringify({ ...SITE, routes: [{ name: "a", origin: "site", match: { paths } }] }),
   );
-  const results = checkConfiguration(await configurationFacts(file), "machine");
+  const results = checkConfiguration(await configurationInfo(file), "machine");
   const notices = results.filter(({ severity }) => severity === "warning").map(({ detail }) => detail);
   expect(notices[0]).toContain('write "/0/*"');
   expect(notices.at(-1)).toBe(`${1_001 - notices.length} more settings have no effect`);

@@ -141,8 +141,8 @@ test("every input gives a place on the earth or an error", () => {
     nil: undefined,
   });
   fc.assert(
-    fc.property(text, cf, text, (from, facts, address) => {
-      const place = at({ from, cf: facts, address });
+    fc.property(text, cf, text, (from, cfInfo, address) => {
+      const place = at({ from, cf: cfInfo, address });
       if ("kind" in place) return;
       expect(Math.abs(place.coordinates.latitude)).toBeLessThanOrEqual(90);
       expect(Math.abs(place.coordinates.longitude)).toBeLessThanOrEqual(180);

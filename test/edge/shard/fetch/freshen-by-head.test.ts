@@ -60,8 +60,8 @@ describe("a HEAD with the stored validators", () => {
     const answer = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
     const asked = await world.only();
     const seen = world.purge({ kind: "url", url: "http://site.test/a" });
-    const facts = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, seen } as const;
-    asked.answer(200, { "cache-control": "max-age=60", "last-modified": DATE }, "", { facts });
+    const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, seen } as const;
+    asked.answer(200, { "cache-control": "max-age=60", "last-modified": DATE }, "", { meta });
     await answer;
     await world.settle();
     world.push();

@@ -191,7 +191,7 @@ describe("a request header that responses vary by and that shared fills do not s
     const got = await world.get("/a", RSC);
     expect(got.text).toBe("data for tree");
     expect(got.cache).toMatch(/meridian-shield;.*detail=vary-withheld.*, meridian-shard;.*detail=vary-withheld/);
-    expect(got.answer.facts.withheld).toEqual(["next-router-state-tree", "rsc"]);
+    expect(got.answer.meta.withheld).toEqual(["next-router-state-tree", "rsc"]);
     expect((await world.get("/a")).text).toBe("page");
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
   });
@@ -276,7 +276,7 @@ describe("a request header that responses vary by and that shared fills do not s
       body: fields.get("user-agent")?.includes("Mobi") ? "narrow" : "wide",
     }));
     const visit = (agent: string) => world.get("/a", { "user-agent": agent });
-    expect((await visit("curl")).answer.facts.withheld).toEqual(["user-agent"]);
+    expect((await visit("curl")).answer.meta.withheld).toEqual(["user-agent"]);
     for (const agent of ["wget", "lynx"]) expect((await visit(agent)).cache).toContain("detail=compared");
     expect((await visit("links")).cache).toContain("meridian-shard;hit");
     expect(world.values("user-agent")).toEqual(["curl", FILL_AGENT, "wget", "lynx"]);

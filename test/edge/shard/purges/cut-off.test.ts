@@ -5,11 +5,11 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import type { ResponseFacts } from "../../../../edge/tier/wire.ts";
+import type { ResponseMeta } from "../../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 
 const ROUTE = { name: "pages", origin: "shop", whenCutOff: "serve" } as const;
-const SHIELDED: ResponseFacts = {
+const SHIELDED: ResponseMeta = {
   v: 1,
   answered: { outcome: "hit", by: "shield" },
   cacheStatus: ["meridian-shield;hit"],
@@ -122,22 +122,22 @@ describe("a route that revalidates while it is cut off", () => {
     const { world, again, asked } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new");
-    expect((await again).facts.validFor).toBe(700 + SHARD_LIMITS.sentValidMillis);
+    expect((await again).meta.validFor).toBe(700 + SHARD_LIMITS.sentValidMillis);
   });
 
   test("relays a shield's response only as long as the shield's own lease lasts", async () => {
     const { world, again, asked } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     const validFor = millis(900);
-    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new", { facts: { ...SHIELDED, validFor } });
-    expect((await again).facts.validFor).toBe(validFor);
+    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new", { meta: { ...SHIELDED, validFor } });
+    expect((await again).meta.validFor).toBe(validFor);
   });
 
   test("fetches again if a response arrived after the shield's lease", async () => {
     const { world, again, asked } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     const validFor = millis(600);
-    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "old", { facts: { ...SHIELDED, validFor } });
+    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "old", { meta: { ...SHIELDED, validFor } });
     (await world.only()).answer(200, { "cache-control": "max-age=60", etag: '"3"' }, "new");
     expect(await textOf(await again)).toBe("new");
   });

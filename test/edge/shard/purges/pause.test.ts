@@ -35,7 +35,7 @@ describe("under a provisional lease", () => {
     const answer = await world.send("/page");
     expect(statusOf(answer)).toContain("hit");
     expect(statusOf(answer)).not.toContain("detail");
-    expect(answer.facts.validFor).toBe(SHARD_LIMITS.sentValidMillis);
+    expect(answer.meta.validFor).toBe(SHARD_LIMITS.sentValidMillis);
   });
 
   test("a burst costs two questions, and the second brings a real lease", async () => {

@@ -54,8 +54,8 @@ test.each(["shard", "shield"] as const)("with one, a %s releases them without st
   const world = await purged({ settleSeconds: 10 });
   const got = await filled(world, old, "old", tier);
   expect([got.text, got.status]).toEqual(["old", `meridian-${tier};fwd=uri-miss;fwd-status=200;detail=settling`]);
-  expect(got.answer.facts).toMatchObject({ settling: true });
-  expect(got.answer.facts).not.toHaveProperty("personal");
+  expect(got.answer.meta).toMatchObject({ settling: true });
+  expect(got.answer.meta).not.toHaveProperty("personal");
   expect(await isStored(world)).toBe(false);
 });
 
@@ -76,7 +76,7 @@ test("all waiting requests share the one fetch, and requests that arrive after i
   const waiting = Array.from({ length: 300 }, () => world.send("/a"));
   const pipe = (await world.only()).stream(200, old, 6);
   const answers = await Promise.all(waiting);
-  expect(answers.map(({ facts }) => facts.settling)).toEqual(new Array(300).fill(true));
+  expect(answers.map(({ meta }) => meta.settling)).toEqual(new Array(300).fill(true));
   const texts = Promise.all(answers.map(textOf));
   pipe.write("old");
   const later = world.send("/a");
@@ -94,9 +94,9 @@ test("a shard whose own settle time is over, or that does not know the purge, fo
   const asked = await world.only();
   const shield = await purged({ settleSeconds: 10 });
   const above = (await filled(shield, old, "old", "shield")).answer;
-  asked.answer(200, old, "old", { facts: above.facts });
+  asked.answer(200, old, "old", { meta: above.meta });
   expect(statusOf(await sent)).toContain("detail=settling");
-  expect((await sent).facts).toMatchObject({ settling: true });
+  expect((await sent).meta).toMatchObject({ settling: true });
   expect(await isStored(world)).toBe(false);
 });
 
@@ -151,9 +151,9 @@ test("nothing of a large object is stored either, whole or in part", async () =>
   };
   const part = await ask({ range: "bytes=100-199" });
   expect(Buffer.from(part.bytes).equals(bytesOf(1, 100, 199))).toBe(true);
-  expect(part.answer.facts).toMatchObject({ settling: true });
+  expect(part.answer.meta).toMatchObject({ settling: true });
   const whole = await ask({});
-  expect([whole.bytes.byteLength, whole.answer.facts.settling]).toEqual([5 * MiB, true]);
+  expect([whole.bytes.byteLength, whole.answer.meta.settling]).toEqual([5 * MiB, true]);
   origin.version = 2;
   expect(Buffer.from((await ask({ range: "bytes=100-199" })).bytes).equals(bytesOf(2, 100, 199))).toBe(true);
   expect(Buffer.from((await ask({})).bytes).equals(bytesOf(2, 0, 5 * MiB - 1))).toBe(true);

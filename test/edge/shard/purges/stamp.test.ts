@@ -23,9 +23,9 @@ function tiers(): { readonly shard: ShardWorld; readonly shield: ShardWorld } {
     const context = { ...request.context, tier: "shield" as const, vector: request.vector };
     const answer = await shield.shard.handle({ ...request, context } satisfies TierRequest);
     if (!("status" in answer)) throw new Error("the shield is behind");
-    const { status, fields, body, facts } = answer;
+    const { status, fields, body, meta } = answer;
     const at = shard.now;
-    return { kind: "answer", status, fields, body, facts, requestAt: at, responseAt: at, timings: {} };
+    return { kind: "answer", status, fields, body, meta, requestAt: at, responseAt: at, timings: {} };
   };
   return { shard, shield };
 }
@@ -98,9 +98,9 @@ test("an edge gets the original stamp, because it stores nothing", async () => {
   await first;
   const vector = world.purge({ kind: "tag", tag: "hats" });
   world.push();
-  expect((await world.send("/page", {}, { vector })).facts.seen).toEqual({});
+  expect((await world.send("/page", {}, { vector })).meta.seen).toEqual({});
   const shielded = await world.send("/page", {}, { vector, tier: "shield" });
-  expect(shielded.facts.seen).toEqual(vector);
+  expect(shielded.meta.seen).toEqual(vector);
 });
 
 const HUBS = ["weur.aaaa", "enam.bbbb"] as const;

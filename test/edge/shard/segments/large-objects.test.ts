@@ -274,7 +274,7 @@ describe("an object that changes", () => {
     await world.settle();
     await world.pass(delay);
     // The edge may still release it, and does not blame the way for the wait.
-    const { validFor, timings } = (await sent).facts;
+    const { validFor, timings } = (await sent).meta;
     expect(validFor).toBeGreaterThan(delay);
     expect(timings).toEqual({ shard: delay });
     expect((await untilDone(world, origin, taken(await sent))).broke).toBe(false);

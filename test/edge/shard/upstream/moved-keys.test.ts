@@ -36,7 +36,7 @@ class Region {
     const { shard, now } = this.shards[to] as ShardWorld;
     const answer = await shard.handle(request);
     if (!("status" in answer)) return { kind: "lost" };
-    const { timings } = answer.facts;
+    const { timings } = answer.meta;
     const upstream = { ...answer, body: streamed(answer.body), requestAt: now, responseAt: now, timings };
     return { kind: "answer", answer: { kind: "answer", ...upstream } };
   }
@@ -73,7 +73,7 @@ test("a response moves to the new owner with its age when it is requested, and i
   await region.pass(100_000);
   const answer = await stored(region.shards[1], "/a");
   expect(await textOf(answer)).toBe("page");
-  expect(answer.facts.cacheStatus).toEqual([
+  expect(answer.meta.cacheStatus).toEqual([
     "meridian-shard;hit;ttl=500;detail=earlier-owner",
     "meridian-shard;fwd=uri-miss;fwd-status=200;stored;ttl=500",
   ]);
@@ -128,7 +128,7 @@ test("a request for a key that the shard does not own any more gets the owner's 
   await region.moveWith("/a");
   const answer = await stored(region.shards[0], "/a");
   expect(region.asked).toEqual(["owner", "earlier-owner"]);
-  expect(answer.facts.ring).toEqual([0, 1]);
+  expect(answer.meta.ring).toEqual([0, 1]);
   expect(await textOf(answer)).toBe("page");
 });
 

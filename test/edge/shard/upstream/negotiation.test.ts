@@ -280,7 +280,7 @@ describe("one plain object in several encodings", () => {
     await Promise.all([first, joined].map(async (response) => textOf(await response)));
     const made = await world.get("gzip");
     expect(statusOf(made)).toBe("meridian-shield;hit;ttl=60;detail=other-coding");
-    expect(made.facts.answered).toEqual({ outcome: "hit", by: "shield" });
+    expect(made.meta.answered).toEqual({ outcome: "hit", by: "shield" });
     expect(world.asked).toEqual([]);
   });
 
@@ -375,7 +375,7 @@ describe("responses that must not be shared", () => {
     await textOf(await first);
     await world.pass(LIMITS.leaseMillis - 300);
     const answer = await world.negotiation.ask(request, routeOf(world.config, "pages"));
-    expect(answer).toMatchObject({ status: 200, facts: { validFor: 300 } });
+    expect(answer).toMatchObject({ status: 200, meta: { validFor: 300 } });
   });
 
   test("a fetch older than a purge is not joined after it, and neither is its response", async () => {
@@ -449,10 +449,10 @@ describe("responses that must not be shared", () => {
     const joined = world.get("gzip");
     await world.settle();
     asked.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
-    expect((await joined).facts.seen).toEqual({});
+    expect((await joined).meta.seen).toEqual({});
     await textOf(await joined);
     const derived = await world.get("zstd");
-    expect([derived.facts.seen, derived.facts.vector]).toEqual([{}, known]);
+    expect([derived.meta.seen, derived.meta.vector]).toEqual([{}, known]);
   });
 
   test("text that the origin may send differently to another client is requested again", async () => {

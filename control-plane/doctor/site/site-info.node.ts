@@ -22,23 +22,23 @@ import type { RunRecord } from "../../local/state/state-files.ts";
 import type { ApiClient } from "../../operations/client.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { pathAndQuery } from "../../site/response.ts";
-import type { ConfigurationFacts } from "../configuration-facts.ts";
+import type { ConfigurationInfo } from "../configuration-info.ts";
 import { firstPathOf } from "../first-path.ts";
 import { siteOfTrial } from "../trial-checks.ts";
-import type { LoginFacts } from "./login-checks.ts";
+import type { LoginInfo } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
 import { credentialsOf } from "./origin-credentials.ts";
 import { passwordSecret } from "./password.ts";
 import { checkQuirks } from "./quirk-checks.ts";
-import type { SiteFacts } from "./site-checks.ts";
+import type { SiteInfo } from "./site-checks.ts";
 import { visitorFieldsFor } from "./visitor-fields.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
 
 export interface SiteSources {
   readonly client: ApiClient;
-  readonly configuration: ConfigurationFacts;
+  readonly configuration: ConfigurationInfo;
   /** The CDN that `meridian up` runs on this machine, if `client` is connected to it. */
   readonly run: RunRecord | undefined;
   /** Absent unless the CDN is a trial. */
@@ -57,8 +57,8 @@ export interface SiteSources {
 type RunningSettings = Pick<Config, "origins" | "routes">;
 
 /** Requests the site as two visitors would. Returns what they got, or why the site cannot be visited. */
-export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
-  const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteFacts => ({
+export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
+  const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteInfo => ({
     kind: "not-compared",
     reason,
     advice,
@@ -99,7 +99,7 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const urls = [first, ...others] as const;
   const isKnown = (origin: Origin): boolean =>
     door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
-  const login = cookies && (await loginFacts(cookies, urls, isKnown, ports));
+  const login = cookies && (await loginInfo(cookies, urls, isKnown, ports));
   const forms = await checkForms(urls, ports.get);
   const purges = await sources.client.ask(ROUTES.purges, { query: { limit: "1" } });
   const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
@@ -133,12 +133,12 @@ function admittedCountry(plan: UrlPlan | undefined): string | undefined {
 }
 
 /** Requests the pages again as a logged-in user. `isKnown` says whether an origin is named on this machine too. */
-async function loginFacts(
+async function loginInfo(
   cookies: readonly string[],
   ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
   isKnown: (origin: Origin) => boolean,
   ports: WalkPorts,
-): Promise<LoginFacts> {
+): Promise<LoginInfo> {
   const [first] = ofGuests;
   const refusal =
     first.through[0].length === 0 || isServedElsewhere(first)

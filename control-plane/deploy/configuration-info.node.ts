@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { ingressOf, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
-import type { ConfigurationFacts } from "../doctor/configuration-facts.ts";
+import type { ConfigurationInfo } from "../doctor/configuration-info.ts";
 import { ownWorkerOf } from "../local/bundle/bundle.node.ts";
 import { loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { shown } from "../package/locations.node.ts";
@@ -18,10 +18,10 @@ function settingsFor(controlHost: string | undefined): PlatformSettings {
 }
 
 /** `file`: the project's own configuration by default. `controlHost`: that of the CDN which is checked. */
-export async function configurationFacts(
+export async function configurationInfo(
   file: string = ownOrExample(),
   controlHost?: string,
-): Promise<ConfigurationFacts> {
+): Promise<ConfigurationInfo> {
   const loaded = await loadConfiguration(file);
   if (loaded.kind === "unusable") return loaded;
   try {

@@ -10,7 +10,7 @@ import { within } from "../runtime/time/timers.worker.ts";
 import { epochMillis, type Millis, millis } from "../runtime/units.ts";
 import { originBinding } from "../schema/origin-binding.ts";
 import { boundAs, type Environment } from "./environment.worker.ts";
-import type { NodeFacts, NodeTime } from "./node-facts.ts";
+import type { NodeInfo, NodeTime } from "./node-info.ts";
 import { configOf, ownRegion, writtenConfigOf } from "./nodes.worker.ts";
 
 let isolate: string | undefined;
@@ -26,11 +26,11 @@ export const deploymentOf = (env: Environment): string =>
 export async function answerFacts(path: string, env: Environment, after: After): Promise<Response | undefined> {
   if (path === "/deployment") return Response.json({ deployment: deploymentOf(env) });
   if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
-  return path === "/facts" ? Response.json(await nodeFacts(env, after, ROUNDS)) : undefined;
+  return path === "/facts" ? Response.json(await nodeInfo(env, after, ROUNDS)) : undefined;
 }
 
 /** A trial's site, and the origins that it reaches through a binding. Undefined for any other CDN. */
-export function trialFacts(env: Environment): { site: string; boundOrigins: string[] } | undefined {
+export function trialInfo(env: Environment): { site: string; boundOrigins: string[] } | undefined {
   if (boundAs(env, TRIAL_BINDING) === undefined) return undefined;
   const isBound = (name: string): boolean => boundAs(env, originBinding(name)) !== undefined;
   return {
@@ -43,11 +43,11 @@ export function trialFacts(env: Environment): { site: string; boundOrigins: stri
  * Information about an edge. In a trial the edge computes nothing, because the Free plan gives it 10 ms of processor
  * time.
  */
-export const edgeFacts = (env: Environment, after: After): Promise<NodeFacts> =>
-  nodeFacts(env, after, trialFacts(env) === undefined ? ROUNDS : 0);
+export const edgeInfo = (env: Environment, after: After): Promise<NodeInfo> =>
+  nodeInfo(env, after, trialInfo(env) === undefined ? ROUNDS : 0);
 
 /** Information about this isolate. `after`: the caller's timers. */
-async function nodeFacts(env: Environment, after: After, rounds: number): Promise<NodeFacts> {
+async function nodeInfo(env: Environment, after: After, rounds: number): Promise<NodeInfo> {
   const computation = await compute(after, rounds);
   const controlHost = env.MERIDIAN_CONTROL_HOST ?? configOf(env).controlHost;
   // Only `wrangler dev` has a control API without a control host.
@@ -79,7 +79,7 @@ export function keepBusy(rounds: number): void {
 async function compute(
   after: After,
   rounds: number,
-): Promise<{ readonly clock: NodeFacts["clock"]; readonly computationMillis: Millis }> {
+): Promise<{ readonly clock: NodeInfo["clock"]; readonly computationMillis: Millis }> {
   const before = Date.now();
   keepBusy(rounds);
   const ended = Date.now();
@@ -91,10 +91,10 @@ async function compute(
 
 const CACHE_TIMEOUT_MILLIS = millis(2_000);
 
-type CacheFacts = Pick<NodeFacts, "cacheApi" | "cacheOverwrite">;
+type CacheInfo = Pick<NodeInfo, "cacheApi" | "cacheOverwrite">;
 
 /** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other findings. */
-function probeCache(host: string | undefined, after: After): Promise<CacheFacts> {
+function probeCache(host: string | undefined, after: After): Promise<CacheInfo> {
   return new Promise((resolve) => {
     const stopTimer = after(CACHE_TIMEOUT_MILLIS, () => resolve({ cacheApi: "fails" }));
     void tryCache(host).then(resolve).finally(stopTimer);
@@ -102,7 +102,7 @@ function probeCache(host: string | undefined, after: After): Promise<CacheFacts>
 }
 
 /** The key is on a host of the zone, as the platform advises. It avoids the default cache, which `fetch` shares. */
-async function tryCache(host = "localhost"): Promise<CacheFacts> {
+async function tryCache(host = "localhost"): Promise<CacheInfo> {
   const key = `https://${host}/${crypto.randomUUID()}`;
   try {
     return await observeCache(await caches.open("meridian-diagnosis"), key);
@@ -113,16 +113,16 @@ async function tryCache(host = "localhost"): Promise<CacheFacts> {
 }
 
 /** Writes and overwrites `key`, and reads it after each. The first read lets the cache keep the old response nearby. */
-export async function observeCache(cache: Pick<Cache, "put" | "match" | "delete">, key: string): Promise<CacheFacts> {
+export async function observeCache(cache: Pick<Cache, "put" | "match" | "delete">, key: string): Promise<CacheInfo> {
   const isReadBack = async (text: string): Promise<boolean> => {
     await cache.put(key, new Response(text, { headers: { "cache-control": "max-age=60" } }));
     return (await (await cache.match(key))?.text()) === text;
   };
-  const facts: CacheFacts = (await isReadBack("first"))
+  const info: CacheInfo = (await isReadBack("first"))
     ? { cacheApi: "works", cacheOverwrite: (await isReadBack("second")) ? "at-once" : "late" }
     : { cacheApi: "fails" };
   await cache.delete(key);
-  return facts;
+  return info;
 }
 
 const TRACE = "https://www.cloudflare.com/cdn-cgi/trace";

@@ -8,7 +8,7 @@ import { DEFAULT_FRONT_DOOR, portPlan } from "../local/prepare/ports.ts";
 import { usableMemory } from "../local/prepare/usable-memory.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
 import { IS_CLONE, PROJECT } from "../package/locations.node.ts";
-import type { CloneFacts, MachineFacts, NeededPort } from "./machine-checks.ts";
+import type { CloneInfo, MachineInfo, NeededPort } from "./machine-checks.ts";
 
 const runProgram = promisify(execFile);
 
@@ -16,10 +16,10 @@ const runProgram = promisify(execFile);
  * `configured`: the configuration's regions. `run`: the local run; "none" before one; "other" for a CDN of which this
  * folder has no record, such as a deployment.
  */
-export async function machineFacts(
+export async function machineInfo(
   configured: readonly RegionId[],
   run: RunRecord | "none" | "other",
-): Promise<MachineFacts> {
+): Promise<MachineInfo> {
   const record = typeof run === "string" ? undefined : run;
   return {
     node: process.versions.node,
@@ -27,11 +27,11 @@ export async function machineFacts(
     frontDoor: record?.frontDoor,
     availableMemory: usableMemory(),
     regions: configured.filter((region) => record?.regions[region] === undefined),
-    ...(IS_CLONE && { clone: await cloneFacts() }),
+    ...(IS_CLONE && { clone: await cloneInfo() }),
   };
 }
 
-async function cloneFacts(): Promise<CloneFacts> {
+async function cloneInfo(): Promise<CloneInfo> {
   // Imported here, because the browser's driver is not installed with the package.
   const { findBrowser } = await import("./find-browser.node.ts");
   const [npm, packageError] = await Promise.all([npmVersion(), findPackageError()]);

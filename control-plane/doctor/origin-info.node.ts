@@ -9,13 +9,13 @@ import { fetchResponse } from "../site/fetch-response.node.ts";
 import { DIRECT_HEADER_BYTES } from "../site/long-headers.ts";
 import { pathAndQuery, type SeenResponse } from "../site/response.ts";
 import { zoneSignsOf } from "../site/zone-signs.ts";
-import type { OriginFacts } from "./origin-checks.ts";
+import type { OriginInfo } from "./origin-checks.ts";
 
 /** Linked pages that `doctor` and `deploy` request from each origin, to see in which headers it sends tags. */
 export const ORIGIN_PAGES = 6;
 
 /** Information about all origins except the example, which runs only with the CDN. */
-export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> =>
+export const originInfo = (origins: Config["origins"]): Promise<OriginInfo[]> =>
   Promise.all(
     Object.entries(origins)
       .filter(([, origin]) => !isExampleOrigin(origin))
@@ -32,7 +32,7 @@ export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> 
  */
 const PROBED = ["/", "/favicon.ico"];
 
-async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFacts["answers"]> {
+async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginInfo["answers"]> {
   const ask = (path: string) =>
     fetchResponse(
       { server: url, path, fields: host === "client" ? {} : { host } },
@@ -68,7 +68,7 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFa
   };
 }
 
-const redirectError = (region: string | undefined): OriginFacts["answers"] => ({
+const redirectError = (region: string | undefined): OriginInfo["answers"] => ({
   error: `the bucket redirects to ${region === undefined ? "another address" : `the region ${region}`}`,
   advice: `Put ${region ?? "the bucket's region"} into the origin's url and s3.region`,
 });

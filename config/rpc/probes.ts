@@ -85,7 +85,7 @@ export interface ProbedClock {
   readonly passedMillis: number;
 }
 
-export interface ProbeFacts {
+export interface ProbeResults {
   /** One for each sample. */
   readonly clock: ProbedClock[] | ProbeError;
   /** Nested calls. It counts invocations, including the Worker's own. */

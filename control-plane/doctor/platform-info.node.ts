@@ -2,7 +2,7 @@
 // requests to the origin itself, so that the platform's changes can be told from the origin's own behaviour.
 
 import { LIMITS } from "../../config/limits.ts";
-import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probe-facts.ts";
+import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probes.ts";
 import { FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
 import type { Trial } from "../api/observe/diagnosis.ts";
 import { ROUTES } from "../api/routes.ts";
@@ -11,15 +11,15 @@ import { OPERATION_LIMITS } from "../operations/limits.ts";
 import { fetchResponse } from "../site/fetch-response.node.ts";
 import { mediaTypeOf } from "../site/response.ts";
 import type { ClockReading } from "./edge-clocks.ts";
-import type { DirectReplies, PlatformFacts } from "./probe-checks.ts";
+import type { DirectReplies, PlatformInfo } from "./probe-checks.ts";
 import { hostAtOrigin, type ObservedUrl } from "./site/observation.ts";
-import type { SiteFacts } from "./site/site-checks.ts";
+import type { SiteInfo } from "./site/site-checks.ts";
 
 /** Readings of edges' clocks. They are requested at once, so each has its own connection and may reach another machine. */
 const CLOCK_READINGS = 16;
 
 /** What the CDN's probes and this machine see. */
-export async function platformFacts(client: ApiClient, site: SiteFacts, trial?: Trial): Promise<PlatformFacts> {
+export async function platformInfo(client: ApiClient, site: SiteInfo, trial?: Trial): Promise<PlatformInfo> {
   const visited = site.kind === "observed" ? site.urls : [];
   // Requests through a binding do not show how the platform treats those to a server.
   const chosen = chooseUrls(visited.filter(({ plan }) => !trial?.boundOrigins.includes(plan.route.origin)));

@@ -3,7 +3,7 @@
 
 import type { EpochMillis, Millis } from "../runtime/units.ts";
 
-export interface NodeFacts {
+export interface NodeInfo {
   /** The version of the script that it runs; only a deployment has versions. */
   readonly version?: string;
   /** Identifies its isolate: nodes with the same one share memory. */
