@@ -2,10 +2,10 @@
 // install programs. So a kind other than the units takes part only if the command names it.
 
 import { relative } from "node:path";
-import { kindsAskedFor } from "./test/run/kinds.ts";
+import { requestedKinds } from "./test/run/kinds.ts";
 import { filePaths } from "./test/tidy/source-tree.ts";
 import { configFor } from "./test/vitest.config.ts";
 
 const words = process.argv.slice(2).map((word) => (word.startsWith("-") ? word : relative(import.meta.dirname, word)));
 
-export default configFor(kindsAskedFor(words, filePaths("test/")));
+export default configFor(requestedKinds(words, filePaths("test/")));

@@ -136,7 +136,7 @@ export const SHARD_LIMITS = {
   /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   bodyLingersMillis: 10_000,
   /** The most segments that are looked up at their owners before a response begins: a region's default disks. */
-  heldAsked: 4_096,
+  surveyedSegments: 4_096,
   /** How long a response that could begin waits for that check: a round trip to the furthest region. */
   heldTimeoutMillis: 500,
   /** How long requests wait for the end of a body whose content decides what they may share. */

@@ -128,7 +128,7 @@ export class Breaker {
   }
 
   /** Requests permission to send one request now. The first request after the pause becomes the probe. */
-  ask(now: EpochMillis): Approval | Open {
+  acquire(now: EpochMillis): Approval | Open {
     const refusal = this.refusal(now);
     if (refusal !== undefined) return refusal;
     if (this.#state.kind === "open") this.#become({ kind: "half-open", probedAt: now, run: this.#state.run });

@@ -20,28 +20,28 @@ export const bindingOf = (binding: OriginBinding | R2Bucket | undefined): Origin
 async function answerFrom(bucket: R2Bucket, url: string, init: RequestInit): Promise<Response> {
   const key = keyOf(url);
   if (new TextEncoder().encode(key).byteLength > KEY_BYTES) return notFound();
-  const asked = new Headers(init.headers);
+  const requestHeaders = new Headers(init.headers);
   if (init.method === "HEAD") {
     const found = await bucket.head(key);
     return found === null ? notFound() : new Response(null, { headers: fieldsOf(found) });
   }
   if (init.method !== "GET") return new Response(null, { status: 405, headers: { allow: "GET, HEAD" } });
-  const ifRange = asked.get("if-range");
-  if (asked.has("range") && ifRange !== null) {
+  const ifRange = requestHeaders.get("if-range");
+  if (requestHeaders.has("range") && ifRange !== null) {
     // Without a match, the whole object is sent (RFC 9110 section 13.1.5). R2 compares tags without their quotes.
     const onlyIf = { etagMatches: ifRange.replaceAll('"', "") };
-    const part = await bucket.get(key, { range: asked, onlyIf }).catch(() => null);
+    const part = await bucket.get(key, { range: requestHeaders, onlyIf }).catch(() => null);
     if (part !== null && hasBody(part)) return answerWith(part);
-    asked.delete("range");
+    requestHeaders.delete("range");
   }
   // R2 may refuse a range behind the object's end and a malformed entity tag. HTTP allows ignoring both (RFC 9110
   // sections 13.1 and 14.2).
   const found = await bucket
-    .get(key, { onlyIf: asked, ...(asked.has("range") && { range: asked }) })
+    .get(key, { onlyIf: requestHeaders, ...(requestHeaders.has("range") && { range: requestHeaders }) })
     .catch(() => bucket.get(key));
   if (found === null) return notFound();
   if (hasBody(found)) return answerWith(found);
-  const isUnchanged = asked.has("if-none-match") || asked.has("if-modified-since");
+  const isUnchanged = requestHeaders.has("if-none-match") || requestHeaders.has("if-modified-since");
   return new Response(null, { status: isUnchanged ? 304 : 412, headers: fieldsOf(found) });
 }
 

@@ -34,7 +34,7 @@ export interface Candidate<Answer> {
   /** Whether it still responds, be it with error pages. */
   readonly isResponding: () => boolean;
   /** Sends the request. `others`: how many origins can still be asked after this one. */
-  readonly ask: (others: number) => Promise<Tried<Answer>>;
+  readonly send: (others: number) => Promise<Tried<Answer>>;
   /** Whether it has answered recently, or answers a check now. */
   readonly isAlive: () => Promise<boolean>;
 }
@@ -65,7 +65,7 @@ interface SiteAnswer<Answer> {
  * The last response, or the last failure if no origin has responded. So an origin's own 404 or maintenance page reaches
  * the client although a backup is down. `candidates` are in order; there must be one at least.
  */
-export async function askWithFailover<Answer>(
+export async function fetchWithFailover<Answer>(
   candidates: readonly Candidate<Answer>[],
   { kind, hasTime, isResponse, discard, waitUntil }: FailoverRules<Answer>,
 ): Promise<SiteAnswer<Answer>> {
@@ -74,15 +74,15 @@ export async function askWithFailover<Answer>(
   const responding = candidates.filter(({ readiness, isResponding }) => readiness() !== "ready" && isResponding());
   let left = [ready, responding, due].find(({ length }) => length > 0) ?? candidates;
   for (const candidate of due) if (!left.includes(candidate)) waitUntil(candidate.isAlive());
-  const unasked = new Set(responding);
+  const untried = new Set(responding);
   let best: SiteAnswer<Answer> | undefined;
   for (;;) {
     const alive = kind === "safe" ? undefined : await firstAlive(left);
     const candidate = alive ?? left[0];
     if (candidate === undefined) throw new Error("there is no origin to ask");
-    unasked.delete(candidate);
+    untried.delete(candidate);
     left = left.slice(left.indexOf(candidate) + 1);
-    const { answer, elsewhere } = await candidate.ask(kind === "safe" ? left.length : 0);
+    const { answer, elsewhere } = await candidate.send(kind === "safe" ? left.length : 0);
     const mayMove = kind === "safe" ? elsewhere !== "none" : kind === "resendable" && elsewhere === "all";
     left = left.filter(({ readiness }) => readiness() !== "resting");
     const given = { answer, by: candidate.name };
@@ -90,7 +90,7 @@ export async function askWithFailover<Answer>(
       best !== undefined && isResponse(best.answer) && !isResponse(answer) ? [best, given] : [given, best];
     if (unused !== undefined) discard(unused.answer);
     best = chosen;
-    if (left.length === 0 && !isResponse(chosen.answer)) left = [...unasked];
+    if (left.length === 0 && !isResponse(chosen.answer)) left = [...untried];
     if (!mayMove || left.length === 0 || !hasTime()) return chosen;
   }
 }

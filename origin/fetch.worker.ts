@@ -28,7 +28,7 @@ import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
 import { OWN_FETCH_FIELD, ownFetchMark, RETURNED_FIELD, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
 import { isCachedByPlatform, NEUTRAL_FIELDS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
-import { askBucket, bucketFields } from "./s3.worker.ts";
+import { bucketFields, fetchFromBucket } from "./s3.worker.ts";
 import { gatherUpload, watchUpload } from "./upload.worker.ts";
 
 /**
@@ -75,9 +75,9 @@ export function originSender(
   if (binding !== undefined && !hasSecrets) return () => notSent("not-configured");
 
   /** The function that sends a request, with the origin's secret and signature. Undefined if that is not allowed. */
-  function prepare({ path: asked, fields, clientHost }: Addressed): Prepared | undefined {
+  function prepare({ path: requestedPath, fields, clientHost }: Addressed): Prepared | undefined {
     const given = headersFor(environment, origin, fields);
-    const path = origin.s3 ? s3Path(asked) : asked;
+    const path = origin.s3 ? s3Path(requestedPath) : requestedPath;
     const target = binding
       ? resolveOrigin(origin, path, "binding", clientHost)
       : resolveOrigin(withKnownHost(environment, origin, clientHost), path, "global-fetch");
@@ -86,7 +86,7 @@ export function originSender(
     // The local runtime ignores the override, and would send the request and its secret to the server named by `host`.
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return undefined;
     const { url } = target;
-    const ask = ({ method, body, signal }: Content): Promise<Response> => {
+    const sendContent = ({ method, body, signal }: Content): Promise<Response> => {
       const headers = isCachedByPlatform(method) ? withNeutralFields(given) : given;
       const init: RequestInit = {
         ...platformOptions(target, method),
@@ -104,9 +104,9 @@ export function originSender(
         if (mark !== undefined) headers[OWN_FETCH_FIELD] = mark;
         return fetch(url, init);
       };
-      return origin.s3 ? askBucket(environment, origin.s3, { method, path, url, headers }, send) : send();
+      return origin.s3 ? fetchFromBucket(environment, origin.s3, { method, path, url, headers }, send) : send();
     };
-    return { url, contentLength: given["content-length"] ?? null, ask };
+    return { url, contentLength: given["content-length"] ?? null, send: sendContent };
   }
 
   return (request) => {
@@ -126,9 +126,9 @@ export function originSender(
     const hook = !hasSecrets || (origin.s3 && hasDotSegment(s3Path(path))) ? undefined : aroundOrigin();
     const hooked =
       hook && hookedExchange(hook, { request, fields, content, prepared }, { name, environment, after, prepare });
-    const ask = hooked?.ask ?? (() => prepared.ask(content));
+    const send = hooked?.send ?? (() => prepared.send(content));
     const takesWhole = request.takesWhole === true;
-    const reply = exchange(ask, { origin, controller, after, takesWhole, isBound: binding !== undefined });
+    const reply = exchange(send, { origin, controller, after, takesWhole, isBound: binding !== undefined });
     // The hook may have left a body half read.
     if (hooked && !upload)
       void reply.then((got) => (got.kind === "reply" && !got.socket ? got.ended.then(cancel) : undefined));
@@ -194,9 +194,9 @@ interface Exchange {
   readonly isBound: boolean;
 }
 
-async function exchange(ask: () => Promise<Response>, on: Exchange): Promise<OriginReply<WebSocket>> {
+async function exchange(send: () => Promise<Response>, on: Exchange): Promise<OriginReply<WebSocket>> {
   try {
-    return await replyFrom(await ask(), on);
+    return await replyFrom(await send(), on);
   } catch (error) {
     return { kind: "error", error: errorFrom(error, on) };
   }

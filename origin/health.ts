@@ -92,7 +92,7 @@ export class OriginHealth {
   /** Records that an attempt begins. Call the result with what it has shown. */
   begin(clientHost: Host): (attempted: Attempted) => void {
     const own = this.#hosts.of(clientHost);
-    const permit = this.#breakers.ask({ clientHost }, this.#now());
+    const permit = this.#breakers.acquire({ clientHost }, this.#now());
     return ({ result, isErrorPage, part }) => {
       const hasResponded = result === "success" || result === "checked";
       const works = hasResponded && !isErrorPage;

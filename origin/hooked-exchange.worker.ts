@@ -15,11 +15,11 @@ export interface Content {
   readonly signal: AbortSignal;
 }
 
-/** A request that may be sent. `ask` sends it with the origin's secret and signature. */
+/** A request that may be sent. `send` sends it with the origin's secret and signature. */
 export interface Prepared {
   readonly url: string;
   readonly contentLength: string | null;
-  ask(content: Content): Promise<Response>;
+  send(content: Content): Promise<Response>;
 }
 
 /** The request as it would be sent without a hook. */
@@ -40,7 +40,7 @@ export function hookedExchange(
   hook: AroundOrigin,
   { request: { path, clientHost, stored, isPassed, isCheck, connect }, fields, content, prepared }: Unhooked,
   { name, environment, after, prepare }: Sender,
-): { ask(): Promise<Response>; waitsForHook(): boolean } {
+): { send(): Promise<Response>; waitsForHook(): boolean } {
   const { origin: base, host } = new URL(prepared.url);
   const startedAt = now();
   let sentAt = startedAt;
@@ -55,22 +55,22 @@ export function hookedExchange(
       sentAt = now();
       unanswered += 1;
       return changed
-        .ask({ method, body, signal: AbortSignal.any([content.signal, signal]) })
+        .send({ method, body, signal: AbortSignal.any([content.signal, signal]) })
         .finally(() => unanswered--);
     };
     return connect === undefined ? call() : connect(call);
   }
 
-  function ask(): Promise<Response> {
+  function runHook(): Promise<Response> {
     const request = new Request(base + path, { ...content, headers: [...fields], redirect: "manual" });
     const context = { origin: name, host: clientHost ?? host, env: environment };
     return hook({ request, context, stored, isPassed, after, send }).catch((error: unknown) => {
       // A hook that expects JSON may throw for the health check's page, which must not demote a healthy origin.
-      if (isCheck && error instanceof HookFailed) return prepared.ask(content);
+      if (isCheck && error instanceof HookFailed) return prepared.send(content);
       throw error;
     });
   }
 
   // An origin that got less than half of the time is not to blame for a timeout.
-  return { ask, waitsForHook: () => unanswered === 0 || sentAt - startedAt > now() - sentAt };
+  return { send: runHook, waitsForHook: () => unanswered === 0 || sentAt - startedAt > now() - sentAt };
 }

@@ -17,7 +17,7 @@ const OUTAGE = {
 /** A host probes for all only once in so many pauses. One that always fails could otherwise take every probe. */
 const PAUSES_BETWEEN_PROBES = 3;
 
-type Asker = Pick<OriginRequest<never>, "clientHost" | "client">;
+type Requester = Pick<OriginRequest<never>, "clientHost" | "client">;
 
 interface Row {
   readonly breaker: Breaker;
@@ -36,7 +36,7 @@ export interface Permit {
 /** Who has met failures since the last answer. */
 interface Failures {
   readonly hosts: Set<Host>;
-  readonly clients: Set<Asker["client"]>;
+  readonly clients: Set<Requester["client"]>;
 }
 
 export class HostBreakers {
@@ -57,34 +57,34 @@ export class HostBreakers {
   }
 
   /** Whether a request would be refused at `now`. */
-  refusal(asker: Asker, now: EpochMillis): Open | undefined {
-    const row = this.#hosts.of(asker.clientHost);
+  refusal(requester: Requester, now: EpochMillis): Open | undefined {
+    const row = this.#hosts.of(requester.clientHost);
     const own = row.breaker.refusal(now);
-    if (own !== undefined || !this.#isInOutage(asker, row)) return own;
+    if (own !== undefined || !this.#isInOutage(requester, row)) return own;
     return this.#common.refusal(now) ?? (now < row.mayProbeAt ? { kind: "open", retryIn: millis(0) } : undefined);
   }
 
   /** What a request at `now` would meet. */
-  readiness(asker: Asker, now: EpochMillis): Readiness {
-    const row = this.#hosts.of(asker.clientHost);
-    if (!this.#isInOutage(asker, row)) return row.breaker.readiness(now);
-    return this.refusal(asker, now) === undefined ? "due" : "resting";
+  readiness(requester: Requester, now: EpochMillis): Readiness {
+    const row = this.#hosts.of(requester.clientHost);
+    if (!this.#isInOutage(requester, row)) return row.breaker.readiness(now);
+    return this.refusal(requester, now) === undefined ? "due" : "resting";
   }
 
   /** Requests permission to send one request now. */
-  ask(asker: Asker, now: EpochMillis): Permit | Open {
-    const row = this.#hosts.of(asker.clientHost);
-    const own = this.refusal(asker, now) ?? row.breaker.ask(now);
+  acquire(requester: Requester, now: EpochMillis): Permit | Open {
+    const row = this.#hosts.of(requester.clientHost);
+    const own = this.refusal(requester, now) ?? row.breaker.acquire(now);
     if (own.kind === "open") return own;
-    if (this.#isInOutage(asker, row)) row.mayProbeAt = now + PAUSES_BETWEEN_PROBES * this.#limits.openFor;
-    const common = this.#common.ask(now);
+    if (this.#isInOutage(requester, row)) row.mayProbeAt = now + PAUSES_BETWEEN_PROBES * this.#limits.openFor;
+    const common = this.#common.acquire(now);
     return {
       kind: "permit",
       isProbe: common.kind === "approval" && this.state === "half-open",
       settle: (result, at, part) => {
         const hasAnswered = result === "success" || result === "checked";
         if (hasAnswered) this.#failures = undefined;
-        if (result === "failure") this.#addFailure(asker);
+        if (result === "failure") this.#addFailure(requester);
         if (result !== "abandoned") row.isWorking = hasAnswered;
         row.breaker.settle(own, result, at, part);
         if (common.kind === "approval") return this.#common.settle(common, result, at, part);
@@ -94,13 +94,13 @@ export class HostBreakers {
   }
 
   /** Whether the common breaker decides about this request. */
-  #isInOutage({ client }: Asker, { isWorking }: Row): boolean {
+  #isInOutage({ client }: Requester, { isWorking }: Row): boolean {
     if (this.state === "closed" || this.#failures === undefined) return false;
     const { hosts, clients } = this.#failures;
     return !isWorking && hosts.size >= OUTAGE.failedHosts && (clients.size >= OUTAGE.clients || clients.has(client));
   }
 
-  #addFailure({ clientHost, client }: Asker): void {
+  #addFailure({ clientHost, client }: Requester): void {
     this.#failures ??= { hosts: new Set(), clients: new Set() };
     const { hosts, clients } = this.#failures;
     if (hosts.size < OUTAGE.failedHosts) hosts.add(clientHost);

@@ -136,11 +136,11 @@ export class OriginClient<Body, Socket = never> {
   }
 
   /** Sends a request to the origin. Never rejects because of an origin, a network or a client. */
-  async request(asked: OriginRequest<Body>): Promise<OriginOutcome<Socket>> {
+  async request(given: OriginRequest<Body>): Promise<OriginOutcome<Socket>> {
     this.#ports.count("request");
-    const refusal = this.#breakers.refusal(asked, this.#ports.now());
+    const refusal = this.#breakers.refusal(given, this.#ports.now());
     if (refusal !== undefined) return this.#fail("breaker-open", refusal.retryIn);
-    const begun = await this.#beginnings.begin(asked);
+    const begun = await this.#beginnings.begin(given);
     if (begun.kind === "failed")
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
@@ -207,9 +207,9 @@ export class OriginClient<Body, Socket = never> {
     }
   }
 
-  async #attemptTwice(asked: OriginRequest<Body>): Promise<Attempt<Socket>> {
+  async #attemptTwice(given: OriginRequest<Body>): Promise<Attempt<Socket>> {
     // Fields may be readable only once, and a retry sends them again.
-    const request = { ...asked, fields: [...asked.fields] };
+    const request = { ...given, fields: [...given.fields] };
     const headerBy = this.#ports.now() + this.#origin.headerTimeoutSeconds * 1000;
     this.#budget.earn();
     const first = await this.#attempt(request, headerBy, 1);
@@ -222,7 +222,7 @@ export class OriginClient<Body, Socket = never> {
   }
 
   async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Socket>> {
-    const permit = this.#breakers.ask(request, this.#ports.now());
+    const permit = this.#breakers.acquire(request, this.#ports.now());
     if (permit.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: permit.retryIn };
     const noteHealth = this.#health.begin(request.clientHost);
     if (permit.isProbe) this.#ports.count("breaker-half-open");

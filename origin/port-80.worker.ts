@@ -21,7 +21,7 @@ const REFUSALS: readonly number[] = [401, 403, 404];
  * The response of `origin`, whose `url` is that of its port 80. The failure is `not-configured` if only the https port
  * can answer: the origin has a binding, or refuses the request without its secret. Never rejects.
  */
-export async function askPort80(
+export async function fetchFromPort80(
   environment: Environment,
   name: string,
   origin: Origin,

@@ -51,7 +51,7 @@ export interface BucketRequest {
  * object's gets 404, without a request. A CORS preflight needs no signature. If the environment lacks a secret, the
  * request is unsigned too, and the bucket answers 403 as to any stranger.
  */
-export async function askBucket(
+export async function fetchFromBucket(
   environment: Environment,
   bucket: Bucket,
   { method, path, url, headers }: BucketRequest,

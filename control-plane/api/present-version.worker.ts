@@ -4,7 +4,7 @@ import { COMPILED, type VersionContent, type VersionId } from "../../config/runt
 import type { Config } from "../../config/schema/schema.ts";
 import { configOfVersion, settingsText } from "../../config/version/settings.ts";
 import type { KnownVersion, RolloutState } from "../hub/rollout/messages.ts";
-import { askHubs, problemOf } from "./nodes.worker.ts";
+import { callHubs, problemOf } from "./nodes.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { type Result, refusedFor } from "./problems.ts";
 
@@ -15,13 +15,13 @@ export type VersionText = VersionContent & Pick<KnownVersion, "id"> & Partial<Kn
 export async function contentOf(ports: ControlPorts, id: VersionId): Promise<Result<VersionText>> {
   if (id === COMPILED)
     return { kind: "value", value: { id, settings: settingsText(ports.writtenConfig), kept: {}, neverCached: [] } };
-  const answer = await askHubs<KnownVersion>(ports, ports.ownRegion, { path: `/versions/${encodeURIComponent(id)}` });
+  const answer = await callHubs<KnownVersion>(ports, ports.ownRegion, { path: `/versions/${encodeURIComponent(id)}` });
   return answer.kind === "answer" ? { kind: "value", value: answer.body } : refusedFor(problemOf(answer));
 }
 
 /** The version that all regions use, except one that tries another. */
 export async function presentVersion(ports: ControlPorts): Promise<Result<VersionText>> {
-  const state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
+  const state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
   return state.kind === "answer" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
 }
 

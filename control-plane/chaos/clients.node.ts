@@ -82,15 +82,15 @@ export class SteadyClients {
     const path = paths[Math.floor(number / places.length) % paths.length];
     if (place === undefined || path === undefined) return;
     const isUncached = number % uncachedEvery === uncachedEvery - 1;
-    const asked = isUncached ? coldPath(path, `${this.#run}-${number}`) : path;
-    const sending = this.#ask(asked, place).then((received) => {
+    const requestPath = isUncached ? coldPath(path, `${this.#run}-${number}`) : path;
+    const sending = this.#fetch(requestPath, place).then((received) => {
       this.samples.push({ place: place.name, at: due, took: millis(this.elapsed - due), received });
       this.#open.delete(sending);
     });
     this.#open.add(sending);
   }
 
-  async #ask(path: string, { from }: ProbePlace): Promise<Received> {
+  async #fetch(path: string, { from }: ProbePlace): Promise<Received> {
     const headers = { "user-agent": "meridian-chaos", ...(from !== undefined && { "meridian-from": from }) };
     try {
       const answer = await this.#pool.request({ method: "GET", path, headers });

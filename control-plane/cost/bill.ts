@@ -68,14 +68,14 @@ function heartbeatsOf(
   { requests, regions, shards }: Traffic,
   measured: readonly Measured[],
 ): Record<"requests" | keyof typeof BEAT, number> {
-  const asked = hubsPerBeat(regions);
+  const calledHubs = hubsPerBeat(regions);
   const busySeconds = requests / Math.min(...measured.map(({ load }) => load.perRegion));
   const quietSeconds = Math.max(0, regions * MONTH_SECONDS - busySeconds);
   const beatsIn = (seconds: number): number =>
-    asked === 0 || requests === 0 ? 0 : Math.round((seconds * 1000) / HEARTBEAT_MILLIS);
+    calledHubs === 0 || requests === 0 ? 0 : Math.round((seconds * 1000) / HEARTBEAT_MILLIS);
   const beats = beatsIn(quietSeconds);
   return {
-    requests: beats * (1 + asked) + beatsIn(regions * MONTH_SECONDS) * shardsPerBeat(shards),
+    requests: beats * (1 + calledHubs) + beatsIn(regions * MONTH_SECONDS) * shardsPerBeat(shards),
     rowsWritten: beats * BEAT.rowsWritten,
     activeSeconds: beats * BEAT.activeSeconds,
   };

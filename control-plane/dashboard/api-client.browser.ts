@@ -15,7 +15,7 @@ declare const SHAPES: Shapes;
 
 export interface ControlApi {
   /** Requests `/v1/` and `path`, with a POST if there is a body. The response must match the schema of this name. */
-  ask<Name extends AnswerName>(
+  call<Name extends AnswerName>(
     name: Name,
     path: string,
     body?: object,
@@ -40,7 +40,7 @@ export function controlApi(token?: string): ControlApi {
     fetch: (url, sent) => fetch(url, { ...sent, cache: "no-store" }),
   };
   return {
-    ask: (name, path, body, timeoutMillis = DASHBOARD_LIMITS.dashboardAnswerMillis) =>
+    call: (name, path, body, timeoutMillis = DASHBOARD_LIMITS.dashboardAnswerMillis) =>
       request(endpoint, name, { path: `/v1/${path}`, body, timeoutMillis }),
     tail: (filters, signal, listener) => followTail(endpoint, filters, signal, listener),
   };

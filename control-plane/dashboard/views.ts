@@ -4,12 +4,12 @@
 
 /** Each with the responses that only it shows, by the last part of their paths. */
 export const VIEWS = {
-  site: { title: "Site", asks: [] },
-  caching: { title: "Caching", asks: ["top"] },
-  requests: { title: "Requests", asks: [] },
-  purges: { title: "Purges", asks: [] },
-  network: { title: "Network", asks: ["config"] },
-  access: { title: "Access", asks: ["audit", "tokens"] },
+  site: { title: "Site", calls: [] },
+  caching: { title: "Caching", calls: ["top"] },
+  requests: { title: "Requests", calls: [] },
+  purges: { title: "Purges", calls: [] },
+  network: { title: "Network", calls: ["config"] },
+  access: { title: "Access", calls: ["audit", "tokens"] },
 } as const;
 
 export type ViewName = keyof typeof VIEWS;

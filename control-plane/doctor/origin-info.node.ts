@@ -23,7 +23,7 @@ export const originInfo = (origins: Config["origins"]): Promise<OriginInfo[]> =>
         name,
         url: origin.url,
         replicas: origin.replicas,
-        answers: await askOrigin(origin),
+        answers: await probeOrigin(origin),
       })),
   );
 
@@ -32,8 +32,8 @@ export const originInfo = (origins: Config["origins"]): Promise<OriginInfo[]> =>
  */
 const PROBED = ["/", "/favicon.ico"];
 
-async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginInfo["answers"]> {
-  const ask = (path: string) =>
+async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<OriginInfo["answers"]> {
+  const fetchPath = (path: string) =>
     fetchResponse(
       { server: url, path, fields: host === "client" ? {} : { host } },
       { headerBytes: DIRECT_HEADER_BYTES },
@@ -42,7 +42,7 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginIn
   const responses: SeenResponse[] = [];
   const probed = new Map<string, SeenResponse>();
   for (const path of PROBED.flatMap((each) => [each, each])) {
-    const response = await ask(path);
+    const response = await fetchPath(path);
     if (!("status" in response)) return { error: response.clause, advice: response.advice };
     const redirect = s3 && bucketRedirect(response.status, { get: (name) => response.fields[name] }, s3.region);
     if (redirect) return redirectError(redirect.region);
@@ -55,7 +55,7 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginIn
     choose: (links) => someOfEachKind(links, { pages: ORIGIN_PAGES, files: 0, feeds: 0 }),
     async visit(step) {
       const path = pathAndQuery(step.url);
-      const response = probed.get(path) ?? (await ask(path));
+      const response = probed.get(path) ?? (await fetchPath(path));
       if (!("status" in response)) return "stop";
       if (!probed.has(path)) responses.push(response);
       return { response, hosts: [site.host] };

@@ -24,7 +24,7 @@ export async function platformInfo(client: ApiClient, site: SiteInfo, trial?: Tr
   // Requests through a binding do not show how the platform treats those to a server.
   const chosen = chooseUrls(visited.filter(({ plan }) => !trial?.boundOrigins.includes(plan.route.origin)));
   const hasOnlyBindings = visited.length > 0 && chosen.length === 0;
-  const answer = await client.ask(
+  const answer = await client.call(
     ROUTES.probes,
     { body: { urls: chosen.map(probedUrlOf) } },
     { timeoutMillis: OPERATION_LIMITS.diagnosisMillis },
@@ -32,14 +32,14 @@ export async function platformInfo(client: ApiClient, site: SiteInfo, trial?: Tr
   if (answer.kind === "failed") return answer;
   const urls = [];
   for (const url of chosen)
-    urls.push({ ...probedUrlOf(url), settings: url.plan.origin, direct: await askDirectly(url) });
+    urls.push({ ...probedUrlOf(url), settings: url.plan.origin, direct: await fetchDirectly(url) });
   return { kind: "probed", probes: answer.value, urls, hasOnlyBindings, clocks: await readClocks(client) };
 }
 
 async function readClocks(client: ApiClient): Promise<ClockReading[]> {
   const read = async (): Promise<ClockReading[]> => {
     const sentAt = performance.now();
-    const answer = await client.ask(ROUTES.edgeClock, {});
+    const answer = await client.call(ROUTES.edgeClock, {});
     return answer.kind === "answer" ? [{ ...answer.value, sentAt, receivedAt: performance.now() }] : [];
   };
   return (await Promise.all(Array.from({ length: CLOCK_READINGS }, read))).flat();
@@ -66,22 +66,25 @@ function probedUrlOf({ url, plan }: ObservedUrl): ProbedUrl {
   return { origin: plan.route.origin, path: plan.originPath, clientHost: url.host, fields: Object.fromEntries(fields) };
 }
 
-async function askDirectly(observed: ObservedUrl): Promise<DirectReplies> {
+async function fetchDirectly(observed: ObservedUrl): Promise<DirectReplies> {
   const { origin, originPath: path, originFields, notDirect } = observed.plan;
   if (notDirect !== undefined) return { fault: notDirect.reason };
-  const ask = async (request: (typeof PROBE_REQUESTS)[number], added: ProbedUrl["fields"]): Promise<ProbedReply> => {
+  const fetchReply = async (
+    request: (typeof PROBE_REQUESTS)[number],
+    added: ProbedUrl["fields"],
+  ): Promise<ProbedReply> => {
     const fields = { "user-agent": FILL_AGENT, ...added, ...request.fields, host: hostAtOrigin(observed) };
     const response = await fetchResponse({ server: origin.url, path, fields, method: request.method });
     return "status" in response ? response : { fault: response.clause };
   };
   const replies: ProbedReply[] = [];
   for (const request of PROBE_REQUESTS) {
-    const reply = await ask(request, originFields);
+    const reply = await fetchReply(request, originFields);
     if ("fault" in reply) return reply;
     if ("cf-ray" in reply.fields || "meridian-request-id" in reply.fields)
       return { fault: "this machine reaches the origin only through Cloudflare" };
     replies.push(reply);
   }
   if (origin.host === undefined) return { replies };
-  return { replies, withoutSecret: await ask(PROBE_REQUESTS[0], probedUrlOf(observed).fields) };
+  return { replies, withoutSecret: await fetchReply(PROBE_REQUESTS[0], probedUrlOf(observed).fields) };
 }

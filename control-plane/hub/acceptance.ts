@@ -64,7 +64,7 @@ export class Acceptance {
       );
     const { by, idempotencyKey: key } = command;
     if (key === undefined) return this.#append({ ...command, scopes }, digest);
-    if (this.#parts.ports.log.findByKey(by, key) === undefined) await this.#askForKey(by, key);
+    if (this.#parts.ports.log.findByKey(by, key) === undefined) await this.#queryHubsForKey(by, key);
     // Nothing is awaited between here and the append, so two concurrent requests with one key make one purge.
     const found = this.#parts.ports.log.findByKey(by, key);
     if (found === undefined) return this.#append({ ...command, scopes }, digest);
@@ -121,7 +121,7 @@ export class Acceptance {
    * responded, one of the two has. If fewer respond in time, the purge proceeds: a repeated purge is harmless, a
    * missing one is not. Two hubs that get a new key at the same moment each create a purge.
    */
-  async #askForKey(by: string, key: string): Promise<void> {
+  async #queryHubsForKey(by: string, key: string): Promise<void> {
     const { ports, peers, condition } = this.#parts;
     let answers = 0;
     for (const region of peers.others) {

@@ -6,7 +6,7 @@ import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { shellWord } from "../input/shell-word.ts";
 import { adviceOn } from "./advice.ts";
-import { askerOf } from "./look.node.ts";
+import { siteFetcherOf } from "./look.node.ts";
 import { survey } from "./survey.ts";
 
 /** How long the look of `up --origin` may delay the start. */
@@ -22,7 +22,7 @@ export interface AdaptedExample {
 /** The example's configuration, adapted to the site at `url` behind the front door's `port`. */
 export async function adaptExample(example: ConfigInput, url: string, port: number): Promise<AdaptedExample> {
   const signal = AbortSignal.timeout(START_LOOK_MILLIS);
-  const found = await survey(askerOf(url, signal), new URL(url), `127.0.0.1:${port}`);
+  const found = await survey(siteFetcherOf(url, signal), new URL(url), `127.0.0.1:${port}`);
   const init = `npx meridian init ${shellWord(url)}`;
   if (found.kind === "failed") {
     return {

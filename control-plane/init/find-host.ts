@@ -5,7 +5,7 @@
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { resolved } from "../site/response.ts";
-import { type AskSite, mentions, redirectOf, type Seen } from "./seen.ts";
+import { type FetchSite, mentions, redirectOf, type Seen } from "./seen.ts";
 
 /** Files, redirects and hosts that `init` tries. */
 export const LOOKED_AT = 5;
@@ -22,32 +22,32 @@ export const isFixedHost = (text: string): boolean =>
   text !== "client" && originSchema.shape.host.safeParse(text).success;
 
 /** Requests a page, and follows redirects within its host, such as that to a language. */
-async function visit(ask: AskSite, start: URL, host: string): Promise<FirstPage> {
+async function visit(fetchSite: FetchSite, start: URL, host: string): Promise<FirstPage> {
   const site = new URL(`${start.protocol}//${host}`);
   // nginx joins the name in `Host` with the port on which it listens.
   const own = [site.host, `${site.hostname}:${start.port}`];
   const redirects: Seen[] = [];
-  let page = await ask(start.pathname + start.search, { host });
+  let page = await fetchSite(start.pathname + start.search, { host });
   while (redirects.length < LOOKED_AT) {
     const next = redirectOf(page, site.origin);
     if (next === undefined || !own.includes(next.host)) break;
     // A site behind a proxy names its public scheme. It requires that scheme only if nothing else changes.
     if (next.protocol !== site.protocol && next.pathname + next.search === page.path) break;
     redirects.push(page);
-    page = await ask(next.pathname + next.search, { host });
+    page = await fetchSite(next.pathname + next.search, { host });
   }
   return { host, page, redirects };
 }
 
 /** The visit with the best `Host`, or the first one if none gives a page. `given` is the user's choice, and final. */
-export async function findHost(ask: AskSite, start: URL, given?: string): Promise<FirstPage> {
-  const first = await visit(ask, start, given ?? start.host);
+export async function findHost(fetchSite: FetchSite, start: URL, given?: string): Promise<FirstPage> {
+  const first = await visit(fetchSite, start, given ?? start.host);
   const visits = [first];
   for (let last = first; given === undefined && visits.length < LOOKED_AT; visits.push(last)) {
     const host = suggestedHost(last, start);
     if (host === undefined || !isFixedHost(host) || visits.some((earlier) => earlier.host === host)) break;
     // A server may refuse a name by closing the connection.
-    const next = await visit(ask, start, host).catch(() => undefined);
+    const next = await visit(fetchSite, start, host).catch(() => undefined);
     if (next === undefined || !isSameSite(last, next, start)) break;
     last = next;
   }

@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { readTextLeniently } from "../input/read-text.node.ts";
 import { viteBaseOf } from "./programs.ts";
-import type { AskSite } from "./seen.ts";
+import type { FetchSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 /** A file of the project's folder that is always there with the token, and is no secret. */
@@ -17,10 +17,14 @@ const IN_VITE =
   'Add "**/.meridian/**" to server.fs.deny in Vite\'s settings. That list replaces the default, so repeat ".env", ".env.*" and the others.';
 
 /** A warning if the site's server serves `.meridian/` of `folder`, or if Vite would once it is started there. */
-export async function servedState(ask: AskSite, survey: SiteSurvey, folder: string): Promise<readonly string[]> {
+export async function servedState(
+  fetchSite: FetchSite,
+  survey: SiteSurvey,
+  folder: string,
+): Promise<readonly string[]> {
   const base = survey.seen.map(viteBaseOf).find((found) => found !== undefined);
   const risk = "serves .meridian/, with the token that controls the local run";
-  if (await isServed(ask, survey, join(folder, HARMLESS), base)) {
+  if (await isServed(fetchSite, survey, join(folder, HARMLESS), base)) {
     const remedy = base === undefined ? "Deny that folder there, or install Meridian outside the served one." : IN_VITE;
     return [`${survey.origin} ${risk}. ${remedy}`];
   }
@@ -31,12 +35,17 @@ export async function servedState(ask: AskSite, survey: SiteSurvey, folder: stri
   return isClosed ? [] : [`Vite's development server ${risk}. ${IN_VITE}`];
 }
 
-async function isServed(ask: AskSite, { origin, host }: SiteSurvey, file: string, base?: string): Promise<boolean> {
+async function isServed(
+  fetchSite: FetchSite,
+  { origin, host }: SiteSurvey,
+  file: string,
+  base?: string,
+): Promise<boolean> {
   if (!isLoopback(new URL(origin).hostname) || !existsSync(file)) return false;
   // Vite also serves files by their whole path, even if a framework serves the root.
   const paths = [`/${HARMLESS}`, ...(base === undefined ? [] : [`${base}@fs${pathToFileURL(file).pathname}`])];
   for (const path of paths) {
-    const answer = await ask(path, { host, accept: "*/*" }).catch(() => undefined);
+    const answer = await fetchSite(path, { host, accept: "*/*" }).catch(() => undefined);
     // An application may respond to every path with its page.
     if (answer?.status === 200 && Number(answer.fields["content-length"]) === statSync(file).size) return true;
   }

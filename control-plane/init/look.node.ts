@@ -4,7 +4,7 @@
 import { fetchResponse } from "../site/fetch-response.node.ts";
 import { DIRECT_HEADER_BYTES } from "../site/long-headers.ts";
 import { withoutZoneCache, zoneSignsOf } from "../site/zone-signs.ts";
-import type { AskSite, Seen } from "./seen.ts";
+import type { FetchSite, Seen } from "./seen.ts";
 
 /** How long `init` waits for the rest of a response. The beginning of a page that never ends is enough. */
 const LOOK_BODY_MILLIS = 5_000;
@@ -15,8 +15,8 @@ const NAVIGATION = { "user-agent": "meridian-init", accept: "text/html,*/*;q=0.8
  * Sends requests to the server at `origin` until `signal` aborts. `bodyMillis` is the most that the rest of a response
  * may take.
  */
-export const askerOf =
-  (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): AskSite =>
+export const siteFetcherOf =
+  (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): FetchSite =>
   async (path, sent = {}): Promise<Seen> => {
     const request = { server: origin, path, fields: { ...NAVIGATION, ...sent } };
     const response = await fetchResponse(request, { signal, bodyMillis, headerBytes: DIRECT_HEADER_BYTES });

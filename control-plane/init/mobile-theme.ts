@@ -5,7 +5,7 @@ import { DEVICE_AGENTS } from "../../config/runtime/http/browser-fields.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../site/agents.ts";
 import { htmlOf, pathOnly } from "../site/response.ts";
 import { departureFrom, patternOf, wordsOf } from "../site/stable-text.ts";
-import type { AskSite } from "./seen.ts";
+import type { FetchSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 /** A theme is on every page, so the first few are enough. Each costs three requests, and at most five. */
@@ -15,10 +15,13 @@ const COMPARED_PAGES = 3;
 export type MobileTheme = "by-device" | "by-browser";
 
 /** How the site chooses its pages for phones; undefined if they get the same. */
-export async function findMobileTheme(ask: AskSite, { seen, host }: SiteSurvey): Promise<MobileTheme | undefined> {
+export async function findMobileTheme(
+  fetchSite: FetchSite,
+  { seen, host }: SiteSurvey,
+): Promise<MobileTheme | undefined> {
   for (const { path } of seen.filter((one) => one.status === 200 && htmlOf(one) !== "").slice(0, COMPARED_PAGES)) {
     const wordsFor = async (agent: string): Promise<string[]> => {
-      const page = await ask(path, { host, "user-agent": agent }).catch(() => undefined);
+      const page = await fetchSite(path, { host, "user-agent": agent }).catch(() => undefined);
       if (page === undefined || page.status >= 400) return [];
       return wordsOf(`${page.status} ${pathOnly(page.fields.location ?? "")} ${htmlOf(page)}`, [host]);
     };

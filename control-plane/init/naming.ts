@@ -2,10 +2,10 @@
 // visitors follow them. If they are relative, any other mention of the server's address does: a canonical URL, a feed
 // or a script's setting. A site makes the links in its mails in the same way.
 
-import { type AskServer, loginHostOf } from "../site/login-library.ts";
+import { type FetchFromServer, loginHostOf } from "../site/login-library.ts";
 import { referencesIn, titleOf } from "../site/page-info.ts";
 import { htmlOf, resolved } from "../site/response.ts";
-import { type AskSite, mentions, type Seen } from "./seen.ts";
+import { type FetchSite, mentions, type Seen } from "./seen.ts";
 
 /**
  * What the addresses of a site name: nothing (`relative`), the name in `X-Forwarded-Host` (`forwarded`) or in `Host`
@@ -44,30 +44,30 @@ function isAlike(one: Seen, other: Seen | undefined): boolean {
 }
 
 /** The host of the base URL of a site's login library, unless that library takes it from each request. */
-export async function fixedLoginHost(ask: AskSite, host: string, door: string): Promise<string | undefined> {
-  const askServer: AskServer = (path, name) => ask(path, { host: name }).catch(() => undefined);
-  const found = await loginHostOf(askServer, host);
-  return found === host && host !== door && (await loginHostOf(askServer, door)) === door ? undefined : found;
+export async function fixedLoginHost(fetchSite: FetchSite, host: string, door: string): Promise<string | undefined> {
+  const fetchFromServer: FetchFromServer = (path, name) => fetchSite(path, { host: name }).catch(() => undefined);
+  const found = await loginHostOf(fetchFromServer, host);
+  return found === host && host !== door && (await loginHostOf(fetchFromServer, door)) === door ? undefined : found;
 }
 
 /** The naming of the site at `origin`, which gave `seen` for `host`, when its clients request the host `door`. */
 export async function namingOf(
-  ask: AskSite,
+  fetchSite: FetchSite,
   { origin, host, door }: { readonly origin: string; readonly host: string; readonly door: string },
   seen: readonly [Seen, ...Seen[]],
 ): Promise<SiteNaming> {
   const [page] = seen;
-  const askAs = (name: string, { path }: Seen): Promise<Seen | undefined> =>
-    ask(path, { host: name, "x-forwarded-host": door }).catch(() => undefined);
+  const fetchAs = (name: string, { path }: Seen): Promise<Seen | undefined> =>
+    fetchSite(path, { host: name, "x-forwarded-host": door }).catch(() => undefined);
   if (htmlOf(page) === "")
-    return { naming: "relative", namedIn: "links", takesDoor: isAlike(page, await askAs(door, page)) };
+    return { naming: "relative", namedIn: "links", takesDoor: isAlike(page, await fetchAs(door, page)) };
   const namedIn = linksTo(page, host) ? "links" : "text";
   const witness = namedIn === "links" ? page : seen.find((one) => namesOf(origin).some((name) => mentions(one, name)));
-  const asked = witness ?? page;
+  const sample = witness ?? page;
   const namesDoor = (one: Seen | undefined): boolean =>
-    one?.status === asked.status && (namedIn === "links" ? linksTo : mentions)(one, door);
-  const [forwarded, atDoor] = [await askAs(host, asked), await askAs(door, asked)];
-  const found = (naming: Naming): SiteNaming => ({ naming, namedIn, takesDoor: isAlike(asked, atDoor) });
+    one?.status === sample.status && (namedIn === "links" ? linksTo : mentions)(one, door);
+  const [forwarded, atDoor] = [await fetchAs(host, sample), await fetchAs(door, sample)];
+  const found = (naming: Naming): SiteNaming => ({ naming, namedIn, takesDoor: isAlike(sample, atDoor) });
   if (forwarded !== undefined && [400, 403, 404, 421].includes(forwarded.status)) return found("refused");
   if (witness === undefined) return found("relative");
   if (namesDoor(witness)) return found("fixed");

@@ -16,7 +16,7 @@ export interface Seen extends SeenResponse {
 /**
  * Requests a path from the site's server, with further headers such as `host`. Rejects with a `NoResponse` as cause.
  */
-export type AskSite = (path: string, fields?: Readonly<Record<string, string>>) => Promise<Seen>;
+export type FetchSite = (path: string, fields?: Readonly<Record<string, string>>) => Promise<Seen>;
 
 /** Where a response of `site` (scheme and host) redirects to; undefined if it does not. */
 export const redirectOf = (one: Seen, site: string): URL | undefined => redirectTarget(one, new URL(site + one.path));

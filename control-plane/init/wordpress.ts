@@ -45,7 +45,7 @@ export function wordPressRoutes(folders: EditorPaths): AdvisedRoute[] {
   const uncached = { origin: "site", mode: "bypass" } as const;
   const saving = { ...uncached, invalidation: "site" } as const;
   const [ajax, methods] = ["/wp-admin/admin-ajax.php", ["POST", "PUT", "PATCH", "DELETE"]];
-  const asksForJson = { fields: { Accept: ["application/json*"] } };
+  const acceptsJson = { fields: { Accept: ["application/json*"] } };
   const fromBackOffice = { fields: { Referer: ["*/wp-admin/*"] } };
   const scripts = each(ajax, "/wp-admin/admin-post.php");
   const apis = each("/wp-json/*", "/index.php", "/index.php/wp-json/*");
@@ -53,7 +53,7 @@ export function wordPressRoutes(folders: EditorPaths): AdvisedRoute[] {
     {
       route: {
         name: "heartbeat",
-        match: { paths: [...each(ajax), "*/autosaves", "*/wp/v2/users/me"], methods, when: asksForJson },
+        match: { paths: [...each(ajax), "*/autosaves", "*/wp/v2/users/me"], methods, when: acceptsJson },
         ...uncached,
       },
       notes: ["An open editor sends these by itself, and they change no page."],

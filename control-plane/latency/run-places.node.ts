@@ -32,7 +32,7 @@ export async function explainPlaces(
 ): Promise<ExplainedPlace[]> {
   const explain = async (place: ProbePlace): Promise<ExplainedPlace> => {
     if (target === "other" && place.place !== undefined) return { place };
-    const answer = await client.ask(ROUTES.explain, { query: { url, from: place.from } });
+    const answer = await client.call(ROUTES.explain, { query: { url, from: place.from } });
     if (answer.kind === "failed") return { place };
     const { source, coordinates } = answer.value.client;
     const located = source === "region" ? place : { place: coordinates, ...place };

@@ -9,7 +9,6 @@ import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts"
 import type { Waits } from "../../config/runtime/time/waits.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { Controls, RegionStatus } from "./admin.node.ts";
-import { askBehind, askDrained, askHealth, sendClock, sendWaits } from "./ask-region.node.ts";
 import { closeDoor } from "./door/door.node.ts";
 import type { Door } from "./door/nearest.ts";
 import { closePool } from "./door/pool.node.ts";
@@ -20,6 +19,7 @@ import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { OriginWay } from "./link/origin-ways.node.ts";
 import type { BindingServer } from "./own-code/binding-server.node.ts";
+import { queryBehind, queryDrained, queryHealth, sendClock, sendWaits } from "./query-region.node.ts";
 import type { LocalRegion } from "./region.node.ts";
 import type { RegionRecord, RunRecord, StartedFrom } from "./state/state-files.ts";
 import type { StateFolder } from "./state/state-folder.node.ts";
@@ -282,7 +282,7 @@ export class Cluster implements Controls {
     const deadline = performance.now() + REGION_GREETING_MILLIS;
     await Promise.all(
       live.map(async ({ process }) => {
-        const health = async () => askHealth(process.options.ports.control);
+        const health = async () => queryHealth(process.options.ports.control);
         let state = await health();
         while (state !== "well" && performance.now() < deadline && process.pid !== undefined && !this.isStopping) {
           await sleep(100);
@@ -305,7 +305,7 @@ export class Cluster implements Controls {
     const deadline = performance.now() + REGION_GREETING_MILLIS;
     while (first !== undefined && this.#regions.size > 1 && !this.isStopping) {
       const isLast = performance.now() > deadline;
-      const behind = await askBehind(first.process.options.ports.control, this.token);
+      const behind = await queryBehind(first.process.options.ports.control, this.token);
       if (behind.length === 0) return;
       if (isLast) return this.#parts.onEvent({ kind: "notice", text: `still catching up: ${behind.join(" ")}` });
       await sleep(50);
@@ -375,7 +375,7 @@ export class Cluster implements Controls {
   async #learnDrained(): Promise<void> {
     for (const { process } of this.#regions.values()) {
       if (process.pid === undefined) continue;
-      const drained = await askDrained(process.options.ports.control, this.token);
+      const drained = await queryDrained(process.options.ports.control, this.token);
       if (drained === undefined) continue;
       this.#drained = drained;
       return;

@@ -9,7 +9,7 @@ import { bareValue } from "../input/bare-value.ts";
 import { readTextLeniently } from "../input/read-text.node.ts";
 import { PROJECT, upwardFrom } from "../package/locations.node.ts";
 import type { LauncherAnswer, RegionStatus } from "./admin.node.ts";
-import { askLauncher, beginExperiment } from "./ask-launcher.node.ts";
+import { beginExperiment, callLauncher } from "./call-launcher.node.ts";
 import { describeFileError, type FileError } from "./state/file-errors.ts";
 import { checkRun, type RunRecord } from "./state/state-files.ts";
 
@@ -67,7 +67,7 @@ export function localSite(api: string, folder: string): string | undefined {
 export interface LocalRun {
   readonly run: RunRecord;
   /** Rejects with a message for the user. */
-  readonly ask: (method: "GET" | "POST", path: string) => Promise<LauncherAnswer>;
+  readonly call: (method: "GET" | "POST", path: string) => Promise<LauncherAnswer>;
   /** Gives the run the timeouts of a deployment, until the returned function is called. */
   readonly beginExperiment: () => Promise<() => void>;
 }
@@ -81,7 +81,7 @@ export function localRun(stateFolder: string): LocalRun {
   const token = tokenIn(stateFolder);
   return {
     run,
-    ask: (method, path) => askLauncher({ admin, token }, method, path),
+    call: (method, path) => callLauncher({ admin, token }, method, path),
     beginExperiment: () => beginExperiment({ admin, token }),
   };
 }
@@ -89,8 +89,8 @@ export function localRun(stateFolder: string): LocalRun {
 /** The processes and links behind `api`; undefined if that is not a run of this installation. */
 export async function localRegions(folder: string, api: string): Promise<readonly RegionStatus[] | undefined> {
   try {
-    const { run, ask } = localRun(findStateFolder(folder));
-    return run.control === api ? (await ask("GET", "/regions")).regions : undefined;
+    const { run, call } = localRun(findStateFolder(folder));
+    return run.control === api ? (await call("GET", "/regions")).regions : undefined;
   } catch {
     // Supplementary: the rest is valid without it.
     return undefined;

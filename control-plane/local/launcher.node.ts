@@ -19,7 +19,6 @@ import { fixedSettings } from "../../config/version/fixed-settings.ts";
 import { asWritten, type WrittenSettings } from "../operations/written-settings.ts";
 import { makeStateFolder } from "../package/locations.node.ts";
 import { createAdmin } from "./admin.node.ts";
-import { sendToken } from "./ask-region.node.ts";
 import {
   type BundleOptions,
   bundleProject,
@@ -59,6 +58,7 @@ import { type EmulatedOrigin, emulatedOrigin } from "./prepare/emulated-origin.t
 import { HeldPorts, holdFreePort, PortInUse } from "./prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
 import { settingsName } from "./prepare/settings-name.ts";
+import { sendToken } from "./query-region.node.ts";
 import { LocalRegion, type LocalRegionPorts } from "./region.node.ts";
 import { withLocalLog } from "./request-log.node.ts";
 import { CannotLaunch } from "./state/cannot-launch.ts";

@@ -10,7 +10,6 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { CompiledConfig } from "../../config/version/compiled.ts";
 import { settingsText, withSettings } from "../../config/version/settings.ts";
 import { whyTooLarge } from "../../config/version/size.ts";
-import { sendReload } from "./ask-region.node.ts";
 import type { Cluster } from "./cluster.node.ts";
 import {
   addExampleOrigin,
@@ -23,6 +22,7 @@ import {
 } from "./launcher.node.ts";
 import { Cables, linkName } from "./link/links.node.ts";
 import { takeWays } from "./link/origin-ways.node.ts";
+import { sendReload } from "./query-region.node.ts";
 import type { LocalRegion } from "./region.node.ts";
 
 /** How long a restart waits for the requests in progress at each door. New ones wait meanwhile. */
@@ -85,10 +85,10 @@ const send = ({ options }: LocalRegion, path: string, value?: string): Promise<s
 /** Has the edges of all regions poll for the version until they use this one. */
 export async function takeOver(cluster: Cluster, version: VersionId): Promise<void> {
   const deadline = performance.now() + TAKE_OVER_MILLIS;
-  const ask = async (region: LocalRegion): Promise<void> => {
+  const awaitVersion = async (region: LocalRegion): Promise<void> => {
     while ((await send(region, RENEW_PATH)) !== version && performance.now() < deadline) await sleep(50);
   };
-  await Promise.all(cluster.listening().map(ask));
+  await Promise.all(cluster.listening().map(awaitVersion));
 }
 
 /**

@@ -3,7 +3,7 @@
 // misses is in the next message.
 
 import { LIMITS } from "../../config/limits.ts";
-import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf, deploymentName, nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { post } from "../../config/rpc/telemetry-post.worker.ts";
@@ -99,8 +99,8 @@ export class MetricExport {
   /** What the region's hub says. One that does not respond is an expected state. */
   async #scrape(region: RegionId, now: EpochMillis): Promise<ScrapedMetrics> {
     const [hub, purges] = await Promise.all([
-      this.#askHub<HubState>(region, "/state"),
-      this.#askHub<ReceiptPage>(region, `/purges?limit=${LIMITS.receiptsPage}&scopes=none`),
+      this.#callHub<HubState>(region, "/state"),
+      this.#callHub<ReceiptPage>(region, `/purges?limit=${LIMITS.receiptsPage}&scopes=none`),
     ]);
     return {
       ...hubMetrics(hub),
@@ -110,10 +110,10 @@ export class MetricExport {
     };
   }
 
-  async #askHub<Answer>(region: RegionId, path: string): Promise<Answer | undefined> {
+  async #callHub<Answer>(region: RegionId, path: string): Promise<Answer | undefined> {
     try {
-      const asked = { path, timeoutMillis: METER_LIMITS.collectTimeoutMillis, after: this.#after };
-      return await askNode<Answer>(nodesOf(this.#env).hub(region), asked);
+      const request = { path, timeoutMillis: METER_LIMITS.collectTimeoutMillis, after: this.#after };
+      return await callNode<Answer>(nodesOf(this.#env).hub(region), request);
     } catch {
       return undefined;
     }

@@ -40,7 +40,7 @@ interface ErrorSpan {
 }
 
 interface History {
-  readonly askedAt: EpochMillis;
+  readonly requestedAt: EpochMillis;
   /** Requests that got no response, since the last one that did. */
   readonly unanswered: number;
   /** Whether a breaker of any tier has opened since the last response, or beside it. */
@@ -102,7 +102,7 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   const spans = recentSpans(before.spans, now);
   const { requests = 0, bad = 0 } = spans.find((span) => span.index === index) ?? {};
   return {
-    askedAt: now,
+    requestedAt: now,
     hasOpened,
     // Beside responses, a failure may have been the last request.
     unanswered: answered > 0 ? Math.min(failed, 1) : before.unanswered + missed,
@@ -113,7 +113,7 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   };
 }
 
-const isRecent = ({ askedAt }: History, now: EpochMillis): boolean => now - askedAt <= GAUGE_MILLIS;
+const isRecent = ({ requestedAt }: History, now: EpochMillis): boolean => now - requestedAt <= GAUGE_MILLIS;
 
 const spanOf = (now: EpochMillis): number => Math.floor(now / ERROR_SPAN_MILLIS);
 

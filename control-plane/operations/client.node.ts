@@ -38,7 +38,7 @@ export interface FailedAnswer {
   readonly failure: CommandFailure;
 }
 
-export interface AskOptions<Value> {
+export interface CallOptions<Value> {
   /** Narrows the route's responses to the one that this call expects. By default all are accepted. */
   readonly as?: z.ZodType<Value>;
   /** Timeout for the response; `OPERATION_LIMITS.answerMillis` by default. */
@@ -94,10 +94,10 @@ export class ApiClient {
     return this.#endpoint;
   }
 
-  async ask<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
+  async call<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
     route: R,
     given: Given<R>,
-    { as, timeoutMillis = OPERATION_LIMITS.answerMillis }: AskOptions<Value> = {},
+    { as, timeoutMillis = OPERATION_LIMITS.answerMillis }: CallOptions<Value> = {},
   ): Promise<ApiAnswer<Value>> {
     const outcome = await callApi(this.#endpoint, callOf(route, given, timeoutMillis));
     if (outcome.kind !== "answer") return failed(this.#failure(route, outcome));

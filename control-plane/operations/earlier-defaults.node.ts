@@ -18,12 +18,12 @@ const NAMED_ROUTES = 5;
 
 /** Checks the version in use. `known` spares reading it again, because a version never changes. */
 export async function checkVersion(client: ApiClient, known?: CheckedVersion): Promise<CheckedVersion | FailedAnswer> {
-  const state = await client.ask(ROUTES.config, {});
+  const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return state;
   const { version } = state.value;
   if (version === known?.version) return known;
   if (version === COMPILED) return { version, settings: [] };
-  const content = await client.ask(ROUTES.version, { parameters: { id: version } });
+  const content = await client.call(ROUTES.version, { parameters: { id: version } });
   return content.kind === "failed" ? content : { version, settings: earlierDefaultsIn(content.value) };
 }
 

@@ -15,7 +15,7 @@ const versionSchema = z.object({
 
 /** Undefined if the version cannot be read. */
 export async function readReplicas(client: ApiClient, id: VersionId): Promise<Replicas | undefined> {
-  const answer = await client.ask(ROUTES.version, { parameters: { id } });
+  const answer = await client.call(ROUTES.version, { parameters: { id } });
   const origins = answer.kind === "answer" ? versionSchema.safeParse(answer.value).data?.origins : undefined;
   return (
     origins &&

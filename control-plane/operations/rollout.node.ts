@@ -15,7 +15,7 @@ const ROLLOUT_PAUSE_MILLIS = 1_000;
 
 /** Whether the version has these settings. Settings without `actions` keep those of the version. */
 export async function hasSettings(client: ApiClient, id: string, settings: WrittenSettings): Promise<boolean> {
-  const version = await client.ask(ROUTES.version, { parameters: { id } });
+  const version = await client.call(ROUTES.version, { parameters: { id } });
   return (
     version.kind === "answer" &&
     differences(version.value, { actions: version.value.actions, ...settings }).length === 0
@@ -24,9 +24,9 @@ export async function hasSettings(client: ApiClient, id: string, settings: Writt
 
 /** Whether the present version has actions beside its routes. False if the API does not respond. */
 export async function hasSiteActions(client: ApiClient): Promise<boolean> {
-  const state = await client.ask(ROUTES.config, {});
+  const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return false;
-  const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
+  const version = await client.call(ROUTES.version, { parameters: { id: state.value.version } });
   return version.kind === "answer" && version.value.actions !== undefined;
 }
 
@@ -35,7 +35,7 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
  * waits for three minutes and fails.
  */
 export async function whyNoCanary(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
-  const [state, health] = await Promise.all([client.ask(ROUTES.config, {}), client.ask(ROUTES.health, {})]);
+  const [state, health] = await Promise.all([client.call(ROUTES.config, {}), client.call(ROUTES.health, {})]);
   if (state.kind === "answer" && (await hasSettings(client, state.value.version, settings)))
     return "these routes and origins are already in effect";
   const isLocal = health.kind === "answer" && health.value.mode === "local";
@@ -47,7 +47,7 @@ async function hasVisitors(client: ApiClient): Promise<boolean> {
   let before = 0;
   for (const pause of [0, COUNT_MILLIS, COUNT_MILLIS]) {
     await sleep(pause);
-    const stats = await client.ask(ROUTES.stats, {});
+    const stats = await client.call(ROUTES.stats, {});
     if (stats.kind === "failed") return true;
     if (stats.value.total.requests <= before) return false;
     before = stats.value.total.requests;
@@ -58,7 +58,7 @@ async function hasVisitors(client: ApiClient): Promise<boolean> {
 /** Whether a version was refused because `up` applied a saved file at the same moment. */
 export async function isOvertakenBySave(client: ApiClient, { failure }: FailedAnswer): Promise<boolean> {
   if (failure.kind !== "problem" || failure.problem.code !== "version-replaced") return false;
-  const state = await client.ask(ROUTES.config, {});
+  const state = await client.call(ROUTES.config, {});
   return state.kind === "answer" && isSaved(state.value);
 }
 
@@ -75,7 +75,7 @@ export async function awaitRollout(
   while (answer.kind === "answer" && isUnderWay(answer.value)) {
     onProgress(answer.value);
     await sleep(ROLLOUT_PAUSE_MILLIS);
-    answer = await client.ask(ROUTES.config, {});
+    answer = await client.call(ROUTES.config, {});
   }
   return answer;
 }

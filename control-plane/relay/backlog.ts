@@ -106,14 +106,14 @@ export class Backlog {
 
   /** Adds a request's purges, or wider ones if there is no room. `purges` is what has to be stored for the request. */
   add(
-    asked: readonly Purge[],
+    requested: readonly Purge[],
     now: EpochMillis = epochMillis(0),
   ): { readonly kind: Added; readonly purges: readonly Purge[] } {
     const newOf = (purges: readonly Purge[]): number =>
       purges.filter((one) => !this.#lineOf(one).has(keyOf(one))).length;
-    const more = newOf(asked);
+    const more = newOf(requested);
     const fits = more === 0 || (this.#count + more <= RELAY_BACKLOG_PURGES && this.#characters < BACKLOG_CHARACTERS);
-    const purges = fits ? asked : this.#widened(asked);
+    const purges = fits ? requested : this.#widened(requested);
     if (!fits && this.#count + newOf(purges) > RELAY_BACKLOG_PURGES + WIDENED_PURGES)
       return { kind: "full", purges: [] };
     for (const purge of purges) this.#put(purge, now);

@@ -150,15 +150,15 @@ class Relay {
     if (isHealthCheck(received.head))
       return { status: 200, text: JSON.stringify(this.#health()), type: "application/json" };
     const request = `${received.head.method} ${quoted(received.head.target)}`;
-    const asked = translate(received.head, this.#sites);
-    if (asked.kind === "refused") return this.#refuse(asked.status, `${request}: ${asked.detail}`);
-    if (asked.ignored.length > 0) {
+    const translation = translate(received.head, this.#sites);
+    if (translation.kind === "refused") return this.#refuse(translation.status, `${request}: ${translation.detail}`);
+    if (translation.ignored.length > 0) {
       this.note({
         kind: "warning",
-        text: `${request}: no cached response can have the tags ${asked.ignored.join(" ")}`,
+        text: `${request}: no cached response can have the tags ${translation.ignored.join(" ")}`,
       });
     }
-    const { kind, purges } = this.#backlog.add(asked.purges, now());
+    const { kind, purges } = this.#backlog.add(translation.purges, now());
     if (kind === "full") return this.#refuse(503, `${request}: too many purges are unsent`);
     if (kind === "widened") {
       this.note({

@@ -3,7 +3,7 @@
 // the given address if that is trusted. A site without the library gets one GET.
 
 /** A GET without cookies to the site's server, with this `Host`. Undefined if there is no response. */
-export type AskServer = (
+export type FetchFromServer = (
   path: string,
   host: string,
 ) => Promise<{ readonly status: number; readonly fields: Readonly<Record<string, string | undefined>> } | undefined>;
@@ -12,14 +12,17 @@ const resetLink = (target: string): string =>
   `/api/auth/reset-password/meridian?callbackURL=${encodeURIComponent(target)}`;
 
 /** The host of better-auth's base URL in requests for `host`. Undefined if the site has no better-auth. */
-export async function loginHostOf(ask: AskServer, host: string): Promise<string | undefined> {
-  const alive = await ask("/api/auth/ok", host);
+export async function loginHostOf(fetchFromServer: FetchFromServer, host: string): Promise<string | undefined> {
+  const alive = await fetchFromServer("/api/auth/ok", host);
   if (alive?.status !== 200 || !/json/.test(alive.fields["content-type"] ?? "")) return undefined;
-  const location = (await ask(resetLink("/"), host))?.fields.location ?? "";
+  const location = (await fetchFromServer(resetLink("/"), host))?.fields.location ?? "";
   const target = URL.canParse(location) ? new URL(location) : undefined;
   return target?.searchParams.get("error") === "INVALID_TOKEN" ? target.host : undefined;
 }
 
 /** Whether a site with better-auth refuses logins from `origin`, a scheme and a host, in requests for `host`. */
-export const refusesLoginsFrom = async (ask: AskServer, host: string, origin: string): Promise<boolean> =>
-  (await ask(resetLink(origin), host))?.status === 403;
+export const refusesLoginsFrom = async (
+  fetchFromServer: FetchFromServer,
+  host: string,
+  origin: string,
+): Promise<boolean> => (await fetchFromServer(resetLink(origin), host))?.status === 403;

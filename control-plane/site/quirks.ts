@@ -53,7 +53,7 @@ export async function findQuirks<Sample extends QuirkSample>(
   repeat: Repeat<Sample>,
 ): Promise<Quirks<Sample>> {
   let hasEnded = samples.some(isThrottled);
-  const ask: Repeat<Sample> = async (sample, fields) => {
+  const repeatUntilThrottled: Repeat<Sample> = async (sample, fields) => {
     const response = hasEnded ? undefined : await repeat(sample, fields);
     hasEnded = response === undefined || isThrottled(response);
     return response;
@@ -61,11 +61,13 @@ export async function findQuirks<Sample extends QuirkSample>(
   const good = samples.filter(({ status }) => status === 200);
   const pages = good.filter(isPage);
   const files = good.filter((one) => /css|javascript|json/.test(mediaTypeOf(one)));
-  const markdown = await those(likelyMarkdown(pages), (page) => offersMarkdown(page, ask));
+  const markdown = await those(likelyMarkdown(pages), (page) => offersMarkdown(page, repeatUntilThrottled));
   // Servers compress by type and by `Cache-Control`, so a page says nothing about the files.
-  const uncompressed = await those([pages, files].flatMap(longest), (one) => stopsCompressing(one, ask));
+  const uncompressed = await those([pages, files].flatMap(longest), (one) =>
+    stopsCompressing(one, repeatUntilThrottled),
+  );
   const varying = [...pages, ...files].filter((one) => variesBy(one).includes("user-agent")).slice(0, SAMPLES);
-  const alike = await those(varying, (one) => suitsAllDevices(one, host, ask));
+  const alike = await those(varying, (one) => suitsAllDevices(one, host, repeatUntilThrottled));
   // One line of the server usually sets the header for all responses.
   return { markdown, uncompressed, needlessVary: alike.length === varying.length ? alike : [] };
 }
@@ -91,21 +93,21 @@ function likelyMarkdown<Sample extends QuirkSample>(pages: readonly Sample[]): S
   return [...ranked].filter((page) => !variesBy(page).includes("accept")).slice(0, SAMPLES);
 }
 
-async function offersMarkdown<Sample>(page: Sample, ask: Repeat<Sample>): Promise<boolean> {
-  const response = await ask(page, { accept: "text/markdown, text/html;q=0.9" });
+async function offersMarkdown<Sample>(page: Sample, repeat: Repeat<Sample>): Promise<boolean> {
+  const response = await repeat(page, { accept: "text/markdown, text/html;q=0.9" });
   if (response === undefined) return false;
   const isText = response.status === 200 && /^text\/(?:(?:x-)?markdown|plain)$/.test(mediaTypeOf(response));
   const leadsToText = /\.mdx?$/.test(pathOnly(response.fields.location ?? ""));
   // A bot wall may have begun to respond to every request with a plain text.
-  return (isText || leadsToText) && isPage(await ask(page, {}));
+  return (isText || leadsToText) && isPage(await repeat(page, {}));
 }
 
 /** In this order, neither two servers that take turns nor a cache that warms up look like an effect of `Via`. */
 const WITH_VIA: readonly boolean[] = [true, false, false, true];
 
-async function stopsCompressing<Sample>(sample: Sample, ask: Repeat<Sample>): Promise<boolean> {
+async function stopsCompressing<Sample>(sample: Sample, repeat: Repeat<Sample>): Promise<boolean> {
   for (const hasVia of WITH_VIA) {
-    const response = await ask(sample, { "accept-encoding": "gzip, br", ...(hasVia && { via: via(undefined) }) });
+    const response = await repeat(sample, { "accept-encoding": "gzip, br", ...(hasVia && { via: via(undefined) }) });
     if (response?.status !== 200 || response.body.length < COMPRESSED_CHARACTERS) return false;
     const isCompressed = /gzip|br/i.test(response.fields["content-encoding"] ?? "");
     if (isCompressed === hasVia) return false;
@@ -116,11 +118,11 @@ async function stopsCompressing<Sample>(sample: Sample, ask: Repeat<Sample>): Pr
 async function suitsAllDevices<Sample extends QuirkSample>(
   sample: Sample,
   host: string,
-  ask: Repeat<Sample>,
+  repeat: Repeat<Sample>,
 ): Promise<boolean> {
   const textOf = ({ body }: SeenResponse): string => wordsOf(body, [host]).join(" ");
   for (const agent of [PHONE_AGENT, DESKTOP_AGENT]) {
-    const response = await ask(sample, { "user-agent": agent });
+    const response = await repeat(sample, { "user-agent": agent });
     if (response?.status !== 200 || !response.isWhole || textOf(response) !== textOf(sample)) return false;
   }
   return true;

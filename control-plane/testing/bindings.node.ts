@@ -14,7 +14,10 @@ const BUILDERS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** `types`: those of the binding server's bindings, by name. */
-export function bindingsOf(types: Readonly<Record<string, string>>, ask: (chain: Chain) => Promise<Outcome>): object {
+export function bindingsOf(
+  types: Readonly<Record<string, string>>,
+  invoke: (chain: Chain) => Promise<Outcome>,
+): object {
   const at = (chain: Promise<Chain>, builders: readonly string[]): object =>
     new Proxy(
       { [CHAIN]: chain },
@@ -26,7 +29,7 @@ export function bindingsOf(types: Readonly<Record<string, string>>, ask: (chain:
             const longer = Promise.all([chain, pack(args)]).then(
               ([{ binding, calls }, packed]): Chain => ({ binding, calls: [...calls, [method, packed]] }),
             );
-            if (!builders.includes(method)) return longer.then(ask).then(resultOf);
+            if (!builders.includes(method)) return longer.then(invoke).then(resultOf);
             // An object's own methods may have any name.
             return at(longer, builders.includes("getByName") ? [] : builders);
           };

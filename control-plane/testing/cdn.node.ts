@@ -128,7 +128,7 @@ export async function startCdn<Env = AnyBindings>(options: CdnOptions = {}): Pro
   const launcher = await LauncherProcess.start(stubs.call);
   try {
     const run = await withSite(launcher, { ...options, env: stubs.variables as CdnOptions["env"] });
-    return new RunningCdn<Env>(launcher, await launcher.ask({ kind: "start", options: run, stubs: stubs.methods }));
+    return new RunningCdn<Env>(launcher, await launcher.call({ kind: "start", options: run, stubs: stubs.methods }));
   } catch (error) {
     await launcher.stop();
     throw error;
@@ -143,7 +143,7 @@ async function withSite(launcher: LauncherProcess, { origin: given, ...others }:
     throw wrongArgument("startCdn", "a file's path or an object as defineConfig takes it in config", config);
   checkEnv(others.env);
   const origin =
-    typeof given === "function" ? await given(await launcher.ask({ kind: "reserve", options: others })) : given;
+    typeof given === "function" ? await given(await launcher.call({ kind: "reserve", options: others })) : given;
   if (origin === undefined) return others;
   const isAddress = (value: unknown): boolean => typeof value === "string" || isUrl(value);
   if (isAddress(origin)) return { ...others, origin: String(origin) };
@@ -201,7 +201,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     this.#sites = new Set([url]);
     this.control = control;
     this.#launcher = launcher;
-    this.env = bindingsOf(bindings, (chain) => launcher.ask({ kind: "binding", chain })) as Env;
+    this.env = bindingsOf(bindings, (chain) => launcher.call({ kind: "binding", chain })) as Env;
   }
 
   readonly fetch: Cdn["fetch"] = (url, ...more) => this.#fetch("cdn.fetch", url, initIn(more));
@@ -224,7 +224,7 @@ class RunningCdn<Env> implements Cdn<Env> {
   async purge(purge: TestPurge): Promise<Receipt> {
     const request = requestOf(purge, this.#sites);
     await this.#awaitEarlier();
-    const partial = await this.#launcher.ask({ kind: "purge-in-outage", request });
+    const partial = await this.#launcher.call({ kind: "purge-in-outage", request });
     return partial ?? new MeridianClient(this.control).purge({ wait: "complete", ...request });
   }
 
@@ -240,7 +240,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     if (since !== undefined && !this.#marks.has(since))
       throw wrongArgument(method, "the result of this CDN's `await cdn.mark()` in since", since);
     await this.#settle();
-    const all = (await this.#launcher.ask({ kind: "origin-requests" })).slice(since?.originRequests);
+    const all = (await this.#launcher.call({ kind: "origin-requests" })).slice(since?.originRequests);
     const wanted = url && url.pathname + url.search;
     return all.filter((sent) => wanted === undefined || sent.path === wanted || sent.path.startsWith(`${wanted}?`));
   }
@@ -255,7 +255,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     if (!(Number.isFinite(seconds) && seconds >= 0))
       throw wrongArgument("cdn.advance", "a number of seconds that is not negative, such as 3600", seconds);
     await this.#awaitEarlier();
-    await this.#launcher.ask({ kind: "advance", seconds });
+    await this.#launcher.call({ kind: "advance", seconds });
     this.#advancedMillis += Math.round(1_000 * seconds);
   }
 
@@ -265,21 +265,21 @@ class RunningCdn<Env> implements Cdn<Env> {
     if (typeof cron !== "string") throw wrongArgument("cdn.scheduled", 'a text such as "0 3 * * *" in cron', cron);
     if (!Number.isFinite(time)) throw wrongArgument("cdn.scheduled", "a Date in scheduledTime", scheduledTime);
     await this.#awaitEarlier();
-    await this.#launcher.ask({ kind: "scheduled", cron, time });
+    await this.#launcher.call({ kind: "scheduled", cron, time });
   }
 
   async chaos(fault: string): Promise<Outage> {
     if (typeof fault !== "string")
       throw wrongArgument("cdn.chaos", 'a fault such as "origin-down" or "kill:weur"', fault);
     await this.#awaitEarlier();
-    await this.#launcher.ask({ kind: "begin-outage", fault });
+    await this.#launcher.call({ kind: "begin-outage", fault });
     let ended: Promise<void> | undefined;
     const end = (): Promise<void> => (ended ??= this.#endOutage(fault));
     return { end, [Symbol.asyncDispose]: end };
   }
 
   async #endOutage(fault: string): Promise<void> {
-    await this.#launcher.ask({ kind: "end-outage", fault }).catch((error: Error) => {
+    await this.#launcher.call({ kind: "end-outage", fault }).catch((error: Error) => {
       if (!this.#launcher.isGone) throw error;
     });
   }
@@ -367,7 +367,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     if (method !== "GET") return [];
     const request = Object.entries({ ...BROWSER_HEADERS, ...Object.fromEntries(headers) });
     const probe = { url, request, status: response.status, response: [...response.headers], cause, isDelivered: true };
-    return this.#launcher.ask({
+    return this.#launcher.call({
       kind: "advice",
       probe: { ...probe, at: epochMillis(Date.now() + this.#advancedMillis) },
     });
@@ -375,11 +375,11 @@ class RunningCdn<Env> implements Cdn<Env> {
 
   /** Lets a request find what the one before has caused to be cached. Requests that a test sends together do not wait. */
   async #awaitEarlier(): Promise<void> {
-    await this.#launcher.ask({ kind: "settle", timeoutMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
+    await this.#launcher.call({ kind: "settle", timeoutMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
   }
 
   async #settle(): Promise<void> {
-    if ((await this.#launcher.ask({ kind: "settle", timeoutMillis: SETTLED_MILLIS })) === "settled") return;
+    if ((await this.#launcher.call({ kind: "settle", timeoutMillis: SETTLED_MILLIS })) === "settled") return;
     const advice = "Let the origin end its responses, and read or cancel the bodies of large ones.";
     throw new Error(`After ${SETTLED_MILLIS / 1_000} s, Meridian still waits for a response. ${advice}`);
   }

@@ -5,7 +5,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { pathToFileURL } from "node:url";
 import { moduleFile, packageFile } from "../package/locations.node.ts";
-import type { Answered, Asked, Question, Results, StubCall, StubReply } from "./messages.ts";
+import type { Answered, Call, Question, Results, StubCall, StubReply } from "./messages.ts";
 
 /** The options without which Yarn's Plug'n'Play finds no package, such as `--require "/my site/.pnp.cjs"`. */
 const OF_YARN = /--[\w-]+ (?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g;
@@ -18,7 +18,7 @@ export class LauncherProcess {
   readonly #ended: Promise<void>;
   /** Why the launcher can no longer be called. */
   #gone: string | undefined;
-  #asked = 0;
+  #calls = 0;
 
   private constructor(execPath: string, callStub: CallStub) {
     // The test's own options, such as a loader or a debugger's port, are not for this process.
@@ -49,11 +49,11 @@ export class LauncherProcess {
   }
 
   /** Rejects with the launcher's error, or if it has ended. */
-  async ask<Kind extends Question["kind"]>(question: Question & { readonly kind: Kind }): Promise<Results[Kind]> {
+  async call<Kind extends Question["kind"]>(question: Question & { readonly kind: Kind }): Promise<Results[Kind]> {
     if (this.#gone !== undefined) throw new Error(this.#gone);
-    const id = ++this.#asked;
+    const id = ++this.#calls;
     const answered = await new Promise<Answered>((resolve) => {
-      this.#child.send({ id, question } satisfies Asked);
+      this.#child.send({ id, question } satisfies Call);
       this.#waiting.set(id, resolve);
       this.#keepAlive("ref");
     });

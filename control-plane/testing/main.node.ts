@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
 import { advance } from "./advance.node.ts";
 import { settle } from "./fills.node.ts";
-import type { Answered, Asked, OriginRequest, Question, Results, StubCall, StubReply } from "./messages.ts";
+import type { Answered, Call, OriginRequest, Question, Results, StubCall, StubReply } from "./messages.ts";
 import { purgeWithout } from "./missed-purges.node.ts";
 import { recordOriginRequests } from "./origin-log.node.ts";
 import { Outages } from "./outages.node.ts";
@@ -84,7 +84,7 @@ async function end(): Promise<never> {
   return process.exit();
 }
 
-process.on("message", async (message: Asked | StubReply) => {
+process.on("message", async (message: Call | StubReply) => {
   if ("call" in message) {
     stubCalls.get(message.call)?.(message.outcome);
     return void stubCalls.delete(message.call);

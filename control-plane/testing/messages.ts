@@ -90,7 +90,7 @@ export interface Results {
   readonly "purge-in-outage": Receipt | undefined;
 }
 
-export interface Asked {
+export interface Call {
   readonly id: number;
   readonly question: Question;
 }

@@ -3,7 +3,7 @@
 // Invariant: no two faults act on one link or process, because the end of one would end the other.
 
 import { FAULT_KINDS, type LocalFault, parseFault } from "../chaos/faults.ts";
-import { askLauncher } from "../local/ask-launcher.node.ts";
+import { callLauncher } from "../local/call-launcher.node.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import { catchUp } from "./missed-purges.node.ts";
 
@@ -74,6 +74,6 @@ export class Outages {
 
   async #call(paths: readonly string[]): Promise<void> {
     const { addresses, token } = this.#cluster;
-    for (const path of paths) await askLauncher({ admin: addresses.admin, token }, "POST", path);
+    for (const path of paths) await callLauncher({ admin: addresses.admin, token }, "POST", path);
   }
 }

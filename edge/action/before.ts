@@ -17,17 +17,17 @@ import { isCertificateChallenge, isUnencrypted, secureUrlOf } from "../request/p
 import { accessOf } from "./access.ts";
 import { isPreflight, preflightFields } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
-import { askForPassword, passwordsAtHost, passwordsFor, withoutPassword } from "./password.ts";
+import { passwordChallenge, passwordsAtHost, passwordsFor, withoutPassword } from "./password.ts";
 import { type RateTable, rateFields, rateKey } from "./rate-limit.ts";
 import { redirectOf } from "./redirect.ts";
 import { actionsOf, type Counting, type RouteActions, SITE } from "./route-actions.ts";
 import { checkSignature, mayBeSigned, takeSignature } from "./signed-url.ts";
 import {
-  askAgain,
   enterRoom,
   type RoomOwner,
   type RoomPorts,
   type RoomRule,
+  retryHeaders,
   turnRate,
   waitingPage,
 } from "./waiting-room.ts";
@@ -37,7 +37,7 @@ export interface Arriving {
   readonly method: string;
   readonly fields: Fields;
   /** As the client wrote it. Its host may be an alias of the site's. */
-  readonly askedUrl: string;
+  readonly requestedUrl: string;
   readonly local: boolean;
   readonly now: EpochMillis;
 }
@@ -148,7 +148,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
 
 /** The request without any password of the site, if it has the one that it needs. */
 async function checkPasswords(
-  { admitted, method, fields, askedUrl, local }: Arriving,
+  { admitted, method, fields, requestedUrl, local }: Arriving,
   { checkPassword }: BeforePorts,
   said: readonly FieldLine[],
 ): Promise<Before> {
@@ -158,8 +158,8 @@ async function checkPasswords(
   const [needed, given] = [passwordsFor(admitted), fields.get("authorization") ?? ""];
   let hasPassword = needed.length > 0;
   // A browser would send the password unencrypted.
-  if (hasPassword && !local && isUnencrypted(askedUrl, fields)) {
-    const location = Fields.from([["location", secureUrlOf(askedUrl)]]);
+  if (hasPassword && !local && isUnencrypted(requestedUrl, fields)) {
+    const location = Fields.from([["location", secureUrlOf(requestedUrl)]]);
     return { kind: "answered", what: "redirect", status: 307, fields: location, said };
   }
   for (const secret of needed) {
@@ -169,7 +169,7 @@ async function checkPasswords(
       ? "A preflight has no password. Give this route actions.cors."
       : "This page needs a password, with any user name.";
     const detail = verdict === "no-key" ? "This page is closed, because its password's secret is not set." : reason;
-    return refuse(401, "password-needed", detail, [...said, askForPassword(secret)]);
+    return refuse(401, "password-needed", detail, [...said, passwordChallenge(secret)]);
   }
   for (const secret of passwordsAtHost(admitted, fields))
     hasPassword ||= (await checkPassword(secret, given)) === "right";
@@ -216,7 +216,7 @@ async function enter(
     return { kind: "on", admitted, fields: decision.fields, said: [...said, ...decision.said] };
   const { wait } = decision;
   const detail = `Many visitors are here. You can enter in about ${wait} s. Keep the cookie, which has your place.`;
-  const refused = refuse(503, "waiting-room", detail, [...said, ...decision.said, ...askAgain(wait)], {
+  const refused = refuse(503, "waiting-room", detail, [...said, ...decision.said, ...retryHeaders(wait)], {
     title: "Please wait",
   });
   return {
@@ -228,7 +228,7 @@ async function enter(
 /** The request without its signature, if the route requires one and it is valid. */
 async function checkSigned(
   { signingKeys }: RouteActions,
-  { admitted, method, fields, askedUrl, now }: Arriving,
+  { admitted, method, fields, requestedUrl, now }: Arriving,
   { verify }: BeforePorts,
   said: readonly FieldLine[],
 ): Promise<Before & { kind: "on" | "refused" }> {
@@ -242,9 +242,9 @@ async function checkSigned(
   }
   const taken = takeSignature(admitted.url, fields);
   const { address } = admitted.client;
-  const asked = normalHost(new URL(askedUrl).host);
-  const hosts = new Set([admitted.host, ...(asked.kind === "host" ? [asked.host] : [])]);
-  const sentUrl = takeSignature(askedUrl, fields).url;
+  const requestedHost = normalHost(new URL(requestedUrl).host);
+  const hosts = new Set([admitted.host, ...(requestedHost.kind === "host" ? [requestedHost.host] : [])]);
+  const sentUrl = takeSignature(requestedUrl, fields).url;
   const checked = checkSignature(taken.parameters, { url: taken.url, sentUrl, hosts, address, now });
   if (checked.kind === "refused") return refuse(403, checked.code, checked.detail, said);
   const secret = signingKeys.get(checked.keyId);

@@ -39,7 +39,7 @@ export const hasPasswords = (config: Config): boolean => closedRoutes(config).le
 export const withoutPassword = (fields: Fields): Fields => fields.only((name) => name !== "authorization");
 
 /** Makes a browser ask its user. Browsers remember one password for each realm, so each secret's name is a realm. */
-export const askForPassword = (secretName: string): FieldLine => [
+export const passwordChallenge = (secretName: string): FieldLine => [
   "www-authenticate",
   `Basic realm="${secretName}", charset="UTF-8"`,
 ];

@@ -12,7 +12,7 @@ const UNUSED_TURNS_MILLIS = 10_000;
 export const LONGEST_TURN_MILLIS = 3_600_000;
 
 /** An edge's request for one visitor's turn. */
-export interface TurnAsked {
+export interface TurnRequest {
   readonly room: string;
   readonly perMinute: number;
 }

@@ -1,7 +1,7 @@
 // Turns in workerd: the shard that gives them, and the edge that requests one. **Decided: each visitor's request makes
 // its own call.** One call for several visitors would be lost for all of them if the first one disconnects.
 
-import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { after, now } from "../../config/runtime/time/timers.worker.ts";
@@ -10,7 +10,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import { shieldRegions } from "../../config/schema/shields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { ringOf } from "../ring/ring.ts";
-import { giveTurn, type TurnAsked, type TurnGiven } from "./turns.ts";
+import { giveTurn, type TurnGiven, type TurnRequest } from "./turns.ts";
 import type { RoomOwner } from "./waiting-room.ts";
 
 /**
@@ -26,7 +26,7 @@ export class TurnsShell {
     this.#storage = storage;
   }
 
-  async give({ room, perMinute }: TurnAsked): Promise<TurnGiven> {
+  async give({ room, perMinute }: TurnRequest): Promise<TurnGiven> {
     const name = `turn ${room}`;
     if (!this.#next.has(name)) {
       const stored = await this.#storage.get<EpochMillis>(name);
@@ -51,10 +51,10 @@ export async function takeTurn(
   if (region === undefined) return undefined;
   // The configured ring, because all isolates have to call the same shard, also while the ring changes.
   const shard = ringOf(config, region).owner(`waiting room ${route.name}`);
-  const message: TurnAsked = { room: route.name, perMinute };
+  const message: TurnRequest = { room: route.name, perMinute };
   try {
-    const asked = { path: "/turns", message, timeoutMillis: EDGE_LIMITS.turnTimeoutMillis, after };
-    return await askNode<TurnGiven>(nodesOf(env).shard(region, shard), asked);
+    const call = { path: "/turns", message, timeoutMillis: EDGE_LIMITS.turnTimeoutMillis, after };
+    return await callNode<TurnGiven>(nodesOf(env).shard(region, shard), call);
   } catch {
     // The visitor waits and tries again: letting everybody in would overload the origin.
     return undefined;

@@ -150,7 +150,7 @@ export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
 }
 
 /** When a visitor's browser reloads: often enough that the page's time is right. */
-export const askAgain = (wait: Seconds): FieldLine[] => {
+export const retryHeaders = (wait: Seconds): FieldLine[] => {
   const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
   return [
     ["retry-after", `${wait}`],

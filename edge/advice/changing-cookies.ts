@@ -16,7 +16,7 @@ const DIFFERENCES = ["compared", "cookie", "private", "no-store"];
 const PRICE =
   "Such visitors get no hits. A currency belongs in key.cookies instead, and a cookie that the origin never reads in ignoreCookies.";
 /** Traffic shows a nonce only by its header. The doctor requests a page twice, and so finds one in the body too. */
-const ASK_THE_DOCTOR =
+const RUN_THE_DOCTOR =
   "A page with a nonce or a timestamp differs for every cookie: `npx meridian doctor --url PATH` can tell more.";
 
 const having = (misses: readonly RoutedMiss[], names: readonly string[]): RoutedMiss[] =>
@@ -65,6 +65,6 @@ export function changingCookiesAdvice(
     finding: `visitors with ${theCookies(names)} got another response than the shared one, so others may get a wrong page.`,
     steps: steps ?? [],
     share: 0,
-    price: evidence.traffic === undefined ? PRICE : `${PRICE} ${ASK_THE_DOCTOR}`,
+    price: evidence.traffic === undefined ? PRICE : `${PRICE} ${RUN_THE_DOCTOR}`,
   };
 }

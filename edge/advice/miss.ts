@@ -136,7 +136,7 @@ export const isRendered = (miss: Miss): boolean =>
   miss.wants === "page" || !holdsFile({ status: 200, fields: responseOf(miss, []) });
 
 /** The headers from which `purposeOf` reads each purpose. */
-const ASKS_FOR: Readonly<Record<Miss["wants"], readonly FieldLine[]>> = {
+const HEADERS_BY_PURPOSE: Readonly<Record<Miss["wants"], readonly FieldLine[]>> = {
   page: [["accept", BROWSER_ACCEPT.document[0]]],
   asset: [],
   download: [["sec-fetch-mode", "navigate"]],
@@ -148,7 +148,7 @@ const ASKS_FOR: Readonly<Record<Miss["wants"], readonly FieldLine[]>> = {
 export function requestOf({ wants, cookies, withheld }: Miss): Fields {
   const names = withheld.filter((name) => !name.startsWith("sec-fetch-"));
   const fields = Fields.from([...new Set([...names, "user-agent"])].map((name) => [name, "x"]));
-  for (const [name, value] of ASKS_FOR[wants]) fields.set(name, value);
+  for (const [name, value] of HEADERS_BY_PURPOSE[wants]) fields.set(name, value);
   const pairs = cookies.map((name) => (name.endsWith("=") ? name : `${name}=1`));
   if (pairs.length > 0) fields.set("cookie", pairs.join("; "));
   return fields;

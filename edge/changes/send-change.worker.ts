@@ -1,7 +1,7 @@
 // What an unsafe request has changed, sent from the shard that handled it to whoever stores responses from before: to
 // the region's other shards, or as a purge to the hub and thus to all regions.
 
-import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -27,14 +27,14 @@ export async function notifyShards(
   shards: readonly number[],
   change: ShardChange,
 ): Promise<{ readonly outcome: "done" | "failed"; readonly edges: readonly EdgesBefore[] }> {
-  const asked = {
+  const call = {
     path: "/forget",
     message: { v: 1, ...change, kind: "notice" },
     timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis,
     after,
   };
   const notified = await Promise.allSettled(
-    shards.map(async (index) => askNode<ChangeReply>(nodesOf(env).shard(region, index), asked)),
+    shards.map(async (index) => callNode<ChangeReply>(nodesOf(env).shard(region, index), call)),
   );
   const edges = notified.flatMap((one) => (one.status === "fulfilled" && one.value.edges ? [one.value.edges] : []));
   return { outcome: notified.every(({ status }) => status === "fulfilled") ? "done" : "failed", edges };
@@ -45,8 +45,8 @@ export async function submitOwed({ env, region, after }: ShardSender, owed: Owed
   // A hub of release 0.4.0 reads this as an ordinary purge, and responds with its receipt.
   const message = { ...owed, severity: "hard", wait: "accepted", timeoutSeconds: 0 };
   try {
-    const asked = { path: "/purges", message, timeoutMillis: SHARD_LIMITS.invalidationTimeoutMillis, after };
-    const { state } = await askNode<OwedResponse>(nodesOf(env).hub(region), asked);
+    const call = { path: "/purges", message, timeoutMillis: SHARD_LIMITS.invalidationTimeoutMillis, after };
+    const { state } = await callNode<OwedResponse>(nodesOf(env).hub(region), call);
     return state === "deferred" ? state : "accepted";
   } catch {
     // An unreachable hub is an expected state; the response reports it.

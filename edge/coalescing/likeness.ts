@@ -50,10 +50,12 @@ export function questionOf(request: CopyRequest): string | undefined {
   const { cookies: _cookies, traits: _traits, agent: _agent, withheld: _withheld, ...visitor } = ofVisitor;
   const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
   if (visitor.isTrusted || visitor.wants === "events" || (isLoggedIn && visitor.wants === "page")) return undefined;
-  const asked = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) => fields.get(name));
+  const conditions = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) =>
+    fields.get(name),
+  );
   const kind = [Object.values(visitor), parameters.length > 0];
   const negotiated = variantKey(candidateNames(route), fields);
-  return JSON.stringify([config.handledUnder?.version, route.name, kind, requiredPurges, asked, negotiated]);
+  return JSON.stringify([config.handledUnder?.version, route.name, kind, requiredPurges, conditions, negotiated]);
 }
 
 /**
@@ -80,7 +82,7 @@ export function mayTake(
 ): "yes" | Mismatch | "uncleared" | "expired" {
   const { answer, grant, variant } = shared;
   const { vary, cookies: guestCookies = [] } = grant;
-  const pairing = { asked: selectingFields(request, vary), madeFor: { vary, variant } };
+  const pairing = { requestHeaders: selectingFields(request, vary), madeFor: { vary, variant } };
   const verdict = mayAnswer({ ...answer, guestCookies }, request.visitor, pairing);
   if (verdict !== "yes") return verdict;
   const traits = isOriginError(answer.status) ? [] : unclearedTraits(answer, request.visitor, grant.cleared, now);

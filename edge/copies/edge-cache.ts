@@ -94,12 +94,12 @@ export class EdgeCache {
 
   /** The copy for a request in the data centre's store. It stays in memory from then on. */
   async inStore(request: CopyRequest, ports: CopyPorts): Promise<FoundCopy | undefined> {
-    const askedAt = this.#now();
-    const isUnstored = (this.#unstored.get(hash32(request.url)) ?? 0) > askedAt;
+    const requestedAt = this.#now();
+    const isUnstored = (this.#unstored.get(hash32(request.url)) ?? 0) > requestedAt;
     if (ports.store === undefined || isUnstored || isOwnPage(request.visitor)) return undefined;
     const copy = await readStoredCopy(ports.store, request, this.#now);
     if (copy === undefined || !this.#fits(copy, request, ports)) return undefined;
-    return this.#remember(copy, request, askedAt) ? { copy, from: "store" } : undefined;
+    return this.#remember(copy, request, requestedAt) ? { copy, from: "store" } : undefined;
   }
 
   /**
@@ -221,20 +221,20 @@ export class EdgeCache {
     return false;
   }
 
-  #confirm(held: Copy, grant: CopyGrant, request: CopyRequest, askedAt: EpochMillis, ports: CopyPorts): void {
+  #confirm(held: Copy, grant: CopyGrant, request: CopyRequest, requestedAt: EpochMillis, ports: CopyPorts): void {
     const wasAlive = this.leases.of(request.region).isAlive(held);
     const { stamp, cleared } = grant;
     const copy = { ...held, seen: stamp.vector, changes: stamp.changes, cleared, checkedVersion: -1 };
     // Other isolates need the new record only if the old one is of no use.
     const shouldShare = !wasAlive || !isAsCleared(held.cleared, cleared);
-    if (this.#remember(copy, request, askedAt) && shouldShare) this.#share(copy, request, ports);
+    if (this.#remember(copy, request, requestedAt) && shouldShare) this.#share(copy, request, ports);
   }
 
-  /** Stores a copy that was requested at `askedAt` in memory. False if it may be from before a change. */
-  #remember(copy: Copy, request: CopyRequest, askedAt: EpochMillis): boolean {
+  /** Stores a copy that was requested at `requestedAt` in memory. False if it may be from before a change. */
+  #remember(copy: Copy, request: CopyRequest, requestedAt: EpochMillis): boolean {
     const { region, key, url } = request;
     const changedAt = this.#changedAt.get(hash32(url)) ?? 0;
-    if (changedAt >= askedAt && changedAt <= this.#now()) return false;
+    if (changedAt >= requestedAt && changedAt <= this.#now()) return false;
     this.#copies.put({ shard: region, key, url, vary: copy.vary, variant: variantOf(request, copy.vary) }, copy);
     return true;
   }

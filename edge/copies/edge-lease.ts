@@ -13,7 +13,7 @@ import { mayBePurged, type RecentPurges } from "../../control-plane/purge/recent
 import { coversAll } from "../../control-plane/purge/vector.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { type Lease, timeLeft } from "../tier/lease.ts";
-import type { CopyStamp, LeaseAsked, LeaseGrant } from "../tier/wire.ts";
+import type { CopyStamp, LeaseGrant, LeaseRequest } from "../tier/wire.ts";
 import type { Copy } from "./copy.ts";
 
 /** A long lease that is older than the usual one lasts is replaced at the next hit. */
@@ -90,7 +90,7 @@ export class EdgeLease {
   }
 
   /** What a request that is sent now says about this edge. */
-  request(): LeaseAsked {
+  request(): LeaseRequest {
     this.#requestedAt = this.#now();
     return { known: this.#state && stampOf(this.#state) };
   }

@@ -2,7 +2,7 @@
 // them first (shard/fetch/form-pages.ts), and marks it with the result. The marks are internal headers. So they reach
 // every tier, every encoding and the disk with their body, and no visitor sees them.
 // Invariant: a page is stored or renewed with that TTL only if it has the mark of a reading. Nothing else stands for one.
-// An origin's or a hook's own mark is dropped on arrival (upstream/ask-origin.worker.ts).
+// An origin's or a hook's own mark is dropped on arrival (upstream/fetch-from-origin.worker.ts).
 
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
 import { type DatedResponse, hasPageLifetime } from "./freshness.ts";

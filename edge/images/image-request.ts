@@ -39,9 +39,9 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
   const types = acceptedTypes(fields.get("accept") ?? "");
   const format = route.images.formats.find((each) => types.includes(`image/${each}`));
   // A browser that opens or saves the file itself begins with text/html.
-  const isAsked = width !== undefined || (format !== undefined && types[0]?.startsWith("image/"));
+  const isRequested = width !== undefined || (format !== undefined && types[0]?.startsWith("image/"));
   const visitor = visitorOf(fields, { ...original.admitted, logins: serving.sharing?.logins }, route);
-  const reason = isAsked ? objectionTo(original, visitor) : "not-asked";
+  const reason = isRequested ? objectionTo(original, visitor) : "not-asked";
   if (reason !== undefined) return { ...original, image: { kind: "original", reason } };
   const forwarded = [...FORWARDED, ...ownNames(route), ...route.key.headers.map((name) => name.toLowerCase())];
   const isForwarded = (name: string): boolean =>

@@ -37,7 +37,7 @@ export interface RenditionPorts {
   /** What this shard knows of an original. */
   readonly statusOf: (original: TierRequest, route: Route) => OriginalStatus;
   /** Sends a request to this shard's own cache. */
-  readonly askOwnCache: (request: TierRequest) => Promise<TierResponse | BehindResponse>;
+  readonly fetchFromOwnCache: (request: TierRequest) => Promise<TierResponse | BehindResponse>;
 }
 
 /** A note's status. A route's `edgeSeconds` would prolong a success. No client gets it. */
@@ -116,19 +116,22 @@ async function madeFrom(
 }
 
 /** The original. One that may be a one-off is requested twice, so that the origin can confirm it (sharing/one-off.ts). */
-async function confirmedOriginal({ askOwnCache, now }: RenditionPorts, fill: UpstreamRequest): Promise<UpstreamResult> {
+async function confirmedOriginal(
+  { fetchFromOwnCache, now }: RenditionPorts,
+  fill: UpstreamRequest,
+): Promise<UpstreamResult> {
   // Segments are read through this shard too, since shards must not call each other for them (segments/manifest.ts).
-  const ask = withBodies(async ({ method, fields, context }) => {
+  const fetchOriginal = withBodies(async ({ method, fields, context }) => {
     const requestAt = now();
-    const response = await askOwnCache({ method, fields, context });
+    const response = await fetchFromOwnCache({ method, fields, context });
     if (!("status" in response)) return FAILURES.unknownPurge;
     const { origin } = response.meta.timings;
     return { kind: "answer", ...response, requestAt, responseAt: now(), timings: origin ? { origin } : {} };
   });
-  const first = await ask(fill);
+  const first = await fetchOriginal(fill);
   if (first.kind === "failure" || !first.meta?.isUnconfirmed) return first;
   leaveUnread(first);
-  return ask(fill);
+  return fetchOriginal(fill);
 }
 
 /** The request for a rendition's original. */

@@ -5,7 +5,7 @@
 
 import { env as bindings } from "cloudflare:workers";
 import { LIMITS } from "../../config/limits.ts";
-import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
+import { NODE_URL } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf, ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { Nonces, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
@@ -54,9 +54,9 @@ export async function advanceClock(request: Request, env: Environment, fills: ()
   advanceTo(Math.max(advancedMillis, Number(to)));
   if (isJump) {
     const [hub, meter] = [nodesOf(env).hub(region), nodesOf(env).meter(region)];
-    const ask = async (node: Node, path: string): Promise<string> => (await node.fetch(NODE_URL + path)).text();
+    const call = async (node: Node, path: string): Promise<string> => (await node.fetch(NODE_URL + path)).text();
     // The hub hears the others now: a client's request would not wait long for that. A node with a full disk fails.
-    await Promise.allSettled([ask(hub, JUMPED_PATH).then(() => ask(hub, "/state?watch")), ask(meter, JUMPED_PATH)]);
+    await Promise.allSettled([call(hub, JUMPED_PATH).then(() => call(hub, "/state?watch")), call(meter, JUMPED_PATH)]);
   }
   return new Response(null, { status: 204 });
 }
@@ -119,9 +119,9 @@ export class Shard extends LocalShard {
 
 type OriginField = readonly [name: string, value: string];
 
-const { request: askOrigin } = OriginClient.prototype;
-OriginClient.prototype.request = async function (this: OriginClient<unknown>, asked) {
-  const outcome = await askOrigin.call(this, asked);
+const { request: fetchFromOrigin } = OriginClient.prototype;
+OriginClient.prototype.request = async function (this: OriginClient<unknown>, request) {
+  const outcome = await fetchFromOrigin.call(this, request);
   if (advancedMillis === 0 || !("fields" in outcome)) return outcome;
   return { ...outcome, fields: datedAt(epochMillis(Date.now() - advancedMillis), outcome.fields) };
 };

@@ -22,16 +22,16 @@ Object.assign(EDGE_LIMITS, { originCheckMillis: Number.POSITIVE_INFINITY });
 /** One for each shard and version of the configuration. */
 const used = new Set<Flights>();
 const { joinOrBegin } = Flights.prototype;
-Flights.prototype.joinOrBegin = function (this: Flights, ...asked) {
+Flights.prototype.joinOrBegin = function (this: Flights, ...args) {
   used.add(this);
-  return joinOrBegin.apply(this, asked);
+  return joinOrBegin.apply(this, args);
 };
 
 let reports = 0;
 const { sendReport } = WorkerPorts.prototype;
-WorkerPorts.prototype.sendReport = function (this: WorkerPorts, ...asked) {
+WorkerPorts.prototype.sendReport = function (this: WorkerPorts, ...args) {
   reports += 1;
-  return sendReport.apply(this, asked).finally(() => {
+  return sendReport.apply(this, args).finally(() => {
     reports -= 1;
   });
 };

@@ -28,13 +28,13 @@ export class MeridianBindings extends WorkerEntrypoint<WithServer> {
     const { key, url, cf, ...address } = JSON.parse(decodeURIComponent(field ?? "{}"));
     if (key !== this.env.CLUSTER_KEY) return new Response("not from this run\n", { status: 401 });
     if (url === undefined) return Response.json(await outcomeOf(async () => this.#follow(await request.json())));
-    const asked = new Request(new Request(url, request), { cf });
-    asked.headers.delete(BINDING_SERVER_FIELD);
-    return this.#stub(address).fetch(asked);
+    const forwarded = new Request(new Request(url, request), { cf });
+    forwarded.headers.delete(BINDING_SERVER_FIELD);
+    return this.#stub(address).fetch(forwarded);
   }
 
   /** Calls a method of an object. Without `args`, it reads a property. */
-  async ask(address: Address, member: string, args?: unknown[]): Promise<unknown> {
+  async invoke(address: Address, member: string, args?: unknown[]): Promise<unknown> {
     const stub = this.#stub(address) as unknown as Callable;
     return args === undefined ? stub[member] : stub[member]?.(...args);
   }
@@ -76,13 +76,13 @@ export function meridianProxyFor(className: string, Own: { readonly prototype: o
       return this.env.MERIDIAN_BINDINGS.fetch(sent);
     }
 
-    static ask = (proxy: ObjectProxy, member: string, args?: unknown[]): unknown =>
-      proxy.env.MERIDIAN_BINDINGS.ask(ObjectProxy.addressOf(proxy), member, args);
+    static invoke = (proxy: ObjectProxy, member: string, args?: unknown[]): unknown =>
+      proxy.env.MERIDIAN_BINDINGS.invoke(ObjectProxy.addressOf(proxy), member, args);
   }
   for (const [member, { get }] of membersOf(Own?.prototype ?? null)) {
     if (NOT_FORWARDED.includes(member) || member in ObjectProxy.prototype) continue;
     function read(this: ObjectProxy): unknown {
-      return get ? ObjectProxy.ask(this, member) : (...args: unknown[]) => ObjectProxy.ask(this, member, args);
+      return get ? ObjectProxy.invoke(this, member) : (...args: unknown[]) => ObjectProxy.invoke(this, member, args);
     }
     Object.defineProperty(ObjectProxy.prototype, member, { get: read });
   }

@@ -1,7 +1,7 @@
 // Queries a region's hub now and then for its complete purges, and checks the next responses against them
 // (purge-check.ts). No request waits for that.
 
-import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -24,7 +24,7 @@ const SELF_CHECK_PURGES = 100;
 const SELF_CHECK_RESPONSES = 50;
 
 interface RegionCheck {
-  askedAt: number;
+  requestedAt: number;
   purges?: PurgeCheck;
 }
 
@@ -38,7 +38,7 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
   let check = regions.get(region);
   if (check === undefined) {
     // Isolates that start together, as after a deploy, query the hub at different times.
-    check = { askedAt: answeredAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
+    check = { requestedAt: answeredAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
     regions.set(region, check);
   }
   if (check.purges?.isFor(arrivedAt)) {
@@ -57,15 +57,15 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
       log("error", "a response ignored a complete purge", { requestId, region, url });
     }
   }
-  if (answeredAt - check.askedAt < EDGE_LIMITS.selfCheckMillis) return;
-  check.askedAt = answeredAt;
+  if (answeredAt - check.requestedAt < EDGE_LIMITS.selfCheckMillis) return;
+  check.requestedAt = answeredAt;
   waitUntil(learnPurges(region, check, env));
 }
 
 async function learnPurges(region: RegionId, check: RegionCheck, env: Environment): Promise<void> {
   try {
     const path = `/purges?state=complete&scopes=few&limit=${SELF_CHECK_PURGES}`;
-    const { purges } = await askNode<{ readonly purges: readonly ReportedPurge[] }>(nodesOf(env).hub(region), {
+    const { purges } = await callNode<{ readonly purges: readonly ReportedPurge[] }>(nodesOf(env).hub(region), {
       path,
       timeoutMillis: SELF_CHECK_TIMEOUT_MILLIS,
       after,

@@ -2,7 +2,7 @@
 // shards' responses. A request never waits for a report: lines are collected, and sent later in the background. Without
 // listeners, a request costs one comparison.
 
-import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { isolateName } from "../../config/rpc/node-info.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
@@ -78,7 +78,7 @@ async function report(region: RegionId, watched: Watched, env: Environment): Pro
   const message: TailReport = { v: 1, source: isolateName(), lines, omitted };
   try {
     const report = { path: "/lines", message, timeoutMillis: TAIL_REPORT_MILLIS, after };
-    watched.rate = await askNode<TailQuota>(nodesOf(env).meter(region), report);
+    watched.rate = await callNode<TailQuota>(nodesOf(env).meter(region), report);
   } catch {
     // Expected if the meter cannot be reached. The next report says how many are missing.
     watched.sample.omit(lines.length + omitted);

@@ -64,14 +64,14 @@ export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?
   });
   if (ownEncodings !== undefined) rewritePlainly();
   return {
-    async fetch(asked: RequestInfo | URL, given: Environment, ctx: ExecutionContext) {
+    async fetch(input: RequestInfo | URL, given: Environment, ctx: ExecutionContext) {
       // Libraries for tracing wrap the bindings for one request. Meridian keeps them for longer, and reads absent ones.
       const env = types.isProxy(given) ? (visits.getStore()?.env ?? platform.env) : given;
       if (env?.CLUSTER_KEY === undefined && env?.SHARD === undefined)
         throw new TypeError(
           "meridian.fetch takes the handler's arguments: meridian.fetch(new Request(url, init), env, ctx)",
         );
-      const request = asked instanceof Request ? asked : new Request(asked);
+      const request = input instanceof Request ? input : new Request(input);
       return call(request, env, ctx, ownEncodings && choosesEncoding(request, ownEncodings) ? "encoded" : "plain");
     },
   };

@@ -27,7 +27,7 @@ interface OwnInstance {
   readonly ctx: ExecutionContext;
   readonly env: Environment;
   fetch?(request: Request): Response | Promise<Response>;
-  fetchOrigin?(...asked: Parameters<FetchOrigin>): ReturnType<FetchOrigin>;
+  fetchOrigin?(...args: Parameters<FetchOrigin>): ReturnType<FetchOrigin>;
 }
 
 /** The script's default export, with all of `own`'s other handlers. `imported` is the result of `forOwnCode`. */
@@ -152,9 +152,9 @@ function warnOfChangedUrl({ request, calls }: Visit, result: Response): void {
   const page = calls.find(({ response }) => idOf(response) === idOf(result)) ?? calls.find(isPublic) ?? calls[0];
   if (page === undefined || isPublic(page)) return;
   hasWarned = true;
-  const [asked, cached] = [request, page.request].map(({ url }) => url.replace(/\?.*/, "?..."));
+  const [requested, cached] = [request, page.request].map(({ url }) => url.replace(/\?.*/, "?..."));
   const problem =
-    `meridian.worker.ts has changed ${asked} to ${cached} before the cache. A purge of the first URL will be complete ` +
+    `meridian.worker.ts has changed ${requested} to ${cached} before the cache. A purge of the first URL will be complete ` +
     "and remove nothing. Purge the second, or change the path in fetchOrigin instead: docs/reference/own-code.md";
   log("warn", "own code changed a URL", { problem });
 }

@@ -2,7 +2,7 @@
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type RefusedRequest, refused } from "../request/admit.ts";
-import type { InOrder } from "../route/ask-in-order.ts";
+import type { InOrder } from "../route/call-in-order.ts";
 import type { Content, Referral } from "../tier/reply.ts";
 
 /** An error instead of a reply. `region`: the region that refused the request, if one did. */

@@ -35,8 +35,10 @@ export const hasWidth = (rendition: string): boolean => !rendition.startsWith(".
 /** The width in an image's URL, rounded up to one of the route's; undefined if it has no positive number. */
 export function widthIn(url: string, route: Route): number | undefined {
   if (route.images === undefined || !isImage(url, route)) return undefined;
-  const [asked, { widths }] = [Number(WIDTH.exec(url)?.[1]), route.images];
-  return asked > 0 ? Math.min(...widths.filter((width) => width >= asked), Math.max(...widths)) : undefined;
+  const [requestedWidth, { widths }] = [Number(WIDTH.exec(url)?.[1]), route.images];
+  return requestedWidth > 0
+    ? Math.min(...widths.filter((width) => width >= requestedWidth), Math.max(...widths))
+    : undefined;
 }
 
 /** An image's URL or target without its size. Without a width it stays whole, because an `h` may then be a hash. */

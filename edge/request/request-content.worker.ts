@@ -51,17 +51,17 @@ export class RequestContent {
   async settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest> {
     const request = this.#request;
     const { method } = request;
-    const asked = { admitted, method, fields };
+    const settled = { admitted, method, fields };
     if (admitted.handling === "lookup-by-content") {
       this.#read ??= await this.#begin();
-      return byContent(asked, this.#read);
+      return byContent(settled, this.#read);
     }
     // Content of a GET has no meaning (RFC 9110 section 9.3.1), and `fetch` cannot forward it.
     const isBodiless = method === "GET" || method === "HEAD";
-    if (isBodiless && admitted.handling === "pipe") return asked;
+    if (isBodiless && admitted.handling === "pipe") return settled;
     const upload = await this.#upload(isBodiless ? GET_TIMEOUT : UPLOAD_TIMEOUT);
-    if (upload === null) return asked;
-    return isBodiless ? CONTENT_OF_GET : { ...asked, upload };
+    if (upload === null) return settled;
+    return isBodiless ? CONTENT_OF_GET : { ...settled, upload };
   }
 
   /** The content as it is forwarded; null if there is none. */

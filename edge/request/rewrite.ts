@@ -22,11 +22,11 @@ export function originPath(route: Route, pathAndQuery: string): string {
 }
 
 /**
- * The client's spelling of `named`, a path with any query in the origin's response to `asked`. It reverses the rule
- * that applied to `asked`, if that maps one folder to another and the result leads to `named` again.
+ * The client's spelling of `named`, a path with any query in the origin's response to `requested`. It reverses the rule
+ * that applied to `requested`, if that maps one folder to another and the result leads to `named` again.
  */
-export function clientPath(route: Route, asked: string, named: string): string {
-  const rule = rewriteOf(route, asked)?.rule;
+export function clientPath(route: Route, requested: string, named: string): string {
+  const rule = rewriteOf(route, requested)?.rule;
   if (rule?.suffix === undefined) return named;
   const { to: folder, suffix } = rule;
   // An origin that is configured with its public prefix has already added it.

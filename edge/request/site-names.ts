@@ -81,11 +81,11 @@ export function nameForClient(
   sent: { readonly url: string; readonly fields: Fields },
   { config, route, host }: Pick<NamedRequest, "config" | "route"> & { readonly host: string },
 ): void {
-  const asked = hasReferences(fields) ? partsOfReference(sent.url)?.host : undefined;
-  if (asked !== undefined && asked !== host) {
+  const requestedHost = hasReferences(fields) ? partsOfReference(sent.url)?.host : undefined;
+  if (requestedHost !== undefined && requestedHost !== host) {
     rewriteReferences(fields, (reference) => {
       const parts = partsOfReference(reference);
-      return parts?.host === host ? `${parts.scheme}://${asked}${parts.rest}` : reference;
+      return parts?.host === host ? `${parts.scheme}://${requestedHost}${parts.rest}` : reference;
     });
   }
   const from = sent.fields.get("origin");

@@ -97,7 +97,7 @@ const configuredRing = ({ config, region, shard }: ShardSetup): Ring =>
 export interface OtherShards {
   readonly ring: OwnRing;
   /** Sends a request to another shard of the region. `signal` cancels it. Never rejects. */
-  readonly ask: (shard: number, request: TierRequest, signal?: CancelSignal) => Promise<ShardReply>;
+  readonly fetchFrom: (shard: number, request: TierRequest, signal?: CancelSignal) => Promise<ShardReply>;
   /** Tells another shard what a request has shown. The report may be lost. */
   readonly tell: (shard: number, report: SharingReport) => void;
 }

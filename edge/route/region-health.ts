@@ -62,18 +62,18 @@ export class RegionHealth {
   readonly #regions = new Map<RegionId, HealthRecord>();
 
   /** Records that a request is sent to the region. */
-  asked(region: RegionId, now: EpochMillis): void {
+  requested(region: RegionId, now: EpochMillis): void {
     const known = this.#of(region);
     // This request tries the region. The next pause begins at once, as if the request had failed.
     if (known.pause !== undefined && !isPaused(known.pause, now)) known.pause = nextPause(known.pause, now);
   }
 
   /**
-   * Like `asked`, for a message whose response shows only that the region is alive. It cannot end the pause of a slow
+   * Like `requested`, for a message whose response shows only that the region is alive. It cannot end the pause of a slow
    * region, so it does not begin the next one either: a region that gets nothing else would be avoided for ever.
    */
   notified(region: RegionId, now: EpochMillis): void {
-    if (this.#of(region).pause?.because !== "slow") this.asked(region, now);
+    if (this.#of(region).pause?.because !== "slow") this.requested(region, now);
   }
 
   /** Records that the region responded, which ends its pause unless the region is still slow. */

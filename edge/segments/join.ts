@@ -8,7 +8,7 @@ import { contextOf } from "../request/context.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { ManifestAnswer } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
-import { type AskAgain, type EdgeSegmentPorts, LargeResponse } from "./large-response.ts";
+import { type EdgeSegmentPorts, LargeResponse, type RefetchReason } from "./large-response.ts";
 import { NearSegments } from "./near-segments.ts";
 
 export interface JoinPorts {
@@ -19,7 +19,7 @@ export interface JoinPorts {
   segmentOwners(serving: AdmittedRequest, region: RegionId): EdgeSegmentPorts;
 }
 
-interface JoinOptions extends Pick<EdgeSegmentPorts, "askOrigin"> {
+interface JoinOptions extends Pick<EdgeSegmentPorts, "fetchFromOrigin"> {
   /** The version of the region's ring. */
   readonly ring: string;
   /** The request will not be repeated, so it fails if the object was replaced. */
@@ -30,9 +30,9 @@ interface JoinOptions extends Pick<EdgeSegmentPorts, "askOrigin"> {
 export function joinSegments(
   serving: AdmittedRequest,
   { answer, region }: { readonly answer: ManifestAnswer; readonly region: RegionId },
-  { ring, isLast, askOrigin }: JoinOptions,
+  { ring, isLast, fetchFromOrigin }: JoinOptions,
   ports: JoinPorts,
-): Promise<UpstreamAnswer | AskAgain> {
+): Promise<UpstreamAnswer | RefetchReason> {
   const { method, fields, admitted } = serving;
   const owners = ports.segmentOwners(serving, region);
   const { segments, details } = answer.meta.head;
@@ -42,5 +42,5 @@ export function joinSegments(
   const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };
   const near = nearPorts && name ? new NearSegments(nearPorts, name, segments, details.ttl) : undefined;
   const request = { method, fields, context: contextOf(serving, ring, millis(0)) };
-  return new LargeResponse({ ...owners, near, askOrigin }, request, answer, isLast).begin();
+  return new LargeResponse({ ...owners, near, fetchFromOrigin }, request, answer, isLast).begin();
 }

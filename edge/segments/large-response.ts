@@ -22,7 +22,7 @@ import type { ResponseMeta } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError, type WindowMode } from "./assemble.ts";
 import { segmentIn, segmentRequest, withContent } from "./manifest.ts";
 import type { NearSegments } from "./near-segments.ts";
-import { type AskForPart, resuming } from "./resume.ts";
+import { type FetchPart, resuming } from "./resume.ts";
 import { SEGMENT_REPLACED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
@@ -42,7 +42,7 @@ export interface EdgeSegmentPorts {
   /** Absent if the data centre's store must not have the object. */
   readonly near?: NearSegments | undefined;
   /** Absent if the request must pass a shard. */
-  readonly askOrigin?: AskForPart | undefined;
+  readonly fetchFromOrigin?: FetchPart | undefined;
 }
 
 /** A response whose first bytes have arrived, and the shard's response that brought them. */
@@ -55,7 +55,7 @@ interface BegunResponse {
 type Start = BegunResponse | { readonly kind: "replaced" } | UpstreamFailure;
 
 /** The manifest must be requested from its shard: the object has been replaced or purged, or its bytes are not near. */
-export type AskAgain = "replaced" | "not-near";
+export type RefetchReason = "replaced" | "not-near";
 
 /** How much of a response is stored, or that the rest is no longer available. */
 type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "replaced" };
@@ -83,7 +83,7 @@ export class LargeResponse {
   }
 
   /** The response, or an error in its place. */
-  async begin(): Promise<UpstreamAnswer | AskAgain> {
+  async begin(): Promise<UpstreamAnswer | RefetchReason> {
     if (this.#isEdgeHit) return this.#beginNear();
     // Both may find it replaced, and its owner invalidates it before responding. The next fill must begin after that,
     // or it would not be stored.
@@ -130,7 +130,7 @@ export class LargeResponse {
 
   /** Reads the first bytes of the object. Only their owner can renew the lease. */
   async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
-    const { segment, onOpen, near, askOrigin } = this.#ports;
+    const { segment, onOpen, near, fetchFromOrigin } = this.#ports;
     const { meta } = this.#manifest;
     const { segments } = meta.head;
     // The manifest's shard has just found that none of the purges it knows invalidates the manifest.
@@ -147,8 +147,8 @@ export class LargeResponse {
         return { source: stored, isStored: !this.#fetchedEarly.has(index) };
       }
       if (isFirst && this.#isEdgeHit) throw new SegmentError(SEGMENT_FAILURES.unavailable);
-      const asked = isFirst ? { index, headSeen } : { index };
-      const result = await segment(segmentRequest(this.#request, this.#manifest, asked, need));
+      const segmentQuery = isFirst ? { index, headSeen } : { index };
+      const result = await segment(segmentRequest(this.#request, this.#manifest, segmentQuery, need));
       const opened = segmentIn(result, { ...segments, index });
       if (isFirst && result.kind === "answer") first = result;
       const hasOtherKeyRules = result.kind === "answer" && result.meta?.hasSameKeyRules === false;
@@ -166,9 +166,9 @@ export class LargeResponse {
         served.resolve,
         from === "owner" ? "slow-start" : this.#windowMode,
       );
-      if (askOrigin === undefined) return joined;
+      if (fetchFromOrigin === undefined) return joined;
       return resuming(joined, segments, range, async (part) => {
-        const rest = await askOrigin(part);
+        const rest = await fetchFromOrigin(part);
         first ??= rest;
         return rest;
       });
@@ -195,7 +195,7 @@ export class LargeResponse {
     if (meta.answered.by === "origin") return { kind: "surveyed", share: undefined };
     const { segments, arrivingUpTo = -1 } = meta.head;
     const ranges = bytesWanted(this.#request, this.#manifest, segments);
-    const indexes = segmentsWith(segments, ranges).slice(0, SHARD_LIMITS.heldAsked);
+    const indexes = segmentsWith(segments, ranges).slice(0, SHARD_LIMITS.surveyedSegments);
     const [index = 0, ...more] = indexes;
     // Whether the first segment was stored is known when it arrives. The others are looked up.
     const question = segmentRequest(this.#request, this.#manifest, { index }, "now");

@@ -16,7 +16,7 @@ import { selectContent } from "../store/release.ts";
 import { ORIGIN_FAILURES, reportsChallenge, SEGMENT_FAILURES } from "../tier/failures.ts";
 import { contentOf, type ManifestAnswer } from "../tier/reply.ts";
 import type { TierRequest, Upstream, UpstreamResult } from "../tier/tier.ts";
-import type { RequestContext, SegmentAsked } from "../tier/wire.ts";
+import type { RequestContext, SegmentRequest } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
 import { isSegment, SEGMENT_REPLACED } from "./segments.ts";
 
@@ -26,7 +26,7 @@ export const takesManifest = ({ takesHead, askedAs, tier }: RequestContext): boo
 
 /** The response to `request` that a manifest stands for, with the request's range applied. `openAt` provides the bytes. */
 export function withContent(
-  { method, fields: asked, context: { requestId } }: TierRequest,
+  { method, fields: requestHeaders, context: { requestId } }: TierRequest,
   answer: ManifestAnswer,
   openAt: (range: ByteRange) => ByteSource,
 ): ManifestAnswer {
@@ -34,14 +34,17 @@ export function withContent(
   const fields = Fields.from(answer.fields);
   fields.set("content-length", `${length}`);
   const body: Body = { kind: "stream", length, open: () => openAt({ first: 0, last: length - 1 }), openAt };
-  return { ...answer, ...selectContent({ method, fields: asked, requestId }, { status: answer.status, fields }, body) };
+  return {
+    ...answer,
+    ...selectContent({ method, fields: requestHeaders, requestId }, { status: answer.status, fields }, body),
+  };
 }
 
 /** The request for a segment of the object whose manifest was the response to `request`. */
 export function segmentRequest(
   request: TierRequest,
   { fields, meta }: ManifestAnswer,
-  segment: Pick<SegmentAsked, "index" | "headSeen">,
+  segment: Pick<SegmentRequest, "index" | "headSeen">,
   need: Need,
 ): TierRequest {
   const { askedAs: _head, takesHead: _takes, ...context } = request.context;
@@ -60,9 +63,9 @@ export function segmentRequest(
 }
 
 /** The segment in an owner's response. Throws a `SegmentError` if the response is anything else. */
-export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSegment {
+export function segmentIn(result: UpstreamResult, requested: SegmentRequest): OpenedSegment {
   if (result.kind === "failure") throw new SegmentError(result);
-  if (isSegment(result, asked) && result.body.kind !== "none") {
+  if (isSegment(result, requested) && result.body.kind !== "none") {
     return { source: sourceOf(result.body), isStored: result.meta?.answered.outcome === "hit" };
   }
   discard(result.body);
@@ -84,8 +87,8 @@ export const withBodies =
     discard(answer.body);
     const { segments } = answer.meta.head;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
-      const asked = segmentRequest(request, answer, { index }, need);
-      const result = await upstream({ ...asked, keyed: request.keyed, vector: request.vector });
+      const forSegment = segmentRequest(request, answer, { index }, need);
+      const result = await upstream({ ...forSegment, keyed: request.keyed, vector: request.vector });
       return segmentIn(result, { ...segments, index });
     };
     return withContent(request, answer, (range) => assemble(segments, range, open, () => undefined));

@@ -107,7 +107,7 @@ export class NearSegments {
     const listed = await this.#readList();
     for (const [index, isStored] of this.#seen) listed[isStored ? "add" : "delete"](index);
     this.#listed = listed;
-    const head = JSON.stringify([...listed].slice(-SHARD_LIMITS.heldAsked));
+    const head = JSON.stringify([...listed].slice(-SHARD_LIMITS.surveyedSegments));
     await this.#ports.store.put(this.#nameOf("list"), { head, body: NO_BYTES }, this.#storedFor);
   }
 

@@ -1,7 +1,7 @@
 // The edge's way to the owners of a large object's segments: shards of the region that sent the manifest, chosen by each
 // segment's own key.
 
-import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
+import { NODE_URL } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
@@ -14,8 +14,8 @@ import { keyOfAdmitted } from "../request/cache-key.ts";
 import { SEGMENT_FAILURES } from "../tier/failures.ts";
 import { toNodeInit } from "../tier/message.worker.ts";
 import type { TierRequest } from "../tier/tier.ts";
-import type { SegmentAsked } from "../tier/wire.ts";
-import { askShard } from "../upstream/ask-shard.worker.ts";
+import type { SegmentRequest } from "../tier/wire.ts";
+import { fetchFromShard } from "../upstream/fetch-from-shard.worker.ts";
 import { knownNodes } from "../upstream/known-nodes.worker.ts";
 import type { EdgeSegmentPorts } from "./large-response.ts";
 import { ownedKey } from "./segments.ts";
@@ -29,13 +29,13 @@ export function segmentPorts(
 ): EdgeSegmentPorts {
   const { key } = keyOfAdmitted(admitted, fields);
   const counters = edgeCounters(region);
-  const ownerOf = (segment: SegmentAsked | undefined): number =>
+  const ownerOf = (segment: SegmentRequest | undefined): number =>
     knownNodes.rings.of(admitted.config, region).owner(ownedKey(key, segment));
   return {
     now,
     after,
     async segment(request) {
-      const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, {
+      const reply = await fetchFromShard(env, { region, shard: ownerOf(request.context.segment) }, request, {
         counters,
         after,
       });
@@ -47,10 +47,10 @@ export function segmentPorts(
     async stored(request, indexes) {
       const { segment } = request.context;
       const byOwner = Map.groupBy(indexes, (index) => ownerOf(segment && { ...segment, index }));
-      const asked = [...byOwner].map(([owner, theirs]) =>
-        askStored(nodesOf(env).shard(region, owner), request, theirs),
+      const queries = [...byOwner].map(([owner, theirs]) =>
+        queryStored(nodesOf(env).shard(region, owner), request, theirs),
       );
-      return new Set((await Promise.all(asked)).flat());
+      return new Set((await Promise.all(queries)).flat());
     },
     // A request ends with its client's connection. It has to last until the body has returned its memory.
     onOpen: (served) =>
@@ -65,7 +65,7 @@ export function segmentPorts(
 }
 
 /** Queries a shard for the segments that it has stored; none if it does not respond. */
-async function askStored(node: Node, request: TierRequest, indexes: readonly number[]): Promise<readonly number[]> {
+async function queryStored(node: Node, request: TierRequest, indexes: readonly number[]): Promise<readonly number[]> {
   const init = { ...toNodeInit({ ...request, method: "PUT" }), body: JSON.stringify(indexes) };
   try {
     return await within(after, SHARD_LIMITS.heldTimeoutMillis, async (signal) => {

@@ -13,13 +13,13 @@ import { SegmentError } from "./assemble.ts";
 import { coveredBy } from "./segments.ts";
 
 /** Sends the client's request to the origin, with these headers in place of its own range and conditions. */
-export type AskForPart = (part: Fields) => Promise<UpstreamAnswer>;
+export type FetchPart = (part: Fields) => Promise<UpstreamAnswer>;
 
 /** The failures that concern only a segment's owner, so that the edge's own request may succeed. */
 const RESUMABLE: readonly SegmentError["reason"][] = [SEGMENT_FAILURES.noStorage, ORIGIN_FAILURES.challenged];
 
 /** The bytes `range` of an object: from `segments`, and from the origin once an owner cannot provide them. */
-export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange, ask: AskForPart): ByteSource {
+export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange, fetchPart: FetchPart): ByteSource {
   let source = segments;
   let position = range.first;
   let isCancelled = false;
@@ -28,7 +28,7 @@ export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange
       return await source.read();
     } catch (cause) {
       if (!(cause instanceof SegmentError) || !RESUMABLE.includes(cause.reason)) throw cause;
-      const rest = await restOf(set, { first: position, last: range.last }, ask);
+      const rest = await restOf(set, { first: position, last: range.last }, fetchPart);
       if (rest === undefined) throw cause;
       source = rest;
       if (isCancelled) source.cancel();
@@ -50,8 +50,14 @@ export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange
 }
 
 /** These bytes from the origin, which may ignore the range. Undefined if it sends another version, or an error. */
-async function restOf(set: SegmentSet, { first, last }: ByteRange, ask: AskForPart): Promise<ByteSource | undefined> {
-  const answer = await ask(Fields.from(Object.entries({ range: `bytes=${first}-${last}`, "if-range": set.etag })));
+async function restOf(
+  set: SegmentSet,
+  { first, last }: ByteRange,
+  fetchPart: FetchPart,
+): Promise<ByteSource | undefined> {
+  const answer = await fetchPart(
+    Fields.from(Object.entries({ range: `bytes=${first}-${last}`, "if-range": set.etag })),
+  );
   const covered = coveredBy(answer, set);
   if (covered === undefined || covered.first > first || covered.last < last) return void discard(answer.body);
   return sourceOf(partOf(answer.body, { first: first - covered.first, last: last - covered.first }));

@@ -9,7 +9,7 @@ import { MiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { type ByteRange, rangeSpecs, readContentRange, readUnsatisfiedLength } from "../http/range.ts";
 import { tagOfSegments } from "../sharing/ranges.ts";
-import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
+import type { SegmentRequest, SegmentSet } from "../tier/wire.ts";
 
 /**
  * Large objects are stored in pieces of this size, each placed and fetched by itself: 0.5 to 2 MiB cost little hit
@@ -62,11 +62,11 @@ export function wholeSegmentsIn(set: SegmentSet, { first, last }: ByteRange): By
 }
 
 /** The cache key of a segment, which also selects its owner. `key` is the object's. */
-export const segmentKey = (key: string, { index, etag, total, size, variant }: SegmentAsked): string =>
+export const segmentKey = (key: string, { index, etag, total, size, variant }: SegmentRequest): string =>
   `${key} segment ${JSON.stringify([index, size, total, etag, variant])}`;
 
 /** The key that selects the owner: the segment's if the request is for a segment, else the object's. */
-export const ownedKey = (key: string, segment: SegmentAsked | undefined): string =>
+export const ownedKey = (key: string, segment: SegmentRequest | undefined): string =>
   segment === undefined ? key : segmentKey(key, segment);
 
 interface AnswerHead {
@@ -75,15 +75,15 @@ interface AnswerHead {
 }
 
 /** Whether a response is the requested segment: these bytes of this version, and nothing else. */
-export function isSegment(answer: AnswerHead, asked: SegmentAsked): boolean {
-  if (answer.status !== 206 || answer.fields.get("etag") !== asked.etag) return false;
+export function isSegment(answer: AnswerHead, requested: SegmentRequest): boolean {
+  if (answer.status !== 206 || answer.fields.get("etag") !== requested.etag) return false;
   const contentRange = readContentRange(answer.fields.get("content-range"));
-  const { first, last } = rangeOf(asked, asked.index);
+  const { first, last } = rangeOf(requested, requested.index);
   return (
     contentRange !== undefined &&
     contentRange.first === first &&
     contentRange.last === last &&
-    contentRange.total === asked.total
+    contentRange.total === requested.total
   );
 }
 

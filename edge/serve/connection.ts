@@ -69,7 +69,7 @@ async function awaitVerdict(
 
 async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePorts): Promise<HandshakeAnswer> {
   const { request, countedIn } = directRequestOf(serving, undefined, edge);
-  const answer = await ports.askOrigin(request, serving.admitted, countedIn);
+  const answer = await ports.fetchFromOrigin(request, serving.admitted, countedIn);
   if (answer.kind === "failure") {
     return answer.proxyError === TOO_MANY_HANDSHAKES.proxyError ? TOO_MANY_HANDSHAKES : NO_CONNECTION;
   }

@@ -10,7 +10,7 @@ import type { Origin } from "../../config/schema/schema.ts";
 import { originSender, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { OriginClient } from "../../origin/origin.ts";
-import { noteTransition } from "../upstream/ask-origin.worker.ts";
+import { noteTransition } from "../upstream/fetch-from-origin.worker.ts";
 
 /**
  * Such requests of one isolate that may wait for an origin's header at once, even if all are polls of one page: far

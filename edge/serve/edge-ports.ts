@@ -48,11 +48,11 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   /** Reads the request's content if the cache needs it, or takes it as an upload. */
   settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
   /** The request's context limits the time until the response's header. */
-  askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamAnswer>>;
+  fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamAnswer>>;
   /** Undefined if there is no response in time. */
   renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */
-  askOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
+  fetchFromOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
   /** Renews or returns a slot that this shard has lent. A report may be lost. */
   reportSlot(to: ShardId, report: SlotReport): Promise<void>;
   /** Tells a shard what a request has shown. A report may be lost. */

@@ -18,25 +18,25 @@ const SHORT_BODY_MILLIS = 50;
 
 type SlotPorts = Pick<EdgePorts, "after" | "waitUntil" | "reportSlot">;
 
-/** Holds the slot while the origin is busy with `asking`. Undefined if the origin fails or hangs, and the shard has a stale response. */
+/** Holds the slot while the origin is busy with `fetching`. Undefined if the origin fails or hangs, and the shard has a stale response. */
 export async function underLentSlot(
-  asking: Promise<ClientAnswer>,
+  fetching: Promise<ClientAnswer>,
   { region, slot, hasStale }: Handover,
   ports: SlotPorts,
 ): Promise<ClientAnswer | undefined> {
   if (slot !== undefined) {
     const to = { region, shard: slot.shard };
-    ports.waitUntil(hold(asking, (update) => ports.reportSlot(to, { v: 1, id: slot.id, ...update }), ports));
+    ports.waitUntil(hold(fetching, (update) => ports.reportSlot(to, { v: 1, id: slot.id, ...update }), ports));
   }
-  if (!hasStale) return asking;
-  const answer = await waitFor(asking, millis(STALE_AFTER_MILLIS), ports.after);
+  if (!hasStale) return fetching;
+  const answer = await waitFor(fetching, millis(STALE_AFTER_MILLIS), ports.after);
   if (answer !== undefined && !isOriginError(answer.status)) return answer;
-  void asking.then(({ body }) => discard(body));
+  void fetching.then(({ body }) => discard(body));
   return undefined;
 }
 
 async function hold(
-  asking: Promise<ClientAnswer>,
+  fetching: Promise<ClientAnswer>,
   report: (update: Pick<SlotReport, "state" | "header">) => Promise<void>,
   { after, waitUntil }: SlotPorts,
 ): Promise<void> {
@@ -47,7 +47,7 @@ async function hold(
       waitUntil(report({ state: "waiting" }));
     }
   };
-  const { status, fields, meta, busy } = await renewingUntil(asking);
+  const { status, fields, meta, busy } = await renewingUntil(fetching);
   const header = meta?.answered.by === "origin" ? { status, fields: [...fields] } : undefined;
   const ended = busy && Promise.allSettled([busy]);
   if (ended !== undefined && !(await waitFor(ended, millis(SHORT_BODY_MILLIS), after))) {

@@ -17,13 +17,16 @@ const REFUSALS: Readonly<Record<number, Wording>> = {
 };
 
 /** Whether a browser would show this response's JSON. An origin's own problem document has no Proxy-Status. */
-export const needsProblemPage = ({ method, headers: asked }: Request, { status, headers }: Response): boolean =>
+export const needsProblemPage = (
+  { method, headers: requestHeaders }: Request,
+  { status, headers }: Response,
+): boolean =>
   (status >= 500 || status in REFUSALS) &&
   method !== "HEAD" &&
   headers.get("content-type") === "application/problem+json" &&
   (headers.get("proxy-status")?.startsWith("meridian") ?? false) &&
-  (asked.get("accept")?.startsWith("text/html") ?? false) &&
-  (asked.get("sec-fetch-mode") === "navigate" || asked.has("upgrade-insecure-requests"));
+  (requestHeaders.get("accept")?.startsWith("text/html") ?? false) &&
+  (requestHeaders.get("sec-fetch-mode") === "navigate" || requestHeaders.has("upgrade-insecure-requests"));
 
 /** The response with a page as its body, and the same status and explaining headers. */
 export async function problemPage(response: Response): Promise<Response> {

@@ -43,11 +43,11 @@ export function withFetchTime(
 
 /** Marks a response as overtaken. An edge of an earlier release knows only the limit in `share`. */
 export function asOvertaken(
-  asked: ShardRequest,
+  shardRequest: ShardRequest,
   response: TierResponse,
   result: StoredResult | UnstoredResult,
 ): TierResponse {
-  const { meta } = withFetchTime(asked, response, result);
+  const { meta } = withFetchTime(shardRequest, response, result);
   const latest = Math.max(0, meta.fetchedAfter ?? 0);
   const share = meta.share && { ...meta.share, joinableFor: millis(Math.min(meta.share.joinableFor, latest)) };
   return { ...response, meta: { ...meta, share, overtaken: isRepetition(result) ? "again" : "once" } };

@@ -166,7 +166,7 @@ export class ReuseCheck {
     if (result.buffer !== undefined && !result.buffer.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
     // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
-    const pairing = { asked: shardRequest.request.fields, madeFor: result };
+    const pairing = { requestHeaders: shardRequest.request.fields, madeFor: result };
     return mayAnswer(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }
 

@@ -23,7 +23,7 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { mayBeStored, readingRoutes } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
-import type { VersionAsked, VersionTold } from "../tier/wire.ts";
+import type { VersionRequest, VersionTold } from "../tier/wire.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
 import { ANY_LEASE, type PurgeState } from "./purges/purge-state.ts";
 
@@ -188,7 +188,7 @@ export class ShardVersions<Parts> {
   }
 
   /** The version that an edge should use. Undefined if the hub cannot supply it, so that the edge asks another region. */
-  async tell({ handledUnder }: VersionAsked): Promise<VersionTold | undefined> {
+  async tell({ handledUnder }: VersionRequest): Promise<VersionTold | undefined> {
     await this.#consult({});
     const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
     if (version === handledUnder.version) return { v: 1, version };

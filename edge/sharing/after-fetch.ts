@@ -139,7 +139,7 @@ export function mayBeLimitOfFills(known: Known, { visitor }: Visit, { answer, sh
 function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): AfterFetch {
   const { visitor, request, failedFor } = waiter;
   // mutant: errors-for-all-waiters
-  const verdict = mayAnswer(error, visitor, { asked: request.fields, madeFor });
+  const verdict = mayAnswer(error, visitor, { requestHeaders: request.fields, madeFor });
   if (verdict === "other-variant") return { kind: "retry", learned: madeFor.vary };
   if (verdict !== "yes") return retryAs("own-request");
   const { sender } = madeFor;

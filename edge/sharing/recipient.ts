@@ -26,7 +26,7 @@ export interface OfferedResponse extends Pick<StoredResponse, "status" | "fields
 
 /** The headers that the recipient's own fill would have, and the request for which the response was fetched. */
 export interface Pairing {
-  readonly asked: Fields;
+  readonly requestHeaders: Fields;
   readonly madeFor: MadeFor;
 }
 
@@ -79,7 +79,8 @@ export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorInfo)
 export const isUnvetted = ({ forward }: Route, meta: ResponseMeta): boolean =>
   forward === "all" && meta.cacheStatus.length > 0 && meta.vetted === undefined;
 
-const isSameVariant = ({ asked, madeFor }: Pairing): boolean => variantKey(madeFor.vary, asked) === madeFor.variant;
+const isSameVariant = ({ requestHeaders, madeFor }: Pairing): boolean =>
+  variantKey(madeFor.vary, requestHeaders) === madeFor.variant;
 
 /** `Vary: Authorization` is taken to cover the other ways to log in, too. */
 const isCredentialOf = ({ credentials, unkeyed, traits }: VisitorInfo, name: string): boolean =>

@@ -11,10 +11,10 @@ import type { TierRequest, UpstreamRequest } from "../tier/tier.ts";
 import type { Demand, RequestContext } from "../tier/wire.ts";
 
 /** The request with this tier's demand added: how often the stored response was used, and whether a client waits. */
-export function withDemand<Asked extends { readonly request: TierRequest }>(
-  shardRequest: Asked,
+export function withDemand<Demanded extends { readonly request: TierRequest }>(
+  shardRequest: Demanded,
   { uses, waits }: { readonly uses: number | undefined; readonly waits: boolean },
-): Asked {
+): Demanded {
   const { request } = shardRequest;
   const { demand } = request.context;
   const whole: Demand = { uses: (demand?.uses ?? 0) + (uses ?? 0), waits: waits && (demand?.waits ?? true) };

@@ -7,7 +7,7 @@
 // probed nor called again.
 
 import { LIMITS } from "../../config/limits.ts";
-import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
+import { NODE_URL } from "../../config/rpc/call-node.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
 import { isOverloaded, sendAgain } from "../../config/runtime/platform/object-error.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
@@ -15,7 +15,7 @@ import { within } from "../../config/runtime/time/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { mustArriveOnce } from "../route/ask-in-order.ts";
+import { mustArriveOnce } from "../route/call-in-order.ts";
 import type { ProbeOptions } from "./only-once.ts";
 
 export type Reached =

@@ -19,11 +19,11 @@ import { COMPILED, type HandledUnder, type VersionContent, type VersionId } from
 import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { VersionAsked, VersionTold } from "../tier/wire.ts";
+import type { VersionRequest, VersionTold } from "../tier/wire.ts";
 import { type HostStore, RecordWriter, readRecord, type VersionRecord } from "./version-record.ts";
 
 /** The pause between two queries for a version that a response has announced. */
-const VERSION_ASKED_MILLIS = 1_000;
+const VERSION_QUERY_INTERVAL_MILLIS = 1_000;
 
 export type EdgeConfig = Config & { readonly handledUnder: HandledUnder };
 
@@ -35,7 +35,7 @@ export interface VersionPorts {
   /** Keeps the invocation running until this is done, even if its client disconnects. */
   readonly waitUntil: (work: Promise<unknown>) => void;
   /** Queries a shard of the region. Undefined if it does not respond. Never rejects. */
-  askVersion(region: RegionId, asked: VersionAsked): Promise<VersionTold | undefined>;
+  queryVersion(region: RegionId, request: VersionRequest): Promise<VersionTold | undefined>;
   /** Validates a version. Undefined if this release cannot use it, which `isUnusable` says from then on. */
   readVersion(id: VersionId, content: VersionContent): Promise<Config | undefined>;
   isUnusable(id: VersionId): boolean;
@@ -55,7 +55,7 @@ export class EdgeVersion {
   #areRegionsSilent = false;
   /** When the latest request was sent to which a shard has responded without naming another version. */
   #confirmedAt = 0;
-  #askedAt = 0;
+  #requestedAt = 0;
   /** How often shards were queried for the version, and which of these queries led to the present one. */
   #questionCount = 0;
   #adoptedQuestion = 0;
@@ -111,7 +111,7 @@ export class EdgeVersion {
 
   /** Fetches the version in the background, unless that has just been done. */
   renewSoon(ports: VersionPorts): void {
-    if (Math.abs(this.#now() - this.#askedAt) >= VERSION_ASKED_MILLIS) ports.waitUntil(this.renew(ports));
+    if (Math.abs(this.#now() - this.#requestedAt) >= VERSION_QUERY_INTERVAL_MILLIS) ports.waitUntil(this.renew(ports));
   }
 
   /** Queries shards for the version that this edge should use. Returns whether it is another one. Never rejects. */
@@ -119,7 +119,7 @@ export class EdgeVersion {
     const before = this.config(ports);
     const { handledUnder } = before;
     const sentAt = this.#now();
-    this.#askedAt = sentAt;
+    this.#requestedAt = sentAt;
     const regions = [...new Set([handledUnder.region, ...regionsOf(ports.compiled)])].slice(
       0,
       EDGE_LIMITS.regionAttempts,
@@ -127,7 +127,7 @@ export class EdgeVersion {
     // During an outage the regions are queried together, so that a request waits for only one timeout.
     for (const batch of this.#areRegionsSilent ? [regions] : regions.map((region) => [region])) {
       const question = ++this.#questionCount;
-      const answer = await firstAnswer(batch.map((region) => ports.askVersion(region, { v: 1, handledUnder })));
+      const answer = await firstAnswer(batch.map((region) => ports.queryVersion(region, { v: 1, handledUnder })));
       if (answer === undefined) continue;
       this.#confirm(sentAt);
       await this.#adopt(answer, question, before, ports);

@@ -1,7 +1,7 @@
 // Gets a version of the configuration from a region's hub. Versions never change, so each isolate reads one at most
 // once.
 
-import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -29,8 +29,8 @@ export async function fetchVersion(
 ): Promise<WholeVersion | undefined> {
   if (unusable.has(id)) return undefined;
   try {
-    const asked = { path: `/versions/${id}`, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
-    const content = await askNode<VersionContent>(nodesOf(env).hub(region), asked);
+    const call = { path: `/versions/${id}`, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
+    const content = await callNode<VersionContent>(nodesOf(env).hub(region), call);
     const config = await readVersion(env, id, content);
     return config && { config: withoutRedirects(config), content: versionContent(content) };
   } catch {

@@ -108,7 +108,7 @@ export class Constant extends DurableObject<BenchEnvironment> {
 }
 
 /** The edge's last request to a shard. */
-let asked: { readonly object: string; readonly url: string; readonly init: RequestInit } | undefined;
+let lastShardRequest: { readonly object: string; readonly url: string; readonly init: RequestInit } | undefined;
 
 /** The environment, which records requests to shards. */
 const watched = (env: BenchEnvironment): BenchEnvironment => ({
@@ -118,7 +118,7 @@ const watched = (env: BenchEnvironment): BenchEnvironment => ({
       const stub = env.SHARD.getByName(object, options);
       return {
         fetch(url: string, init: RequestInit) {
-          if (url.endsWith("/request")) asked = { object, url, init: { ...init, signal: null } };
+          if (url.endsWith("/request")) lastShardRequest = { object, url, init: { ...init, signal: null } };
           return stub.fetch(url, init);
         },
       };
@@ -134,9 +134,10 @@ export default {
     if (target === "/hub/weur/purges") return env.HUB.getByName("hub:weur").fetch("https://node/purges", request);
     if (target === "/bare-fetch") return fromOrigin(env, "/bare");
     if (target === "/shard-alone" || target === "/bare-object-facts") {
-      if (asked === undefined) return new Response("nothing was asked of a shard yet", { status: 500 });
-      const object = target === "/shard-alone" ? env.SHARD.getByName(asked.object) : env.CONSTANT.getByName("bare");
-      const { headers, body, status } = await object.fetch(asked.url, asked.init);
+      if (lastShardRequest === undefined) return new Response("nothing was asked of a shard yet", { status: 500 });
+      const object =
+        target === "/shard-alone" ? env.SHARD.getByName(lastShardRequest.object) : env.CONSTANT.getByName("bare");
+      const { headers, body, status } = await object.fetch(lastShardRequest.url, lastShardRequest.init);
       return new Response(body, { status, headers, encodeBody: "manual" });
     }
     if (target.startsWith("/bare-object")) return env.CONSTANT.getByName("bare").fetch(request);

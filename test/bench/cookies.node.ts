@@ -83,11 +83,11 @@ let issuedIds = 0;
 const pageAt = (path: string): string => `<!doctype html><title>${path}</title>${"<p>Some text.</p>".repeat(100)}`;
 
 /** Responds like a web server that compresses its pages. */
-function answer({ url, headers: asked }: Request, { ttlSeconds }: Traffic, { setsId }: Row): Response {
+function answer({ url, headers: requestHeaders }: Request, { ttlSeconds }: Traffic, { setsId }: Row): Response {
   const page = Buffer.from(pageAt(new URL(url).pathname));
-  const isGzip = asked.get("accept-encoding")?.includes("gzip") === true;
+  const isGzip = requestHeaders.get("accept-encoding")?.includes("gzip") === true;
   const body = isGzip ? gzipSync(page) : page;
-  const lacksId = setsId && asked.get("cookie")?.includes(`${VISITOR_ID}=`) !== true;
+  const lacksId = setsId && requestHeaders.get("cookie")?.includes(`${VISITOR_ID}=`) !== true;
   const headers = {
     "cache-control": `public, max-age=${ttlSeconds}`,
     "content-type": "text/html; charset=utf-8",
@@ -130,7 +130,7 @@ async function originRequests(start: StartIsolate, traffic: Traffic, row: Row): 
     script: start({ time, chance: chances.of(`edge ${index}`), fetch: platform.fetching(FREE), timers: FREE }),
   }));
   let unanswered = traffic.views.length;
-  const ask = async (view: View): Promise<void> => {
+  const visit = async (view: View): Promise<void> => {
     const fields = fieldsOf(view, row.setsId ? [VISITOR_ID] : []);
     const response = await platform.serve(edges[view.visitor % edges.length] as Edge, `pages/${view.page}`, { fields });
     await verify(response, `/pages/${view.page}`, row.setsId && view.cookies === undefined ? 1 : 0);
@@ -138,7 +138,7 @@ async function originRequests(start: StartIsolate, traffic: Traffic, row: Row): 
   };
   for (const view of traffic.views) {
     await time.run(view.at);
-    void ask(view);
+    void visit(view);
   }
   await time.run(time.now + 60_000);
   if (unanswered > 0) throw new Error(`${unanswered} views got no answer`);

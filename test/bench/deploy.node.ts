@@ -41,7 +41,7 @@ for (const region of REGIONS)
 
 let sent = 0;
 let deployedAt: number | undefined;
-let askedBefore = 0;
+let requestsBefore = 0;
 let deployment: Promise<number> | undefined;
 
 async function visit(region: ClientOf, number: number): Promise<void> {
@@ -62,7 +62,7 @@ async function client(region: ClientOf): Promise<void> {
     const number = sent++;
     if (number === Math.floor(requests / 2)) {
       deployedAt = performance.now();
-      askedBefore = site.asked.length;
+      requestsBefore = site.requests.length;
       deployment = site.deploy();
     }
     await visit(region, number);
@@ -77,9 +77,9 @@ try {
     table.push([name, took.length, failed, elsewhere, within(0.5), within(0.99)]);
   }
   console.log(table.toString());
-  const after = site.asked.slice(askedBefore);
+  const after = site.requests.slice(requestsBefore);
   console.log(`${await deployment} objects were reset. Since then the origin got ${after.length} requests`);
-  console.log(`for ${new Set(after).size} pages, ${site.asked.length - after.length} requests before.`);
+  console.log(`for ${new Set(after).size} pages, ${site.requests.length - after.length} requests before.`);
 } finally {
   await site.stop();
 }

@@ -47,7 +47,7 @@ const pool = new Pool(cdn.cluster.edges.weur ?? "", { connections: CONNECTIONS }
 async function request(count: number, among: number): Promise<{ readonly micros: number; readonly fromDisk: number }> {
   const before = cpuMicrosOf(pid) ?? 0;
   let [next, fromDisk] = [0, 0];
-  const ask = async (): Promise<void> => {
+  const sendRequests = async (): Promise<void> => {
     while (next < count) {
       const { headers, body } = await pool.request({
         method: "GET",
@@ -58,7 +58,7 @@ async function request(count: number, among: number): Promise<{ readonly micros:
       if (/detail=shelf/.test(String(headers["cache-status"]))) fromDisk += 1;
     }
   };
-  await Promise.all(Array.from({ length: CONNECTIONS }, ask));
+  await Promise.all(Array.from({ length: CONNECTIONS }, sendRequests));
   return { micros: ((cpuMicrosOf(pid) ?? 0) - before) / count, fromDisk: fromDisk / count };
 }
 

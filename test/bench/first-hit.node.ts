@@ -56,9 +56,9 @@ const idleShares: number[] = [];
 let visitors = 0;
 
 /** One request by a client close to the region's edge. */
-function visit(path: string): ReturnType<typeof cdn.ask> {
+function visit(path: string): ReturnType<typeof cdn.request> {
   origin.pages.set(path, PAGE);
-  return cdn.ask(`${edge}${path}`, { headers: navigationFields(++visitors) });
+  return cdn.request(`${edge}${path}`, { headers: navigationFields(++visitors) });
 }
 
 /** Notes the time of a request under `name`. Throws if its `Cache-Status` is not as expected. */

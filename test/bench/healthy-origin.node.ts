@@ -97,7 +97,7 @@ async function run(base: string, { requests, pauseMillis, path, fields }: Load):
   const visits = Array.from({ length: requests }, async (_, visitor) => {
     await sleep(visitor * pauseMillis);
     const startedAt = performance.now();
-    const { status } = await cdn.ask(`${base}${path(serial++)}`, { headers: fields(visitor) });
+    const { status } = await cdn.request(`${base}${path(serial++)}`, { headers: fields(visitor) });
     if (status !== 200) errors += 1;
     return performance.now() - startedAt;
   });

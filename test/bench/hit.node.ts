@@ -170,13 +170,13 @@ interface Target {
   /** Requests that have reached the origin. */
   readonly originRequests: () => number;
   /** Requests that it has got. Their number selects the next one's URL and headers. */
-  asked: number;
+  requestCount: number;
 }
 
 const targetOf = (server: Server, { originRequests }: Subject): Target => ({
   server,
   originRequests,
-  asked: 0,
+  requestCount: 0,
   pool: new Pool(server.url, { connections: settings.connections }),
 });
 
@@ -220,16 +220,16 @@ async function block(kind: Kind, target: Target, milliseconds = settings.millis)
   const startedAt = performance.now();
   let requests = 0;
   let stray: string | undefined;
-  const ask = async () => {
+  const sendRequests = async () => {
     while (performance.now() - startedAt < milliseconds) {
-      const { statusCode, headers, body } = await askNext(kind, target);
+      const { statusCode, headers, body } = await sendNext(kind, target);
       await body.dump();
       if (statusCode !== 200) throw new Error(`${kind.name}: the answer is a ${statusCode}`);
       if (kind.store && !kind.answer?.test(`${headers["cache-status"]}`)) stray = `${headers["cache-status"]}`;
       requests += 1;
     }
   };
-  await Promise.all(Array.from({ length: settings.connections }, ask));
+  await Promise.all(Array.from({ length: settings.connections }, sendRequests));
   const micros = (performance.now() - startedAt) * 1000;
   const cpuAfter = server.cpuMicros();
   return {
@@ -242,10 +242,13 @@ async function block(kind: Kind, target: Target, milliseconds = settings.millis)
   };
 }
 
-function askNext({ path, accepts }: Kind, target: Target): Promise<Dispatcher.ResponseData> {
-  target.asked += 1;
-  const headers = { ...navigationFields(target.asked), ...(accepts !== undefined && { "accept-encoding": accepts }) };
-  return target.pool.request({ path: path(target.asked), method: "GET", headers });
+function sendNext({ path, accepts }: Kind, target: Target): Promise<Dispatcher.ResponseData> {
+  target.requestCount += 1;
+  const headers = {
+    ...navigationFields(target.requestCount),
+    ...(accepts !== undefined && { "accept-encoding": accepts }),
+  };
+  return target.pool.request({ path: path(target.requestCount), method: "GET", headers });
 }
 
 /** The received length of each kind's body. */
@@ -258,7 +261,7 @@ const bytesOf = new Map<string, number>();
 async function becomesReady(kind: Kind, target: Target): Promise<void> {
   const giveUpAt = performance.now() + 30_000;
   for (let ready = 0; ready < (kind.urls ?? 1); ) {
-    const { headers, statusCode, body } = await askNext(kind, target);
+    const { headers, statusCode, body } = await sendNext(kind, target);
     bytesOf.set(kind.name, (await body.arrayBuffer()).byteLength);
     // A shard reports this in its metadata, from which the edge creates the header.
     const said = String(headers["cache-status"] ?? headers["meridian-internal-facts"] ?? "");
@@ -290,7 +293,7 @@ const noBlocks = (): Blocks => new Map(KINDS.map(({ name }) => [name, []]));
 /** Before the measurement, the objects of hits are stored and the edge has sent a request to the shard. */
 async function fill(target: Target): Promise<void> {
   for (const one of [...KINDS.filter(({ name }) => name.startsWith("page hit")), "/hit", "/watched", "/watched"]) {
-    const { body } = await askNext(typeof one === "string" ? { name: one, path: () => one } : one, target);
+    const { body } = await sendNext(typeof one === "string" ? { name: one, path: () => one } : one, target);
     await body.dump();
   }
 }

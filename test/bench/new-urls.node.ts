@@ -36,16 +36,16 @@ async function measure(shards: number, rate: number): Promise<Record<string, num
   );
   const times = fresh.map(({ took }) => took);
   const hits = popular.filter(({ cacheStatus }) => cacheStatus.includes(";hit"));
-  const askedFor = (prefix: string): number => site.asked.filter((path) => path.startsWith(prefix)).length;
+  const requestCountFor = (prefix: string): number => site.requests.filter((path) => path.startsWith(prefix)).length;
   return {
     shards,
     "URLs a second": rate,
     failed: [...fresh, ...popular].filter(({ status }) => status !== 200).length,
     "median / direct": quantile(times, 0.5) / DIRECT_MILLIS,
     "slowest - direct, s": (Math.max(...times) - DIRECT_MILLIS) / 1_000,
-    "requests a URL": askedFor("/new/") / fresh.length,
+    "requests a URL": requestCountFor("/new/") / fresh.length,
     "popular: % hits": (100 * hits.length) / popular.length,
-    "requests a page": askedFor("/popular/") / POPULAR_PAGES,
+    "requests a page": requestCountFor("/popular/") / POPULAR_PAGES,
   };
 }
 

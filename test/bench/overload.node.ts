@@ -64,8 +64,8 @@ interface Results {
 }
 const noResults = (): Results => ({ answered: [], refusals: [], late: 0, otherErrors: 0 });
 
-async function ask(page: number, at: number, results: Results): Promise<void> {
-  const askedAt = performance.now();
+async function send(page: number, at: number, results: Results): Promise<void> {
+  const requestedAt = performance.now();
   try {
     const { statusCode, headers, body } = await pool.request({
       path: `/page-${page}`,
@@ -74,7 +74,7 @@ async function ask(page: number, at: number, results: Results): Promise<void> {
       signal: AbortSignal.timeout(TIMEOUT_MILLIS),
     });
     await body.dump();
-    const took = performance.now() - askedAt;
+    const took = performance.now() - requestedAt;
     if (statusCode === 200) results.answered.push({ at, took });
     else if (statusCode === 503 && headers["retry-after"] !== undefined) results.refusals.push(took);
     else results.otherErrors += 1;
@@ -92,14 +92,14 @@ async function load(perSecond: number): Promise<Results> {
     const at = (sent * 1000) / perSecond;
     const early = startedAt + at - performance.now();
     if (early > 1) await sleep(early);
-    under.push(ask(sent % PAGES, at, results));
+    under.push(send(sent % PAGES, at, results));
   }
   await Promise.all(under);
   return results;
 }
 
 try {
-  for (let page = 0; page < PAGES; page += 1) await ask(page, 0, noResults());
+  for (let page = 0; page < PAGES; page += 1) await send(page, 0, noResults());
   const head = [
     "load",
     "requests/s",

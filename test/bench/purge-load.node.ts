@@ -75,7 +75,7 @@ let isOver = false;
 async function keepInUse(): Promise<void> {
   while (!isOver) {
     await Promise.all(
-      Object.values(cdn.cluster.edges).map((edge) => cdn.ask(`${edge}/page`, { headers: navigationFields(1) })),
+      Object.values(cdn.cluster.edges).map((edge) => cdn.request(`${edge}/page`, { headers: navigationFields(1) })),
     );
     await sleep(200);
   }
@@ -84,7 +84,7 @@ async function keepInUse(): Promise<void> {
 async function purge(number: number): Promise<void> {
   const via = regions[number % regions.length];
   const tags = Array.from({ length: scopes }, (_, index) => `product-${number}-${index}`);
-  const askedAt = performance.now();
+  const requestedAt = performance.now();
   const answer = await pool.request({
     path: `/v1/purges?via=${via}`,
     method: "POST",
@@ -98,7 +98,7 @@ async function purge(number: number): Promise<void> {
     if (refused.size === 1 && refused.get(statusCode) === 1) console.error(text);
     return;
   }
-  runs.push({ id: (JSON.parse(text) as { id: string }).id, answeredMillis: performance.now() - askedAt });
+  runs.push({ id: (JSON.parse(text) as { id: string }).id, answeredMillis: performance.now() - requestedAt });
 }
 
 const cpu = (): Map<RegionId, number> =>

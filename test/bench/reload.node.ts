@@ -42,7 +42,7 @@ const run = await startLocalRun(["--watch", "--regions", values.regions], config
 let failed = 0;
 
 /** What made the response; undefined if the request has failed. */
-async function ask(path: string): Promise<string | undefined> {
+async function get(path: string): Promise<string | undefined> {
   await sleep(20);
   const response = await fetch(`http://127.0.0.1:${run.ports.frontDoor}${path}`, {
     headers: { "Meridian-From": "JP" },
@@ -54,12 +54,12 @@ async function ask(path: string): Promise<string | undefined> {
 
 async function measure(what: keyof typeof edits, path: string): Promise<number> {
   let before: string | undefined;
-  for (const end = performance.now() + 1500; performance.now() < end; ) before = (await ask(path)) ?? before;
+  for (const end = performance.now() + 1500; performance.now() < end; ) before = (await get(path)) ?? before;
   edits[what]++;
   const savedAt = performance.now();
   if (what !== "code") writeFileSync(run.configFile, configText(configuration(), run.configFile));
   else writeFileSync(ownWorkerOf(run.configFile), `export default { fetch: () => new Response("${edits.code}") };`);
-  while (((await ask(path)) ?? before) === before) {
+  while (((await get(path)) ?? before) === before) {
     if (performance.now() - savedAt > GIVE_UP_MILLIS) throw new Error(`the edit of the ${what} had no effect`);
   }
   return performance.now() - savedAt;

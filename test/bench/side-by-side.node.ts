@@ -25,7 +25,7 @@ interface Started {
 async function block({ subject, pool }: Started, path: string, duration: number): Promise<number> {
   const [cpuBefore, startedAt] = [subject.cpuMicros() ?? 0, performance.now()];
   let requests = 0;
-  const ask = async (): Promise<void> => {
+  const sendRequests = async (): Promise<void> => {
     while (performance.now() - startedAt < duration) {
       const { statusCode, body } = await pool.request({ path, method: "GET", headers: navigationFields(requests) });
       await body.dump();
@@ -33,7 +33,7 @@ async function block({ subject, pool }: Started, path: string, duration: number)
       requests += 1;
     }
   };
-  await Promise.all(Array.from({ length: CONNECTIONS }, ask));
+  await Promise.all(Array.from({ length: CONNECTIONS }, sendRequests));
   return ((subject.cpuMicros() ?? 0) - cpuBefore) / requests;
 }
 

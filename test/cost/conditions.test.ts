@@ -16,15 +16,15 @@ async function siteWith(headers, { compresses = false, route = {} } = {}) {
   const site = await SlowSite.start(script, { route, pageAt: () => ({}) });
   const statuses = [];
   function answer(request) {
-    const asked = Object.fromEntries(request.headers);
-    if (asked["if-match"] === '"old"' || asked["if-unmodified-since"] === BEFORE)
+    const received = Object.fromEntries(request.headers);
+    if (received["if-match"] === '"old"' || received["if-unmodified-since"] === BEFORE)
       return new Response(null, { status: 412 });
-    if (asked["if-none-match"] ? asked["if-none-match"] === '"t"' : asked["if-modified-since"] === MODIFIED)
+    if (received["if-none-match"] ? received["if-none-match"] === '"t"' : received["if-modified-since"] === MODIFIED)
       return new Response(null, { status: 304 });
-    const isCoded = compresses && /gzip/.test(asked["accept-encoding"]);
+    const isCoded = compresses && /gzip/.test(received["accept-encoding"]);
     const body = isCoded ? gzipSync(TABLE) : Buffer.from(TABLE);
-    const [first, last = body.length] = asked.range?.match(/\d+/g).map(Number) ?? [];
-    const part = asked.range && body.subarray(first, last + 1);
+    const [first, last = body.length] = received.range?.match(/\d+/g).map(Number) ?? [];
+    const part = received.range && body.subarray(first, last + 1);
     const own = {
       ...{ "content-type": "text/csv", etag: '"t"', "last-modified": MODIFIED, "accept-ranges": "bytes", ...headers },
       ...(compresses && { vary: "Accept-Encoding" }),
@@ -132,7 +132,7 @@ describe("If-Modified-Since", () => {
     await site.until(site.visits(guests, 1_000));
     const visits = await site.until(site.visits(8, 1_000, () => ({ fields: { ...DATED, ...own } })));
     expect(visits.at(-1)).toMatchObject({ status: 304, cacheStatus: expect.stringContaining(";hit") });
-    expect(site.asked.length).toBeLessThanOrEqual(3);
+    expect(site.requests.length).toBeLessThanOrEqual(3);
   });
 
   test("does not confirm one member's private picture for the next member at that browser", async () => {
@@ -161,7 +161,7 @@ test("curl keeps no script out of the cache that varies by User-Agent, and has a
       await site.until(site.platform.serve(site.edge("IAD", 0), "a.js", { fields }).then((got) => got.text()));
       await site.pass(3_000);
     }
-    return site.asked.splice(0).length;
+    return site.requests.splice(0).length;
   }
   await costOf(2, { "user-agent": "curl/8.14.1", accept: "*/*" });
   expect(await costOf(8, subresourceFields("script"))).toBeLessThanOrEqual(3);

@@ -21,7 +21,7 @@ const many = (count, visit) => Promise.all(Array.from({ length: count }, (_, ind
 const anywhere = (index) => ({ from: DATA_CENTRES[index % 3], isolate: index % 4 });
 const statuses = (visits) => [...new Set(visits.map(({ status }) => status))];
 const slowest = (visits) => Math.max(...visits.map(({ took }) => took));
-const askedFor = (site, prefix) => site.asked.filter((path) => path.startsWith(prefix)).length;
+const requestCountFor = (site, prefix) => site.requests.filter((path) => path.startsWith(prefix)).length;
 
 /** Eight users of each region wait a minute for the origin. */
 async function occupy(site, section = "jobs") {
@@ -38,7 +38,7 @@ describe("behind slow requests for other URLs", () => {
   test.each(DATA_CENTRES)("a guest in %s gets a page at once, which is not stored, and then hits", async (from) => {
     const site = await siteWith();
     await occupy(site);
-    expect(askedFor(site, "/jobs/")).toBe(24);
+    expect(requestCountFor(site, "/jobs/")).toBe(24);
     const first = await site.until(site.visit("/article", { from }));
     expect(first.cacheStatus).toBe("meridian-edge;fwd=bypass;fwd-status=200;detail=no-free-connection");
     expect(first.took).toBeLessThan(1_000);
@@ -57,7 +57,7 @@ describe("behind slow requests for other URLs", () => {
       const site = await siteWith();
       await occupy(site);
       const visits = await site.until(many(60, (index) => site.visit(path, visitor(index))));
-      expect([new Set(visits.map(({ text }) => text)), askedFor(site, path)]).toEqual([new Set([path]), 2]);
+      expect([new Set(visits.map(({ text }) => text)), requestCountFor(site, path)]).toEqual([new Set([path]), 2]);
       expect(slowest(visits)).toBeLessThan(4_500);
     });
 
@@ -68,11 +68,11 @@ describe("behind slow requests for other URLs", () => {
       for (const from of DATA_CENTRES) await site.until(site.visit("/article", { from }));
       await purge(site);
       pages = pageAt;
-      site.asked.length = 0;
+      site.requests.length = 0;
       await occupy(site, "reports");
       const visits = await site.until(many(60, (index) => site.visit("/article", visitor(index))));
-      expect([statuses(visits), askedFor(site, "/reports/")]).toEqual([[200], 24]);
-      expect(askedFor(site, "/article")).toBeLessThanOrEqual(2);
+      expect([statuses(visits), requestCountFor(site, "/reports/")]).toEqual([[200], 24]);
+      expect(requestCountFor(site, "/article")).toBeLessThanOrEqual(2);
       expect(slowest(visits)).toBeLessThan(2_000);
     });
 
@@ -80,7 +80,7 @@ describe("behind slow requests for other URLs", () => {
       const site = await siteWith();
       await occupy(site);
       const visits = await site.until(many(60, (index) => site.visit("/cart", visitor(index))));
-      expect([statuses(visits), askedFor(site, "/cart")]).toEqual([[200], 60]);
+      expect([statuses(visits), requestCountFor(site, "/cart")]).toEqual([[200], 60]);
       expect(slowest(visits)).toBeLessThan(2_000);
     });
   });
@@ -129,9 +129,9 @@ test.each([
 test("an origin whose breaker is open gets nothing from edges either", async () => {
   const site = await siteWith({ pageAt: () => ({ status: 521 }), origin: { breakerOpenSeconds: 60 } });
   for (let index = 0; index < 10; index += 1) await site.until(site.visit(`/${index}`));
-  site.asked.length = 0;
+  site.requests.length = 0;
   const visits = await site.until(many(30, (index) => site.visit(`/slow/${index}`, anywhere(index))));
-  expect([statuses(visits), site.asked]).toEqual([[503], []]);
+  expect([statuses(visits), site.requests]).toEqual([[503], []]);
 });
 
 test.each([
@@ -178,7 +178,7 @@ describe.each(["refused", "silent"])("while all calls to objects are %s", (fault
   test("a data centre that has never had a visitor serves requests too", async () => {
     const site = await outage();
     const visits = await site.until(many(2, (isolate) => site.visit(`/${isolate}`, { from: "GRU", isolate })));
-    expect([statuses(visits), site.asked.toSorted()]).toEqual([[200], ["/0", "/1"]]);
+    expect([statuses(visits), site.requests.toSorted()]).toEqual([[200], ["/0", "/1"]]);
   });
 
   test.each([
@@ -187,7 +187,7 @@ describe.each(["refused", "silent"])("while all calls to objects are %s", (fault
     [{ clientCacheControl: "honour" }, { "cache-control": "only-if-cached" }],
   ])("a route with %j refuses a request with %j", async (route, fields) => {
     const site = await outage({ route });
-    expect([(await site.until(site.visit("/article", { fields }))).status, site.asked]).toEqual([503, []]);
+    expect([(await site.until(site.visit("/article", { fields }))).status, site.requests]).toEqual([503, []]);
   });
 });
 
@@ -197,11 +197,11 @@ test("private requests pass an overloaded shard, and those for a cacheable page 
   for (const path of ["/cart", "/article"]) await site.until(site.visit(path));
   await site.pass(10_000);
   site.platform.fault = "overloaded";
-  site.asked.length = 0;
+  site.requests.length = 0;
   const visits = [site.visit("/cart"), site.visit("/cart/7", member), site.visit("/article"), site.visit("/new")];
   const passed = { status: 200, cacheStatus: expect.stringContaining("detail=shard-overloaded") };
   expect(await site.until(Promise.all(visits))).toMatchObject([passed, passed, { status: 503 }, { status: 503 }]);
-  expect(site.asked.toSorted()).toEqual(["/cart", "/cart/7"]);
+  expect(site.requests.toSorted()).toEqual(["/cart", "/cart/7"]);
 });
 
 describe("while the zone challenges the objects' requests", () => {
@@ -223,10 +223,10 @@ describe("while the zone challenges the objects' requests", () => {
     const { site, rule } = await zone();
     await purge(site);
     rule.isOn = true;
-    site.asked.length = 0;
+    site.requests.length = 0;
     const visits = await site.until(many(24, (index) => site.visit(path, { ...anywhere(index), method })));
     expect(visits.map(({ cacheStatus }) => cacheStatus)).toContain(FALLBACK);
-    expect([statuses(visits), site.asked.length]).toEqual([[200], 24]);
+    expect([statuses(visits), site.requests.length]).toEqual([[200], 24]);
   });
 
   test.each(DATA_CENTRES)("a page is cached in %s as soon as the challenge has ended", async (from) => {
@@ -243,9 +243,9 @@ describe("while the zone challenges the objects' requests", () => {
     const { site, rule } = await zone({ pageAt: () => ({ cacheControl: "max-age=5, stale-while-revalidate=600" }) });
     for (let count = 0; count < 3; count += 1) await site.until(site.visit("/article"));
     rule.isOn = true;
-    site.asked.length = 0;
+    site.requests.length = 0;
     const visits = await site.until(many(4, (index) => site.visit("/article", { after: 10_000 * (index + 1) })));
-    expect([visits.map(({ text }) => text), site.asked]).toEqual([Array(4).fill("/article"), []]);
+    expect([visits.map(({ text }) => text), site.requests]).toEqual([Array(4).fill("/article"), []]);
     expect(site.intercepted).toBeGreaterThan(0);
   });
 
@@ -273,11 +273,11 @@ describe("while the zone challenges the objects' requests", () => {
     expect(await site.until(site.visit("/form", { method: "POST" }))).toMatchObject({ status: 403 });
     expect(site.intercepted).toBe(1);
     const page = await site.until(site.visit("/article"));
-    expect([page.status, page.text, site.asked]).toEqual([502, expect.stringContaining("origin-challenged"), []]);
+    expect([page.status, page.text, site.requests]).toEqual([502, expect.stringContaining("origin-challenged"), []]);
   });
 
   test("a visitor gets a challenge that the edge gets too, after one more request", async () => {
     const site = await siteWith({ pageAt: (path) => (path === "/article" ? CHALLENGE : {}) });
-    expect([(await site.until(site.visit("/article"))).status, site.asked.length]).toEqual([403, 2]);
+    expect([(await site.until(site.visit("/article"))).status, site.requests.length]).toEqual([403, 2]);
   });
 });

@@ -19,8 +19,8 @@ async function editedSite(takes, route = {}) {
     await site.until(many(3, (index) => site.visit("/news", { from: DATA_CENTRES[index] })));
   await site.pass(5_000);
   const save = (after) => site.visit("/save", { method: "POST", fields: { cookie: "sessionid=forged" }, after });
-  const requests = () => site.asked.filter((path) => path === "/news").length;
-  site.asked.length = 0;
+  const requests = () => site.requests.filter((path) => path === "/news").length;
+  site.requests.length = 0;
   return { site, save, requests };
 }
 

@@ -46,7 +46,7 @@ async function siteWith(page: (nth: number) => Page = () => ({}), start = script
 
 async function storeAtShield(site: SlowSite): Promise<void> {
   for (const _ of ["scout", "fill", "hit"]) await site.until(site.visit("/a", { fields: GUEST, after: 1_000 }));
-  site.asked.length = 0;
+  site.requests.length = 0;
 }
 
 /** Calls to a region's shards arrive only when `duration` has passed. */
@@ -77,7 +77,7 @@ describe("100 visitors during a shard's pause of three seconds", () => {
     const site = await siteWith();
     pause(site, "enam");
     expect(statusesOf(await crowd(site, { within: PAUSE_MILLIS }))).toEqual([200]);
-    expect(site.asked).toHaveLength(2);
+    expect(site.requests).toHaveLength(2);
   });
 
   test("cost a stored page one comparison of their new cookie", async () => {
@@ -86,7 +86,7 @@ describe("100 visitors during a shard's pause of three seconds", () => {
     pause(site, "enam");
     const visits = await crowd(site, { within: PAUSE_MILLIS }, () => ({ fields: withCookie(GUEST, "theme=dark") }));
     expect(statusesOf(visits)).toEqual([200]);
-    expect(site.asked).toHaveLength(1);
+    expect(site.requests).toHaveLength(1);
   });
 
   test("each get their own private page, by one request", async () => {
@@ -95,7 +95,7 @@ describe("100 visitors during a shard's pause of three seconds", () => {
     const visits = await crowd(site, { within: PAUSE_MILLIS });
     expect(statusesOf(visits)).toEqual([200]);
     expect(new Set(visits.map(({ text }) => text)).size).toBe(100);
-    expect(site.asked).toHaveLength(100);
+    expect(site.requests).toHaveLength(100);
   });
 });
 
@@ -107,7 +107,7 @@ test.each([404, 302])("after a pause, a crowd gets an uncached %i within four tu
   const lastAt = Math.max(...visits.map(({ took }, index) => took + (index * PAUSE_MILLIS) / 24));
   expect(statusesOf(visits)).toEqual([status]);
   expect(lastAt).toBeLessThan(PAUSE_MILLIS + 4 * takes + 1_000);
-  expect(site.asked).toHaveLength(24);
+  expect(site.requests).toHaveLength(24);
 });
 
 // Without apac, Singapore calls weur, whose six connections to the shield cannot carry a request for each visitor.
@@ -119,7 +119,7 @@ describe("100 repeats from a silent region", () => {
     const visits = await crowd(site, { within: 300 }, () => ({ from: "SIN" }));
     expect(statusesOf(visits)).toEqual([200]);
     expect(slowest(visits)).toBeLessThan(2_600);
-    expect(site.asked).toHaveLength(0);
+    expect(site.requests).toHaveLength(0);
   });
 
   test("are held back together if the page is new", async () => {
@@ -128,7 +128,7 @@ describe("100 repeats from a silent region", () => {
     const visits = await crowd(site, { within: 300 }, () => ({ from: "SIN" }));
     expect(statusesOf(visits)).toEqual([200]);
     expect(slowest(visits)).toBeLessThan(6_600);
-    expect(site.asked).toHaveLength(2);
+    expect(site.requests).toHaveLength(2);
   });
 
   test("join the fetches of other visitors", async () => {
@@ -137,7 +137,7 @@ describe("100 repeats from a silent region", () => {
     const visits = await crowd(site, { within: 300 }, (index) => ({ from: index % 2 ? "IAD" : "AMS" }));
     expect(statusesOf(visits)).toEqual([200]);
     expect(slowest(visits)).toBeLessThan(4_000);
-    expect(site.asked).toHaveLength(2);
+    expect(site.requests).toHaveLength(2);
   });
 });
 
@@ -148,10 +148,10 @@ describe("clocks that lag by 2.9 seconds", () => {
     const site = await siteWith(edited, withLag(/^edge/));
     // The shard is in use, so that the crowd does not first gather in a wait for its lease.
     for (const after of [500, 500]) await site.until(site.visit("/other", { after }));
-    site.asked.length = 0;
+    site.requests.length = 0;
     const visits = await crowd(site, { within: 5 }, (index) => (index % 2 ? {} : { fields: { cookie: "" } }));
     expect(statusesOf(visits)).toEqual([200]);
-    expect(site.asked.length).toBeLessThanOrEqual(4);
+    expect(site.requests.length).toBeLessThanOrEqual(4);
   });
 
   test.each([
@@ -162,7 +162,7 @@ describe("clocks that lag by 2.9 seconds", () => {
     const visits = await crowd(site, { within }, () => ({ from: "AMS" }));
     expect(statusesOf(visits)).toEqual([200]);
     expect(slowest(visits)).toBeLessThan(1_800);
-    expect(site.asked).toHaveLength(2);
+    expect(site.requests).toHaveLength(2);
   });
 });
 
@@ -183,7 +183,7 @@ describe.each([
       const { text } = await site.until(site.visit("/a", { from: "AMS" }));
       await site.pass(15_000);
       expect(text).toBe("welcome");
-      expect(site.asked).toHaveLength(1);
+      expect(site.requests).toHaveLength(1);
     },
   );
 });

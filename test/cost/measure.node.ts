@@ -44,17 +44,17 @@ export async function measure(start: StartIsolate, load: Load, edgeLeaseSeconds?
   await run.warmUp(Math.ceil(1.5 * regional) + 250);
   await run.visits(STEADY_AFTER, counted);
   if (run.failed > 0) throw new Error(`${run.failed} requests failed`);
-  const { requests: asked, workerRequests, subrequests, activeMillis, rowsWritten, rowsRead } = run.usage;
+  const { requests: objectRequests, workerRequests, subrequests, activeMillis, rowsWritten, rowsRead } = run.usage;
   const perThousand = (amount: number): number => Math.round((10_000 * amount) / workerRequests) / 10;
   return {
     edgeHits: perThousand(run.usage.edgeHits),
-    shard: perThousand(asked.shard),
+    shard: perThousand(objectRequests.shard),
     confirmations: perThousand(run.usage.confirmations),
-    lease: perThousand(asked.lease),
-    shield: perThousand(asked.shield),
-    hub: perThousand(asked.hub),
-    meter: perThousand(asked.meter),
-    alarm: perThousand(asked.alarm),
+    lease: perThousand(objectRequests.lease),
+    shield: perThousand(objectRequests.shield),
+    hub: perThousand(objectRequests.hub),
+    meter: perThousand(objectRequests.meter),
+    alarm: perThousand(objectRequests.alarm),
     subrequests: perThousand(subrequests),
     activeSeconds: perThousand((activeMillis.shard + activeMillis.hub + activeMillis.meter) / 1000),
     rowsWritten: perThousand(rowsWritten),

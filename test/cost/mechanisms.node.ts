@@ -76,12 +76,12 @@ export const MECHANISMS: readonly Mechanism[] = [
       // These use up the fills that a new shard sends early.
       for (const paths of ["a", "b", "c"]) await view(0, paths);
       await site.pass(5 * MINUTE);
-      site.asked.length = 0;
+      site.requests.length = 0;
       for (let round = 1; round <= 4; round += 1) {
         await view(round, "images");
         await site.pass(5 * MINUTE);
       }
-      return site.asked.length;
+      return site.requests.length;
     },
   },
   {
@@ -140,7 +140,7 @@ export const MECHANISMS: readonly Mechanism[] = [
       site.platform.delays = (name) => [0, name.startsWith("shard:weur") ? 3_000 : 0];
       await visits(site, 1, () => site.visit("/verify", { from: "AMS" }));
       await site.pass(10_000);
-      return site.asked.length;
+      return site.requests.length;
     },
   },
   {
@@ -231,7 +231,7 @@ export const MECHANISMS: readonly Mechanism[] = [
       const accepting = (encoding = "identity") => ({ fields: { "accept-encoding": encoding } });
       await store(site, ["/page"], accepting());
       await visits(site, 3, (one) => site.visit("/page", accepting(["br", "gzip", "zstd"][one])));
-      return site.asked.length;
+      return site.requests.length;
     },
   },
   {
@@ -282,7 +282,7 @@ export const MECHANISMS: readonly Mechanism[] = [
   },
   {
     name: "asking earlier owners",
-    mutant: "earlier-owners-unasked",
+    mutant: "earlier-owners-skipped",
     situation: "a region with twelve cached pages goes from four shards to eight",
     counts: "the number of origin requests for these pages",
     atMost: 0,
@@ -295,9 +295,9 @@ export const MECHANISMS: readonly Mechanism[] = [
       await visits(site, 4, (one) => site.visit("/start/IAD", { after: 5_000 * one }));
       // No copy may be served under the lease of the last visit.
       await site.pass(3_000);
-      site.asked.length = 0;
+      site.requests.length = 0;
       await visits(site, paths.length, (one) => site.visit(`/${one}`));
-      return site.asked.length;
+      return site.requests.length;
     },
   },
   {
@@ -311,7 +311,7 @@ export const MECHANISMS: readonly Mechanism[] = [
         headers.get("cookie")?.includes("guest_id=") ? {} : { headers: { "set-cookie": "guest_id=new; Path=/" } },
       );
       await visits(site, 20, (one) => site.visit("/page", { fields: { cookie: `guest_id=${one}` }, after: 500 * one }));
-      return site.asked.length;
+      return site.requests.length;
     },
   },
   {
@@ -323,7 +323,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     async play(script) {
       const site = await siteOf(script);
       await visits(site, 8, (one) => site.visit("/page", { method: "HEAD", after: 5_000 * one }));
-      return site.asked.length;
+      return site.requests.length;
     },
   },
   {
@@ -467,7 +467,7 @@ async function store(site: SlowSite, paths: readonly string[], visitor: Visitor 
   for (const _ of ["scout", "fill"])
     await visits(site, paths.length, (one) => site.visit(paths[one] ?? "", { ...visitor, after: 100 * one }));
   await site.pass(3_000);
-  site.asked.length = 0;
+  site.requests.length = 0;
 }
 
 /** A queue that takes this many requests a second. The result adds a request, and returns its wait. */
@@ -518,17 +518,17 @@ async function roundsWaitedTwice(script: StartIsolate): Promise<number> {
 
 async function kibForRanges(script: StartIsolate, validators: Record<string, string>): Promise<number> {
   const size = 12 * MiB;
-  let asked = 0;
+  let requestedBytes = 0;
   const site = await siteOf(script, (path, request) => {
     if (path !== "/video.mp4") return {};
     const [range, first = 0, last] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.get("range") ?? "") ?? [];
     const end = last ? Number(last) + 1 : size;
     const body = new Uint8Array(end - Number(first));
-    asked += body.length;
+    requestedBytes += body.length;
     const part = range && { "content-range": `bytes ${first}-${end - 1}/${size}` };
     return { status: range ? 206 : 200, body, headers: { "content-type": "video/mp4", ...validators, ...part } };
   });
   const fields = { ...fetchFields(), range: `bytes=${6 * MiB}-${6 * MiB + 16 * KiB - 1}` };
   await visits(site, 4, (one) => site.visit("/video.mp4", { fields, after: 1_000 * one }));
-  return asked / KiB;
+  return requestedBytes / KiB;
 }

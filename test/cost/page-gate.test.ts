@@ -47,11 +47,11 @@ const SITUATIONS = {
     situation: "a page is joined from two ranges, neither of which needed a reading",
     async play(script) {
       let token = 0;
-      const pageAt = (_path, { headers: asked }) => {
+      const pageAt = (_path, { headers: requestHeaders }) => {
         const page = formWith(++token);
-        const [range, etag] = [asked.get("range"), '"form"'];
+        const [range, etag] = [requestHeaders.get("range"), '"form"'];
         if (range === null) return { cacheControl: "max-age=0", body: page, headers: { etag } };
-        const isRest = asked.has("if-range");
+        const isRest = requestHeaders.has("if-range");
         const [first, last] = isRest ? [0, page.length - 2] : [page.length - 1, page.length - 1];
         // With a nonce, the rest does not get `pageSeconds` and is not read. The joined page lacks that header.
         const nonce = isRest ? { "content-security-policy": "script-src 'nonce-1'" } : {};
@@ -85,10 +85,10 @@ describe.each(PAGE_GATE_MUTANTS)("$name", ({ name }) => {
 describe("a page that was stored unread with the origin's TTL, which then becomes zero", () => {
   async function storedPage(bodyOf: (id: number) => string) {
     const origin = { cacheControl: "max-age=60", bodies: 0, isDown: false };
-    const pageAt = (_path, { method, headers: asked }) => {
+    const pageAt = (_path, { method, headers: requestHeaders }) => {
       if (origin.isDown) return { status: 503 };
       const page = { cacheControl: origin.cacheControl, headers: { etag: '"1"' } };
-      if (asked.has("if-none-match")) return { ...page, status: 304 };
+      if (requestHeaders.has("if-none-match")) return { ...page, status: 304 };
       return { ...page, body: bodyOf(method === "GET" ? ++origin.bodies : 0) };
     };
     const site = await SlowSite.start(scriptWith(), { route: { ttl }, pageAt });
@@ -100,11 +100,11 @@ describe("a page that was stored unread with the origin's TTL, which then become
 
   test("is renewed by a 304 without a whole fetch, if its stored body passes the reading", async () => {
     const { site, origin } = await storedPage(() => "<p>Tea");
-    const before = { bodies: origin.bodies, requests: site.asked.length };
+    const before = { bodies: origin.bodies, requests: site.requests.length };
     await inTurn(site);
     await site.pass(200_000);
     expect(new Set(await inTurn(site))).toEqual(new Set(["<p>Tea"]));
-    expect([origin.bodies, site.asked.length]).toEqual([before.bodies, before.requests + 1]);
+    expect([origin.bodies, site.requests.length]).toEqual([before.bodies, before.requests + 1]);
   });
 
   test("is not renewed by a 304 if it has a token", async () => {

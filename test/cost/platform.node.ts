@@ -105,7 +105,7 @@ export class Platform {
     const namespace = {
       getByName: (name: string) => ({
         fetch: (url: string, init: RequestInit = {}) =>
-          connect(() => this.#ask(region, by, name, new Request(url, init), waits)),
+          connect(() => this.#call(region, by, name, new Request(url, init), waits)),
       }),
     };
     return {
@@ -220,7 +220,7 @@ export class Platform {
     return [...this.#objects].filter(([, object]) => !object.isIdle).map(([name]) => name);
   }
 
-  async #ask(from: string, by: "edge" | "object", name: string, request: Request, waits: Waits): Promise<Response> {
+  async #call(from: string, by: "edge" | "object", name: string, request: Request, waits: Waits): Promise<Response> {
     const { time, usage } = this.parts;
     const [kind = "", region = ""] = name.split(":");
     usage.subrequests += 1;

@@ -17,7 +17,7 @@ async function popular(first: object, route: object = {}, origin: object = { max
   const guests = (count: number, apart = 1_000 / A_SECOND): Promise<Visited[]> => site.until(site.visits(count, apart));
   const publish = (): void => {
     page = {};
-    site.asked.length = 0;
+    site.requests.length = 0;
   };
   await guests(3 * A_SECOND);
   return { site, guests, publish };
@@ -40,7 +40,7 @@ test.each<[string, object, object?, object?]>([
   expect(slowest(await guests(6 * A_SECOND))).toBeLessThan(1.2 * TAKES);
   publish();
   expect((await guests(4 * A_SECOND)).at(-1)?.cacheStatus).toContain(";hit");
-  expect(site.asked.length).toBeLessThanOrEqual(2 * A_SECOND);
+  expect(site.requests.length).toBeLessThanOrEqual(2 * A_SECOND);
 });
 
 test("a popular slow redirect waits for no scout", async () => {
@@ -116,7 +116,7 @@ describe("after a pause, a sudden crowd", () => {
     await site.pass(POPULAR_MILLIS);
     publish();
     await guests(10, 10);
-    expect(site.asked).toHaveLength(2);
+    expect(site.requests).toHaveLength(2);
   });
 });
 

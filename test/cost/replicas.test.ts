@@ -49,9 +49,9 @@ function validatedPage(server, request) {
 const FILE_BYTES = 20 * MiB;
 
 /** A file of which each server has its own version and ETag. */
-function largeFile(server, { headers: asked }) {
+function largeFile(server, { headers: requestHeaders }) {
   const etag = `"${server}"`;
-  const wanted = (asked.get("if-range") ?? etag) === etag ? asked.get("range") : null;
+  const wanted = (requestHeaders.get("if-range") ?? etag) === etag ? requestHeaders.get("range") : null;
   const [range, first = 0, last] = /^bytes=(\d+)-(\d*)$/.exec(wanted ?? "") ?? [];
   const end = Math.min(last ? Number(last) + 1 : FILE_BYTES, FILE_BYTES);
   const part = range && { "content-range": `bytes ${first}-${end - 1}/${FILE_BYTES}` };
@@ -126,7 +126,7 @@ const RULES = [
     mutant: "stored-tags-unchecked",
     gives: "primary",
     async play(script) {
-      const site = await siteOf(script, (...asked) => ({ ...validatedPage(...asked), cacheControl: "max-age=600" }));
+      const site = await siteOf(script, (...args) => ({ ...validatedPage(...args), cacheControl: "max-age=600" }));
       for (const _ of ["scout", "fill"]) await visit(site, "/page");
       await purge(site, NEWS, "soft");
       await visit(site, "/page");

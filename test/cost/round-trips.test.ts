@@ -56,7 +56,7 @@ async function siteWith(size: number, stored: "nowhere" | "in the shield") {
   });
   const edges = { AMS: edgeIn("AMS"), IAD: edgeIn("IAD") };
   /** What `use` makes of the response, how long that takes, and the requests to the shield until all is quiet. */
-  const ask = async <Result>(
+  const measure = async <Result>(
     { path = "file", from = "AMS", fields }: Visit,
     use: (got: Response) => Promise<Result>,
   ) => {
@@ -70,9 +70,9 @@ async function siteWith(size: number, stored: "nowhere" | "in the shield") {
     await time.run(time.now + 1_500);
     return { ...(await done), toShield: usage.requests.shield - before };
   };
-  for (let index = 0; index < 6; index += 1) await ask({ path: `start/${index}` }, lengthOf);
-  if (stored === "in the shield") for (let visit = 0; visit < 2; visit += 1) await ask({ from: "IAD" }, lengthOf);
-  return ask;
+  for (let index = 0; index < 6; index += 1) await measure({ path: `start/${index}` }, lengthOf);
+  if (stored === "in the shield") for (let visit = 0; visit < 2; visit += 1) await measure({ from: "IAD" }, lengthOf);
+  return measure;
 }
 
 const lengthOf = async (response: Response): Promise<number> => (await response.arrayBuffer()).byteLength;
@@ -81,8 +81,8 @@ const leave = async (response: Response): Promise<void> => response.body?.cancel
 test.each(["nowhere", "in the shield"] as const)(
   "4 MiB that are stored %s arrive within 2.5 round trips to the shield",
   async (stored) => {
-    const ask = await siteWith(4 * MiB, stored);
-    const { result, took } = await ask({}, lengthOf);
+    const measure = await siteWith(4 * MiB, stored);
+    const { result, took } = await measure({}, lengthOf);
     expect(result).toBe(4 * MiB);
     const onTheWay = stored === "nowhere" ? took - ORIGIN_MILLIS : took;
     expect(onTheWay / roundTrip(REGIONS.weur.place, REGIONS.enam.place)).toBeLessThanOrEqual(2.5);
@@ -98,9 +98,9 @@ test("a player, which may want only the beginning, is spared the window of segme
 /** Opens a page's `count` images at once, and counts who has contacted the origin. */
 async function galleryWith(count: number, cacheControl: string) {
   const [time, usage, chances] = [new VirtualTime(), new Usage(), new Chances(1)];
-  const asked = { origin: 0, byEdges: 0 };
+  const requestCounts = { origin: 0, byEdges: 0 };
   const origin = (): Response => {
-    asked.origin += 1;
+    requestCounts.origin += 1;
     return new Response("image", {
       headers: { "cache-control": cacheControl, "content-type": "image/png", etag: '"1"' },
     });
@@ -109,14 +109,14 @@ async function galleryWith(count: number, cacheControl: string) {
   const config = { ...CONFIG, regions: { enam: {}, oc: {} }, routes };
   const platform = new Platform({ time, usage, start, chances, config, origin });
   const fetch: typeof globalThis.fetch = (url, init) => {
-    asked.byEdges += 1;
+    requestCounts.byEdges += 1;
     return platform.fetching(FREE)(url, init);
   };
   const fields = { ...navigationFields(0), accept: "image/*", "sec-fetch-dest": "image", "sec-fetch-mode": "no-cors" };
   const view = async (colo: string, page = "gallery", files = count) => {
     const edge = { colo, script: start({ time, chance: chances.of(colo), fetch, timers: FREE }) };
     const startedAt = time.now;
-    Object.assign(asked, { origin: 0, byEdges: 0 });
+    Object.assign(requestCounts, { origin: 0, byEdges: 0 });
     const loading = Array.from({ length: files }, async (_, index) => {
       const response = await platform.serve(edge, `${page}/${index}.png`, { fields });
       expect(await response.text()).toBe("image");
@@ -124,7 +124,7 @@ async function galleryWith(count: number, cacheControl: string) {
     });
     await time.run(time.now + 15_000);
     const loaded = await Promise.all(loading);
-    return { ...asked, took: Math.max(...loaded.map(({ took }) => took)) };
+    return { ...requestCounts, took: Math.max(...loaded.map(({ took }) => took)) };
   };
   for (const colo of ["IAD", "SYD", "SYD"]) await view(colo, "start", 1);
   return view;

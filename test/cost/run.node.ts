@@ -114,8 +114,8 @@ export class Run {
     const byRegion = new Map<string | null, string>();
     for (let index = 0; index < 2 * POPULAR; index++) {
       for (const edge of centres) {
-        const asked = this.#ask(edge, `popular/${index % POPULAR}`);
-        void asked.then(({ headers }) => byRegion.set(headers.get("meridian-region"), edge.colo));
+        const response = this.#visit(edge, `popular/${index % POPULAR}`);
+        void response.then(({ headers }) => byRegion.set(headers.get("meridian-region"), edge.colo));
       }
       await this.pass(200);
     }
@@ -124,7 +124,7 @@ export class Run {
       store: emulatedStore(this.time),
     }));
     for (let index = 0; index < 2 * regional; index++) {
-      for (const edge of strangers) void this.#ask(edge, `regional/${index % regional}`);
+      for (const edge of strangers) void this.#visit(edge, `regional/${index % regional}`);
       await this.pass(200);
     }
     this.#regional.stored = regional;
@@ -143,11 +143,11 @@ export class Run {
   async clients(count: number): Promise<void> {
     const chance = this.#chances.of("clients");
     let { now: at } = this.time;
-    for (let asked = 0; asked < count; asked++) {
+    for (let sent = 0; sent < count; sent++) {
       at += (-Math.log(1 - chance.number()) * 1000) / this.#load.rate;
       await this.time.run(Math.round(at));
       const edge = chance.pick(this.#edges);
-      void this.#ask(edge, this.#pathFor(edge));
+      void this.#visit(edge, this.#pathFor(edge));
     }
     this.platform.bill();
   }
@@ -163,7 +163,7 @@ export class Run {
       // Two visits meet in one of 200 equal isolates as often as in one of the model's 2,400 unequal ones.
       const edge = edges.get(visit) ?? chance.pick(this.#edges);
       edges.set(visit, edge);
-      void this.#ask(
+      void this.#visit(
         edge,
         this.#pathFor(edge),
         isDocument ? navigationFields(visit) : subresourceFields("image", visit),
@@ -222,7 +222,7 @@ export class Run {
     return this.time.run(this.time.now + duration);
   }
 
-  async #ask(edge: Edge, path: string, fields?: BrowserFields): Promise<Response> {
+  async #visit(edge: Edge, path: string, fields?: BrowserFields): Promise<Response> {
     const response = await this.platform.serve(edge, path, { fields });
     if (response.status !== 200) this.failed += 1;
     // An unread body would keep a slot that a shard has lent.

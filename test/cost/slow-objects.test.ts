@@ -10,7 +10,7 @@ const start = await scriptOf();
 const FILES = 40;
 const many = (count, visit) => Promise.all(Array.from({ length: count }, (_, index) => visit(index)));
 const failed = (visits) => visits.filter(({ status }) => status !== 200);
-const linksOf = (site) => site.asked.filter((path) => path.startsWith("/verify/"));
+const linksOf = (site) => site.requests.filter((path) => path.startsWith("/verify/"));
 
 /** Every tenth link takes the origin longer than an edge waits for a silent region. */
 const pageAt = (path) =>
@@ -22,7 +22,7 @@ async function warmSite(shards = 4) {
   for (const _ of ["scout", "fill"])
     await site.until(many(FILES, (file) => site.visit(`/file/${file}`, { after: 20 * file })));
   await site.pass(5_000);
-  site.asked.length = 0;
+  site.requests.length = 0;
   return site;
 }
 
@@ -75,7 +75,7 @@ test("a shard whose queue grows is still spared, and so is the origin", async ()
   const site = await SlowSite.start(start, { pageAt, route: { edgeCache: "never" } });
   for (const _ of ["scout", "fill"])
     await site.until(many(FILES, (file) => site.visit(`/${file}`, { after: 200 * file })));
-  site.asked.length = 0;
+  site.requests.length = 0;
   // The shard takes 100 requests a second, and gets twice as many.
   let freeAt = 0;
   site.platform.delays = (name) => {
@@ -88,7 +88,7 @@ test("a shard whose queue grows is still spared, and so is the origin", async ()
   const codes = failed(lately).map(({ text }) => /Error 503, <code>(.+?)<\/code>/.exec(text)?.[1]);
   expect(new Set(codes)).toEqual(new Set(["region-overloaded"]));
   expect(lately.filter(({ cacheStatus }) => cacheStatus.includes(";hit")).length).toBeGreaterThan(450);
-  expect(site.asked.length).toBeLessThan(100);
+  expect(site.requests.length).toBeLessThan(100);
 });
 
 test("only the first two seconds' visitors wait for a shield that is lost without a sign", async () => {
@@ -111,7 +111,7 @@ test("a region that is lost without a sign delays a cached page by two seconds, 
     [200, 2],
     [200, 5],
   ]);
-  expect(site.asked).toEqual(["/verify/1"]);
+  expect(site.requests).toEqual(["/verify/1"]);
 });
 
 // On the platform, a node's clock stands still while it computes, as in a long fold of purges. So it decides by the

@@ -18,7 +18,7 @@ describe("apps with tokens at a new URL", () => {
     const site = await SlowSite.start(script, { workers: 4, pageAt });
     const checkout = site.visit("/pay", { method: "POST", after: 15_000 });
     expect(failed(await site.until(site.visits(40, 400, app)))).toEqual([]);
-    expect(site.asked.filter((path) => path === "/a").length).toBeLessThanOrEqual(5);
+    expect(site.requests.filter((path) => path === "/a").length).toBeLessThanOrEqual(5);
     expect((await site.until(checkout)).took).toBeLessThan(1_000);
   });
 
@@ -61,7 +61,7 @@ describe("a purged page whose next fetch takes 20 seconds", () => {
     await site.until(site.platform.purge("enam", { kind: "everything" }));
     await site.pass(3_000);
     page.takes = 20_000;
-    site.asked.length = 0;
+    site.requests.length = 0;
     return { site, page };
   }
 
@@ -80,14 +80,14 @@ describe("a purged page whose next fetch takes 20 seconds", () => {
   test("is rendered once for a client that keeps giving up and retrying", async () => {
     const { site } = await purged({}, {});
     await site.until(site.visits(4, 5_000, () => ({ leavesAfter: 3_000 })));
-    expect(site.asked).toHaveLength(1);
+    expect(site.requests).toHaveLength(1);
   });
 
   test.each([{}, { compress: "off" }])("is stored although its visitor has left, with %j", async (route) => {
     const { site } = await purged({}, route);
     void site.visit("/a", { leavesAfter: 3_000 });
     expect(await site.until(site.visit("/a", { after: 25_000 }))).toMatchObject({ cacheStatus: HIT });
-    expect(site.asked).toHaveLength(1);
+    expect(site.requests).toHaveLength(1);
   });
 
   test.each([

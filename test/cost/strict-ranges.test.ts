@@ -29,7 +29,7 @@ interface ServerOptions {
 /** A site with one file. Its server knows only `bytes=FIRST-` and `bytes=FIRST-LAST`, and sends 500 for other ranges. */
 class FileSite {
   /** The ranges that were requested from the origin; "whole" for a request without one. */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   version = 0;
   site!: SlowSite;
   readonly #options: ServerOptions;
@@ -75,7 +75,7 @@ class FileSite {
   /** Sends the scout, if the route needs one. A scout keeps its range. */
   async scout(): Promise<void> {
     if (!("sameForAll" in (this.#options.route ?? {}))) await this.play("0-1");
-    this.asked.length = 0;
+    this.requests.length = 0;
   }
 
   #respond(request: Headers): ReturnType<SiteOptions["pageAt"]> {
@@ -84,7 +84,7 @@ class FileSite {
     const range = (request.get("if-range") ?? etag) === etag ? request.get("range")?.slice("bytes=".length) : undefined;
     const headers = { "content-type": "video/mp4", "accept-ranges": "bytes", etag };
     const error = { takes: TAKES, body: "", cacheControl: "" };
-    this.asked.push(range ?? "whole");
+    this.requests.push(range ?? "whole");
     if (request.get("if-none-match") === etag) return { takes: TAKES, status: 304, headers };
     if (range === undefined) return { takes: TAKES, body: this.file, headers };
     const [, from, to] = /^(\d+)-(\d*)$/.exec(range) ?? [];
@@ -112,9 +112,9 @@ describe.each([
     ])("a sound plays for every visitor, and is stored, if the 416 %s", async (_, hidesLength) => {
       const files = await FileSite.start(from, { size: SOUND, route, hidesLength });
       for (const _ of ["first", "second"]) await files.expectFrom(0);
-      files.asked.length = 0;
+      files.requests.length = 0;
       await files.expectFrom(0);
-      expect(files.asked).toEqual([]);
+      expect(files.requests).toEqual([]);
     });
 
     test("every visitor gets the index at the end of a film", async () => {
@@ -140,7 +140,7 @@ describe.each([
       await files.scout();
       const others = [1, 2, 3].map(() => files.request(undefined, { after: 50 }));
       const [, ...visits] = await files.site.until(Promise.all([files.request(range, { fields }), ...others]));
-      expect(files.asked).toContain(range);
+      expect(files.requests).toContain(range);
       expect(visits.map(({ status }) => status)).toEqual([200, 200, 200]);
       expect(slowest(visits)).toBeLessThan(tiers === 1 ? 3 * TAKES : 5 * TAKES);
     });
@@ -152,7 +152,7 @@ describe.each([
       const others = [1, 2, 3].map(() => files.request(undefined, { after: 50 }));
       const visits = await files.site.until(Promise.all([resumed, ...others]));
       expect(visits.map(({ text }) => text === files.file)).toEqual([true, true, true, true]);
-      expect(files.asked).toEqual([...Array(tiers).fill(`${3 * MiB}-${4 * MiB - 1}`), "whole"]);
+      expect(files.requests).toEqual([...Array(tiers).fill(`${3 * MiB}-${4 * MiB - 1}`), "whole"]);
     });
 
     test.each([
@@ -162,7 +162,7 @@ describe.each([
       const files = await FileSite.start(from, { size: SOUND, route });
       await files.scout();
       expect(await files.play(range)).toMatchObject({ status: 416 });
-      expect(files.asked).toHaveLength(1);
+      expect(files.requests).toHaveLength(1);
     });
   });
 
@@ -182,7 +182,7 @@ describe.each([
   test("a 416 without a length costs each tier one more request, and never the whole file", async () => {
     const files = await FileSite.start(from, { size: FILM, route: SAME_FOR_ALL, isLenient: true, hidesLength: true });
     expect(await files.play(`${30 * MiB}-`)).toMatchObject({ status: 416 });
-    expect(files.asked).toEqual([...Array(tiers).fill(`${30 * MiB}-${31 * MiB - 1}`), `${30 * MiB}-`]);
+    expect(files.requests).toEqual([...Array(tiers).fill(`${30 * MiB}-${31 * MiB - 1}`), `${30 * MiB}-`]);
   });
 
   test("20 ranges of one segment share one request", async () => {
@@ -190,6 +190,6 @@ describe.each([
     const firsts = Array.from({ length: 20 }, (_, index) => index * 1_000);
     const visits = await files.site.until(Promise.all(firsts.map((first) => files.request(`${first}-${first + 99}`))));
     expect(visits.map(({ text }) => text)).toEqual(firsts.map((first) => files.file.slice(first, first + 100)));
-    expect(files.asked).toEqual([`0-${MiB - 1}`]);
+    expect(files.requests).toEqual([`0-${MiB - 1}`]);
   });
 });

@@ -63,7 +63,7 @@ export async function watchedSite(config: { readonly regions?: object | undefine
     await work;
   }
 
-  async function ask(path: string): Promise<Response> {
+  async function call(path: string): Promise<Response> {
     const request = new Request(`https://control.test/v1/${path}`, { headers: { authorization: `Bearer ${TOKEN}` } });
     Object.defineProperty(request, "cf", { value: { colo: "FRA" } });
     const response = await api.controlFetch(request, env, { waitUntil: () => undefined });
@@ -87,10 +87,10 @@ export async function watchedSite(config: { readonly regions?: object | undefine
     },
     async watch(view, refreshMode, refreshes) {
       const [before, startedAt, closing] = [requests(), time.now, new AbortController()];
-      const tail = view === "requests" && refreshMode === "live" ? await ask("tail") : undefined;
+      const tail = view === "requests" && refreshMode === "live" ? await call("tail") : undefined;
       const closed = Promise.allSettled([tail?.body?.pipeTo(new WritableStream(), closing)]);
       for (let count = 0; count < refreshes; count++) {
-        await finish(Promise.all([...ON_EVERY_VIEW, ...VIEWS[view].asks].map(ask)));
+        await finish(Promise.all([...ON_EVERY_VIEW, ...VIEWS[view].calls].map(call)));
         await pass(refreshPause(refreshMode, regions.length));
       }
       const hourly = ((requests() - before) * HOUR) / (time.now - startedAt);

@@ -140,8 +140,8 @@ function mustBePurge(read: PurgeBody): void {
   must(new Set(scopes.map(({ scope }) => scopeKey(scope))).size === scopes.length, "has a scope twice");
   const { command } = read.request;
   // The hub accepts everything that the API has accepted, and a purge set can apply it.
-  const asked = messages.purges.safeParse({ ...command, scopes: scopes.map(({ scope }) => scope), by: "ci" });
-  must(asked.success, "is accepted, and the hub refuses it:", asked.error?.issues);
+  const parsed = messages.purges.safeParse({ ...command, scopes: scopes.map(({ scope }) => scope), by: "ci" });
+  must(parsed.success, "is accepted, and the hub refuses it:", parsed.error?.issues);
   for (const { scope } of scopes) mayPurge(TOKEN as Parameters<typeof mayPurge>[0], scope);
 }
 

@@ -9,7 +9,7 @@ const at = (time: number) => epochMillis(time);
 const breakerOf = (failures: number) => new Breaker({ failures, openFor: millis(1000) });
 
 function approval(breaker: Breaker, time: number): Approval {
-  const answer = breaker.ask(at(time));
+  const answer = breaker.acquire(at(time));
   if (answer.kind === "open") throw new Error("expected an approval");
   return answer;
 }
@@ -72,7 +72,7 @@ describe("a breaker", () => {
     expect([fail(breaker, 0), fail(breaker, 0)]).toEqual(["unchanged", "unchanged"]);
     expect(breaker.state).toBe("closed");
     expect(fail(breaker, 0)).toBe("opened");
-    expect(breaker.ask(at(1))).toEqual({ kind: "open", retryIn: 999 });
+    expect(breaker.acquire(at(1))).toEqual({ kind: "open", retryIn: 999 });
   });
 
   test("starts counting again after a success", () => {
@@ -93,17 +93,17 @@ describe("a breaker", () => {
   test("lets one probe through after its pause, and another if that takes as long as a poll", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
-    expect(breaker.ask(at(999)).kind).toBe("open");
-    expect(breaker.ask(at(1000)).kind).toBe("approval");
-    expect(breaker.ask(at(1000))).toEqual({ kind: "open", retryIn: 0 });
-    expect([2999, 3000, 3000].map((time) => breaker.ask(at(time)).kind)).toEqual(["open", "approval", "open"]);
+    expect(breaker.acquire(at(999)).kind).toBe("open");
+    expect(breaker.acquire(at(1000)).kind).toBe("approval");
+    expect(breaker.acquire(at(1000))).toEqual({ kind: "open", retryIn: 0 });
+    expect([2999, 3000, 3000].map((time) => breaker.acquire(at(time)).kind)).toEqual(["open", "approval", "open"]);
   });
 
   test("closes when the probe succeeds and stays open for the whole time again when it fails", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
     expect(breaker.settle(approval(breaker, 1000), "failure", at(1200))).toBe("opened");
-    expect(breaker.ask(at(2199)).kind).toBe("open");
+    expect(breaker.acquire(at(2199)).kind).toBe("open");
     breaker.settle(approval(breaker, 2200), "success", at(2300));
     expect(breaker.state).toBe("closed");
   });
@@ -141,7 +141,7 @@ describe("a breaker", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
     breaker.settle(approval(breaker, 1000), "abandoned", at(1001));
-    expect(breaker.ask(at(1001)).kind).toBe("approval");
+    expect(breaker.acquire(at(1001)).kind).toBe("approval");
   });
 
   test("ignores the late result of a request from before it opened", () => {
@@ -161,7 +161,7 @@ describe("a breaker", () => {
   test("never announces a longer wait than its open time, even if the clock is set back", () => {
     const breaker = breakerOf(1);
     fail(breaker, 100_000);
-    expect(breaker.ask(at(0))).toEqual({ kind: "open", retryIn: 1000 });
+    expect(breaker.acquire(at(0))).toEqual({ kind: "open", retryIn: 1000 });
   });
 
   test("has at most one probe in flight and recovers with the origin, in any sequence", () => {
@@ -180,7 +180,7 @@ describe("a breaker", () => {
           now += pass;
           if (kind === "ask") {
             const before = breaker.state;
-            const answer = breaker.ask(at(now));
+            const answer = breaker.acquire(at(now));
             if (answer.kind !== "approval") continue;
             if (before !== "closed") probes += 1;
             expect(probes).toBeLessThanOrEqual(1);

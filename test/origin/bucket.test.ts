@@ -26,13 +26,13 @@ beforeAll(async () => {
 });
 afterAll(() => miniflare?.dispose());
 
-async function ask(path: string, headers: Record<string, string> = {}, method = "GET") {
+async function send(path: string, headers: Record<string, string> = {}, method = "GET") {
   const response = await miniflare.dispatchFetch(`http://media.test${path}`, { headers, method });
   return { status: response.status, headers: response.headers, text: await response.text() };
 }
 
 test("an object has its metadata and tags, and a folder means its index page", async () => {
-  const { status, headers, text } = await ask("/docs/");
+  const { status, headers, text } = await send("/docs/");
   expect([status, text]).toEqual([200, "<h1>Docs</h1>"]);
   expect(Object.fromEntries(headers)).toMatchObject({
     "content-type": "text/html",
@@ -40,7 +40,7 @@ test("an object has its metadata and tags, and a folder means its index page", a
     "cache-tag": "docs",
     etag: expect.stringMatching(/^"/),
   });
-  const head = await ask("/docs/index.html", {}, "HEAD");
+  const head = await send("/docs/index.html", {}, "HEAD");
   expect([head.status, head.headers.get("etag"), head.text]).toEqual([200, headers.get("etag"), ""]);
 });
 
@@ -51,15 +51,15 @@ test.each([
   ["bytes=0-99", 200, "0123456789", null],
   ["bytes=50-60", 200, "0123456789", null],
 ] as const)("the range %s gets %i", async (range, status, text, contentRange) => {
-  const answer = await ask("/a%20%C3%A9.txt", { range });
+  const answer = await send("/a%20%C3%A9.txt", { range });
   expect([answer.status, answer.text, answer.headers.get("content-range")]).toEqual([status, text, contentRange]);
 });
 
 test("conditions are evaluated, and a changed object is sent whole", async () => {
   const path = "/a%20%C3%A9.txt";
-  const etag = (await ask(path)).headers.get("etag") ?? "";
-  const statuses = async (...asked: Record<string, string>[]) =>
-    Promise.all(asked.map(async (headers) => (await ask(path, headers)).status));
+  const etag = (await send(path)).headers.get("etag") ?? "";
+  const statuses = async (...headerSets: Record<string, string>[]) =>
+    Promise.all(headerSets.map(async (headers) => (await send(path, headers)).status));
   expect(
     await statuses(
       { "if-none-match": etag },
@@ -76,12 +76,12 @@ test.each([
   ["a malformed If-None-Match", "/docs/", { "if-none-match": "v1" }, 200],
   ["a malformed If-Match", "/docs/", { "if-match": "v1" }, 200],
 ] as const)("%s gets a response, not an error that would count against the bucket", async (_, path, fields, status) => {
-  expect((await ask(path, fields)).status).toBe(status);
+  expect((await send(path, fields)).status).toBe(status);
 });
 
 test("unknown objects are 404, and nobody can write", async () => {
-  expect((await ask("/none")).status).toBe(404);
-  expect((await ask("/%zz")).status).toBe(404);
-  expect((await ask("/docs/index.html", {}, "DELETE")).status).toBe(405);
-  expect((await ask("/docs/index.html")).status).toBe(200);
+  expect((await send("/none")).status).toBe(404);
+  expect((await send("/%zz")).status).toBe(404);
+  expect((await send("/docs/index.html", {}, "DELETE")).status).toBe(405);
+  expect((await send("/docs/index.html")).status).toBe(200);
 });

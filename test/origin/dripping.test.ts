@@ -11,7 +11,7 @@ function setUp() {
   const origin = originSchema.parse({ url: "http://shop.example", maxConcurrent: 1 });
   const client = new OriginClient<FakeBody>("shop", origin, world.ports);
   /** Requests a response that begins and then arrives slowly, or that is forwarded to one client only. */
-  const ask = async (more: Partial<OriginRequest<FakeBody>> = {}, fields: [string, string][] = []) => {
+  const send = async (more: Partial<OriginRequest<FakeBody>> = {}, fields: [string, string][] = []) => {
     void client.request({ method: "GET", path: "/", fields: [], ...more });
     await world.settle();
     const given = answer(200, "drop", fields);
@@ -20,27 +20,27 @@ function setUp() {
     await world.settle();
     return { ...given, received };
   };
-  return { world, client, ask };
+  return { world, client, send };
 }
 
 test("a response below the minimum rate returns its slot, once, and continues", async () => {
-  const { world, client, ask } = setUp();
-  const slow = await ask();
+  const { world, client, send } = setUp();
+  const slow = await send();
   expect(client.state.running).toBe(1);
   slow.drip();
   await world.settle();
   expect([client.state.running, slow.received.cancelled]).toEqual([0, false]);
-  await ask();
+  await send();
   slow.end();
   await world.settle();
   expect(client.state.running).toBe(1);
 });
 
 test("one slow response too many is aborted, and another may continue once one has ended", async () => {
-  const { world, client, ask } = setUp();
+  const { world, client, send } = setUp();
   const drips = [];
   for (let index = 0; index <= DRIPPING_ANSWERS; index += 1) {
-    const slow = await ask();
+    const slow = await send();
     slow.drip();
     await world.settle();
     drips.push(slow);
@@ -49,7 +49,7 @@ test("one slow response too many is aborted, and another may continue once one h
   expect(client.state.running).toBe(0);
   drips[0]?.fail();
   await world.settle();
-  const next = await ask();
+  const next = await send();
   next.drip();
   await world.settle();
   expect(next.received.cancelled).toBe(false);
@@ -59,10 +59,10 @@ test.each([
   ["event streams", {}, [["content-type", "text/event-stream"]]],
   ["answers that pass to one client", { holdSlot: "header" }, []],
 ] as const)("%s keep no slot and may drip in any number", async (_what, request, fields) => {
-  const { world, client, ask } = setUp();
+  const { world, client, send } = setUp();
   const all = [];
   for (let index = 0; index < 2 * DRIPPING_ANSWERS; index += 1) {
-    const stream = await ask(
+    const stream = await send(
       request,
       fields.map(([name, value]) => [name, value]),
     );

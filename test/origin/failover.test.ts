@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Readiness } from "../../origin/breaker.ts";
-import { askWithFailover, type Elsewhere, type FailoverRules } from "../../origin/failover.ts";
+import { type Elsewhere, type FailoverRules, fetchWithFailover } from "../../origin/failover.ts";
 
 /** An origin as one request finds it. */
 interface Found {
@@ -18,8 +18,8 @@ interface Found {
 }
 
 /** Sends a request to origins in these states, named a, b and so on. */
-async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[], attempts = found.length) {
-  const asked: string[] = [];
+async function send(kind: FailoverRules<string>["kind"], found: readonly Found[], attempts = found.length) {
+  const tried: string[] = [];
   const checked: string[] = [];
   const discarded: string[] = [];
   const background: Promise<unknown>[] = [];
@@ -29,8 +29,8 @@ async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[],
       name,
       readiness: () => readiness,
       isResponding: () => found[index]?.isResponding ?? false,
-      ask: async () => {
-        asked.push(name);
+      send: async () => {
+        tried.push(name);
         return { answer: name, elsewhere };
       },
       isAlive: async () => {
@@ -39,17 +39,17 @@ async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[],
       },
     };
   });
-  const { answer, by } = await askWithFailover(candidates, {
+  const { answer, by } = await fetchWithFailover(candidates, {
     kind,
-    hasTime: () => asked.length < attempts,
+    hasTime: () => tried.length < attempts,
     isResponse: (name) => found[name.charCodeAt(0) - 97]?.responds ?? true,
     discard: (unused) => discarded.push(unused),
     waitUntil: (work) => background.push(work),
   });
   expect(answer).toBe(by);
   // An error page is retained until a better response comes, so a later failure may be discarded before it.
-  expect(discarded.toSorted()).toEqual(asked.filter((name) => name !== by).sort());
-  return { by, asked: asked.join(""), checked: checked.join(""), background: background.length };
+  expect(discarded.toSorted()).toEqual(tried.filter((name) => name !== by).sort());
+  return { by, tried: tried.join(""), checked: checked.join(""), background: background.length };
 }
 
 describe("a safe request", () => {
@@ -70,39 +70,39 @@ describe("a safe request", () => {
       "abc",
     ],
   ])("%s", async (_, found, expected) => {
-    expect((await ask("safe", found)).asked).toBe(expected);
+    expect((await send("safe", found)).tried).toBe(expected);
   });
 
   test("gets the error page of one origin if the others do not respond", async () => {
     const [page, silent] = [{ elsewhere: "safe" }, { elsewhere: "safe", responds: false }] as const;
-    expect(await ask("safe", [page, silent, silent])).toMatchObject({ asked: "abc", by: "a" });
-    expect(await ask("safe", [silent, page, silent])).toMatchObject({ asked: "abc", by: "b" });
-    expect(await ask("safe", [silent, silent])).toMatchObject({ asked: "ab", by: "b" });
+    expect(await send("safe", [page, silent, silent])).toMatchObject({ tried: "abc", by: "a" });
+    expect(await send("safe", [silent, page, silent])).toMatchObject({ tried: "abc", by: "b" });
+    expect(await send("safe", [silent, silent])).toMatchObject({ tried: "ab", by: "b" });
   });
 
   test("goes to no other origin once its time is up", async () => {
-    expect((await ask("safe", [{ elsewhere: "safe" }, {}], 1)).asked).toBe("a");
+    expect((await send("safe", [{ elsewhere: "safe" }, {}], 1)).tried).toBe("a");
   });
 });
 
 describe("a request that must not be repeated", () => {
   test("is sent once if it may have arrived", async () => {
-    expect((await ask("resendable", [{ elsewhere: "safe", isAlive: true }, {}])).asked).toBe("a");
-    expect((await ask("upload", [{ elsewhere: "safe", isAlive: true }, {}])).asked).toBe("a");
+    expect((await send("resendable", [{ elsewhere: "safe", isAlive: true }, {}])).tried).toBe("a");
+    expect((await send("upload", [{ elsewhere: "safe", isAlive: true }, {}])).tried).toBe("a");
   });
 
   test("goes on if it was certainly not sent, but not with an upload, which can be read only once", async () => {
-    expect((await ask("resendable", [{ elsewhere: "all", isAlive: true }, {}])).asked).toBe("ab");
-    expect((await ask("upload", [{ elsewhere: "all", isAlive: true }, {}])).asked).toBe("a");
+    expect((await send("resendable", [{ elsewhere: "all", isAlive: true }, {}])).tried).toBe("ab");
+    expect((await send("upload", [{ elsewhere: "all", isAlive: true }, {}])).tried).toBe("a");
   });
 
   test("goes to the first origin that works at that moment", async () => {
     const found = [{ isAlive: false }, { readiness: "resting" }, {}] as const;
-    expect(await ask("upload", found)).toMatchObject({ asked: "c", checked: "ac" });
+    expect(await send("upload", found)).toMatchObject({ tried: "c", checked: "ac" });
   });
 
   test("goes to the first origin if none responds to a check, as if there were only one", async () => {
-    expect((await ask("upload", [{ isAlive: false }, { isAlive: false }])).asked).toBe("a");
+    expect((await send("upload", [{ isAlive: false }, { isAlive: false }])).tried).toBe("a");
   });
 });
 
@@ -116,18 +116,18 @@ describe("an origin that only sends error pages", () => {
     ["is asked after the others have not responded", [page, silent, silent], "bca"],
     ["comes before one that does not respond", [{ ...silent, readiness: "due" }, page], "b"],
     ["is the only one asked if all are like it", [page, page], "a"],
-  ])("%s", async (_, found, asked) => {
-    expect(await ask("safe", found)).toMatchObject({ asked, by: asked.at(-1) });
+  ])("%s", async (_, found, tried) => {
+    expect(await send("safe", found)).toMatchObject({ tried, by: tried.at(-1) });
   });
 
   test("gets an upload if no other one responds", async () => {
-    expect((await ask("upload", [{ ...silent, readiness: "resting" }, page])).asked).toBe("b");
+    expect((await send("upload", [{ ...silent, readiness: "resting" }, page])).tried).toBe("b");
   });
 });
 
 test("an origin whose pause is over is checked in the background, whatever the request", async () => {
   for (const kind of ["safe", "resendable", "upload"] as const) {
-    expect(await ask(kind, [{ readiness: "due", isAlive: false }, {}])).toMatchObject({ asked: "b", background: 1 });
+    expect(await send(kind, [{ readiness: "due", isAlive: false }, {}])).toMatchObject({ tried: "b", background: 1 });
   }
 });
 
@@ -142,15 +142,15 @@ test("in any state, nothing is repeated that may have arrived, and a working ori
   const kinds = fc.constantFrom("safe", "resendable", "upload");
   await fc.assert(
     fc.asyncProperty(kinds, fc.array(state, { minLength: 1, maxLength: 5 }), async (kind, found) => {
-      const { asked, by } = await ask(kind, found);
-      const states = [...asked].map((name) => found[name.charCodeAt(0) - 97]);
-      expect(new Set(asked).size).toBe(asked.length);
+      const { tried, by } = await send(kind, found);
+      const states = [...tried].map((name) => found[name.charCodeAt(0) - 97]);
+      expect(new Set(tried).size).toBe(tried.length);
       for (const { elsewhere } of states.slice(0, -1) as Found[]) {
         expect(kind === "safe" ? ["all", "safe"] : kind === "resendable" ? ["all"] : []).toContain(elsewhere);
       }
       const works = found.some(({ readiness, elsewhere }) => readiness === "ready" && elsewhere === "none");
       if (kind === "safe" && works) expect(states.at(-1)?.elsewhere).toBe("none");
-      if (states.at(-1)?.responds) expect(by).toBe(asked.at(-1));
+      if (states.at(-1)?.responds) expect(by).toBe(tried.at(-1));
     }),
   );
 });

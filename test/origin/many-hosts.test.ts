@@ -118,7 +118,7 @@ describe("an origin that is wholly down", () => {
 });
 
 describe("a slow host", () => {
-  async function ask({ world, client }, hosts, more = {}) {
+  async function send({ world, client }, hosts, more = {}) {
     for (const [index, clientHost] of hosts.entries())
       await start(world, client, { ...get(`/${index}`), clientHost, ...more });
     return world.received.map(({ request }) => request.clientHost);
@@ -126,9 +126,9 @@ describe("a slow host", () => {
 
   test("leaves some slots to other hosts, until it has been alone for a minute", async () => {
     const site = setUp({ maxConcurrent: 16, headerTimeoutSeconds: 90 });
-    expect(await ask(site, ["a", ...times(20, "slow"), "b"])).toEqual(["a", ...times(13, "slow"), "b"]);
+    expect(await send(site, ["a", ...times(20, "slow"), "b"])).toEqual(["a", ...times(13, "slow"), "b"]);
     await site.world.advance(60_000);
-    expect(await ask(site, ["slow"])).toHaveLength(16);
+    expect(await send(site, ["slow"])).toHaveLength(16);
   });
 
   test.each([
@@ -136,9 +136,9 @@ describe("a slow host", () => {
     [5_000, 3],
   ])("is one that needs five seconds: after a response in %i ms, it holds %i of four slots", async (took, running) => {
     const site = setUp({ maxConcurrent: 4, maxQueued: 20, headerTimeoutSeconds: 90 });
-    await ask(site, ["apex"]);
+    await send(site, ["apex"]);
     site.world.at(0).answer(answer(200, null).reply);
-    await ask(site, times(10, "www"));
+    await send(site, times(10, "www"));
     await site.world.advance(took);
     site.world.at(1).answer(answer(200, null).reply);
     await site.world.settle();
@@ -147,51 +147,51 @@ describe("a slow host", () => {
 
   test("does not wait behind invented hosts that make most of the load", async () => {
     const site = setUp({ maxConcurrent: 1, maxQueued: 100 });
-    await ask(site, [...times(20, "www"), ...names(30, "invented")]);
+    await send(site, [...times(20, "www"), ...names(30, "invented")]);
     site.world.at(0).answer(answer(200, null).reply);
     await site.world.settle();
-    expect(await ask(site, [])).toEqual(["www", "www"]);
+    expect(await send(site, [])).toEqual(["www", "www"]);
   });
 
   test("does not use up the share of other hosts' pages with the same path", async () => {
-    expect(await ask(setUp({ maxConcurrent: 16 }), [...times(20, "slow"), "a"], { path: "/" })).toContain("a");
+    expect(await send(setUp({ maxConcurrent: 16 }), [...times(20, "slow"), "a"], { path: "/" })).toContain("a");
   });
 
   test("waits behind another host's visitor however popular its pages are, but before its crawler", async () => {
     const site = setUp({ maxConcurrent: 1, maxQueued: 10 });
-    await ask(site, times(10, "slow"), { rank: 500 });
-    await ask(site, ["crawled"], { wants: "crawl" });
+    await send(site, times(10, "slow"), { rank: 500 });
+    await send(site, ["crawled"], { wants: "crawl" });
     site.world.at(0).answer(answer(200, null).reply);
     await site.world.settle();
-    await ask(site, ["visited"]);
+    await send(site, ["visited"]);
     site.world.at(1).answer(answer(200, null).reply);
     await site.world.settle();
-    expect(await ask(site, [])).toEqual(["slow", "slow", "visited"]);
+    expect(await send(site, [])).toEqual(["slow", "slow", "visited"]);
   });
 
   test.each(["normal", "high"])("of %s priority leaves a connection to the fills of other hosts", async (priority) => {
     const site = platform((host) => (host === "slow" ? undefined : 200));
     await site.visit(["a"]);
-    await ask(site, times(10, "slow"), { urgency: () => ({ priority }) });
-    await ask(site, ["b"]);
+    await send(site, times(10, "slow"), { urgency: () => ({ priority }) });
+    await send(site, ["b"]);
     expect(site.sent).toBe(2);
   });
 
   test("gets a free connection after another host, however popular its pages are", async () => {
     const site = platform(() => undefined);
-    await ask(site, times(20, "slow"), { rank: 500, urgency: () => ({ priority: "high" }) });
-    await ask(site, ["b", "b"], { rank: 1 });
+    await send(site, times(20, "slow"), { rank: 500, urgency: () => ({ priority: "high" }) });
+    await send(site, ["b", "b"], { rank: 1 });
     await site.world.advance(5_000);
     for (const index of [0, 1, 2]) {
       site.world.at(index).answer(answer(200, null).reply);
       await site.world.settle();
     }
-    expect(await ask(site, [])).toEqual([...times(4, "slow"), "b", "b"]);
+    expect(await send(site, [])).toEqual([...times(4, "slow"), "b", "b"]);
   });
 
   test("keeps no other host's fill from an edge by its queue at the limiter", async () => {
     const site = platform(() => undefined);
-    await ask(site, times(100, "slow"), { path: "/", urgency: () => ({ priority: "high" }) });
+    await send(site, times(100, "slow"), { path: "/", urgency: () => ({ priority: "high" }) });
     expect(site.client.state.waiting).toBeGreaterThan(0);
     const fill = {
       ...get(),
@@ -212,12 +212,12 @@ describe("a slow host", () => {
       [1, 50],
       [3, 1_900],
     ]) {
-      await ask(site, times(count, "slow"), fill);
+      await send(site, times(count, "slow"), fill);
       await world.advance(took);
       for (const received of world.received.splice(0).reverse()) received.answer(answer(200, null).reply);
       await world.settle();
     }
-    await ask(site, times(4, "slow"), { urgency: () => ({ priority: "high" }) });
+    await send(site, times(4, "slow"), { urgency: () => ({ priority: "high" }) });
     const started = await start(world, client, { ...get(), ...fill, clientHost: "a" });
     await world.advance(200);
     expect(started.outcome).toMatchObject({ error: "no-free-connection" });

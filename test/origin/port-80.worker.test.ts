@@ -4,16 +4,16 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { isBoundBucket } from "../../origin/fetch.worker.ts";
-import { askPort80 } from "../../origin/port-80.worker.ts";
+import { fetchFromPort80 } from "../../origin/port-80.worker.ts";
 
-const asked: string[] = [];
-const fetch = async (url: string): Promise<Response> => new Response(`${asked.push(url)}`);
+const requests: string[] = [];
+const fetch = async (url: string): Promise<Response> => new Response(`${requests.push(url)}`);
 const environment = { ORIGIN_SHOP: { fetch }, ORIGIN_MEDIA: { get: () => null } } as unknown as Environment;
 
 test("nothing is sent through a binding", async () => {
   const origin = originSchema.parse({ url: "http://origin.test" });
-  const outcome = await askPort80(environment, "shop", origin, { method: "GET", path: "/", fields: [] });
-  expect([outcome, asked]).toMatchObject([{ error: "not-configured" }, []]);
+  const outcome = await fetchFromPort80(environment, "shop", origin, { method: "GET", path: "/", fields: [] });
+  expect([outcome, requests]).toMatchObject([{ error: "not-configured" }, []]);
 });
 
 test.each([
@@ -25,7 +25,7 @@ test.each([
   onTestFinished(() => void vi.useRealTimers().unstubAllGlobals());
   const origin = originSchema.parse({ url: "http://origin.test" });
   let isOver = false;
-  void askPort80(environment, "server", origin, { method, path: "/", fields: [] }).then(() => {
+  void fetchFromPort80(environment, "server", origin, { method, path: "/", fields: [] }).then(() => {
     isOver = true;
   });
   await vi.advanceTimersByTimeAsync(millis - 1);

@@ -74,7 +74,7 @@ const byRenaming = (name: string, text: () => string) => () => {
 };
 
 /** What made a response: the mark of the settings, the origin, and the own code if there is any. */
-async function ask(path: string, method = "GET", from = "DE"): Promise<string> {
+async function markOf(path: string, method = "GET", from = "DE"): Promise<string> {
   const response = await fetch(SITE + path, { method, headers: { "Meridian-From": from } });
   const body = await response.text();
   if (response.status !== 200) return `${response.status} ${body}`;
@@ -89,10 +89,10 @@ let reported = 0;
 const misfits: string[] = [];
 let isOpen = true;
 
-async function visit(...request: Parameters<typeof ask>): Promise<void> {
+async function visit(...request: Parameters<typeof markOf>): Promise<void> {
   while (isOpen) {
     const since = reported;
-    const answer = await ask(...request).catch((error: Error) => `${error.cause ?? error}`);
+    const answer = await markOf(...request).catch((error: Error) => `${error.cause ?? error}`);
     if (!expected.slice(since).includes(answer)) misfits.push(`${request} after edit ${since}: ${answer}`);
     await sleep(50);
   }
@@ -177,7 +177,11 @@ test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
   await up.until(() => /^(?:applied|refused) /m.test(newLines()));
   reported++;
   expect(newLines()).toMatch(said);
-  expect(await Promise.all([ask("/cart"), ask("/cart", "GET", "US"), ask("/tea")])).toEqual([answer, answer, answer]);
+  expect(await Promise.all([markOf("/cart"), markOf("/cart", "GET", "US"), markOf("/tea")])).toEqual([
+    answer,
+    answer,
+    answer,
+  ]);
   await check?.();
 });
 

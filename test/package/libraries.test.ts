@@ -53,7 +53,7 @@ const [project, shop] = [new Project(join(scratch, "my site")), new Project(join
 const port = await freeFrontDoor();
 const DEV = withoutNpx(`npx meridian wrangler dev --ip 127.0.0.1 --port ${port} --inspector-port ${port + 31}`);
 const UP = withoutNpx(`npx meridian up --port ${port} --no-delay --regions weur`);
-const ask = (path: string) => fetch(`http://127.0.0.1:${port}${path}`, { redirect: "manual" });
+const get = (path: string) => fetch(`http://127.0.0.1:${port}${path}`, { redirect: "manual" });
 
 const posted: string[] = [];
 const site = createServer(async (request, response) => {
@@ -109,7 +109,7 @@ test("the project compiles under strict, with the types that wrangler writes", a
 test.for([DEV, UP])("the router, the traces, WebAssembly, an object and .env work in %s", async (command) => {
   posted.length = 0;
   await project.serving(command, async () => {
-    const [sum, greeting, page] = await Promise.all(["/sum", "/greeting", "/tea"].map(ask));
+    const [sum, greeting, page] = await Promise.all(["/sum", "/greeting", "/tea"].map(get));
     expect([await sum.text(), await greeting.text(), await page.text()]).toEqual(["3", "hello", "the page"]);
     expect(page.headers.get("visits")).toBe("7");
     await expect.poll(() => posted.join()).toMatch(/\/v1\/traces .*fetchHandler/);
@@ -120,7 +120,7 @@ test.for([DEV, UP])("the router, the traces, WebAssembly, an object and .env wor
 test("beside the user's own .dev.vars, wrangler dev has Meridian's secrets too, and the file stays as it is", async () => {
   project.write(".dev.vars", "GREETING=servus\n");
   await project.serving(DEV, async () => {
-    expect(await (await ask("/greeting")).text()).toBe("servus");
+    expect(await (await get("/greeting")).text()).toBe("servus");
     await project.run(`npx meridian token list --api http://control.localhost:${port}`);
   });
   expect(project.read(".dev.vars")).toBe("GREETING=servus\n");
@@ -132,7 +132,7 @@ test("the manual's handler gives the hook's exception to Sentry", async () => {
   project.write("my-hook.js", 'export function myHook() { throw new Error("no tea today"); }');
   project.write("wrangler.toml", `main = ".meridian/script/worker.js"\nvars.SENTRY_DSN = "http://key@${address}/1"`);
   await project.serving(UP, async () => {
-    expect((await (await ask("/coffee")).json()).code).toBe("origin-hook-failed");
+    expect((await (await get("/coffee")).json()).code).toBe("origin-hook-failed");
     await expect.poll(() => posted.join()).toMatch(/\/envelope\/.*no tea today/s);
   });
 });
@@ -141,7 +141,7 @@ test("the shop's redirect, which the command of its README stores, works in up a
   await shop.run(/^npx meridian wrangler kv .*/m.exec(shop.read("README.md"))[0]);
   for (const command of [`${UP} --origin http://${address}`, DEV]) {
     await shop.serving(command, async () => {
-      expect((await ask("/green-tea")).headers.get("location")).toBe(`http://127.0.0.1:${port}/sencha`);
+      expect((await get("/green-tea")).headers.get("location")).toBe(`http://127.0.0.1:${port}/sencha`);
     });
   }
 });

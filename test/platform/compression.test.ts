@@ -21,8 +21,8 @@ const serveFile = (path: string, file: Buffer, etag: string) =>
 
 /** Checks the bytes of a download, and returns its `Cache-Status`. */
 async function download(path: string, file: Buffer, fields: Record<string, string> = {}): Promise<string> {
-  const asking = { from: "enam", headers: { "accept-encoding": "br", ...fields } } as const;
-  const { body, headers } = await site.platform.fetch(path, asking);
+  const options = { from: "enam", headers: { "accept-encoding": "br", ...fields } } as const;
+  const { body, headers } = await site.platform.fetch(path, options);
   expect((headers["content-encoding"] === "br" ? brotliDecompressSync(body) : body).equals(file)).toBe(true);
   return `${headers["cache-status"]}`;
 }
@@ -66,10 +66,10 @@ describe.each([true, false])("if the platform's compression is %s", (compression
   test("a large file is cached in segments", async () => {
     await site.platform.set({ rules: { compression } });
     const path = `/strong-${compression}.txt`;
-    const asked = serveFile(path, FILE, '"1"');
+    const requests = serveFile(path, FILE, '"1"');
     for (let count = 0; count < 3; count += 1) await download(path, FILE);
     expect(await download(path, FILE)).toMatch(/;hit/);
-    expect(asked.length).toBeLessThanOrEqual(compression ? 3 : 2);
+    expect(requests.length).toBeLessThanOrEqual(compression ? 3 : 2);
   });
 
   test("no tier claims to store a large file whose tag is always weak", async () => {
@@ -86,15 +86,15 @@ describe.each([true, false])("if the platform's compression is %s", (compression
 test("long text that is stored in br arrives whole in every other encoding, without the origin", async () => {
   await site.platform.set({ rules: { compression: false } });
   const feed = Buffer.alloc(24 * MiB, PAGE);
-  const asked = site.serve("/feed", (_, response) => response.writeHead(200, CACHEABLE).end(feed));
+  const requests = site.serve("/feed", (_, response) => response.writeHead(200, CACHEABLE).end(feed));
   await expect.poll(() => download("/feed", feed)).toMatch(/;hit/);
-  const before = asked.length;
+  const before = requests.length;
   const decoders = { identity: (body: Buffer) => body, gzip: gunzipSync, zstd: zstdDecompressSync };
   for (const [encoding, decode] of Object.entries(decoders)) {
     const { body, isWhole } = await site.platform.fetch("/feed", { headers: { "accept-encoding": encoding } });
     expect(isWhole && decode(body).equals(feed), encoding).toBe(true);
   }
-  expect(asked.length).toBe(before);
+  expect(requests.length).toBe(before);
 });
 
 test("members get their own page if it differs only after its first zstd frame", async () => {

@@ -38,7 +38,7 @@ async function download(path: string, from: "weur" | "enam", first = 0) {
 async function scout(path: string, from: "weur" | "enam"): Promise<void> {
   const { headers } = await platform.fetch(path, { from, headers: { range: "bytes=0-0" } });
   expect(headers["cache-status"]).toMatch(/detail=scout$/);
-  origin.asked.length = 0;
+  origin.requests.length = 0;
 }
 
 /** The requests for responses and segments that shards have sent to other shards. */
@@ -53,20 +53,20 @@ test("sixteen downloads of 40 MiB at once arrive whole, cost the origin a GET ea
   const all = () => Promise.all(films.map((path, number) => download(path, number % 2 === 0 ? "weur" : "enam")));
   for (const [number, path] of films.entries()) await scout(path, number % 2 === 0 ? "weur" : "enam");
   await all();
-  expect(origin.asked.toSorted()).toEqual(films.map((path) => `GET ${path}`).toSorted());
+  expect(origin.requests.toSorted()).toEqual(films.map((path) => `GET ${path}`).toSorted());
   await callsBetweenShards();
 
   // Stored segments go from their owners to the edge, so no shard calls another.
   expect(await all()).toEqual(films.map(() => expect.stringMatching(/^meridian-shard;hit/)));
   expect(await callsBetweenShards()).toEqual([]);
-  expect(origin.asked).toHaveLength(films.length);
+  expect(origin.requests).toHaveLength(films.length);
 }, 600_000);
 
 test("an origin that ignores ranges sends a file once after its scout, for its end and then for all of it", async () => {
   await scout("/unranged/film.mp4", "enam");
   await download("/unranged/film.mp4", "enam", 30 * MiB + 7);
   await download("/unranged/film.mp4", "weur");
-  expect(origin.asked).toEqual([expect.stringMatching(/^GET \/unranged\/film.mp4/)]);
+  expect(origin.requests).toEqual([expect.stringMatching(/^GET \/unranged\/film.mp4/)]);
   await callsBetweenShards();
 }, 300_000);
 
@@ -75,11 +75,11 @@ test("downloads arrive whole while their region changes to other shards", async 
   const all = () => Promise.all(films.map((path) => download(path, "weur")));
   for (const path of films) await scout(path, "weur");
   await all();
-  const asked = origin.asked.length;
+  const requestCount = origin.requests.length;
   expect((await platform.api("/v1/regions/weur/shards", { shards: 9 })).status).toBe(200);
   const shards = async () => JSON.parse((await platform.api("/v1/regions/weur")).text).shards;
   await Promise.all([all(), expect.poll(shards).toBe(9)]);
   await all();
-  expect(origin.asked).toHaveLength(asked);
+  expect(origin.requests).toHaveLength(requestCount);
   expect((await callsBetweenShards()).length).toBeGreaterThan(0);
 }, 600_000);

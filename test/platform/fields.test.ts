@@ -75,9 +75,9 @@ describe.each([
   ])("a client that accepts only %s gets it", async (encoding, decode) => {
     const path = `/${name}-${encoding}.csv`;
     site.serve(path, file("plain"));
-    const asking = { headers: { "accept-encoding": encoding } };
-    await site.platform.store(path, asking);
-    const { headers, body } = await site.platform.fetch(path, asking);
+    const options = { headers: { "accept-encoding": encoding } };
+    await site.platform.store(path, options);
+    const { headers, body } = await site.platform.fetch(path, options);
     expect(headers["content-encoding"]).toBe(encoding);
     expect(decode(body).toString()).toBe(TEXT);
   });

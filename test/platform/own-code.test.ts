@@ -41,10 +41,10 @@ test.for([
 ])(
   "a hit in %s stays compressed if the code passes it on, and is plain if the code reads it",
   async ([encoding, decode]) => {
-    const asking = { headers: { "accept-encoding": encoding } };
+    const options = { headers: { "accept-encoding": encoding } };
     const hitOf = async (path: string) => {
-      await platform.store(path, asking);
-      const hit = await platform.fetch(path, asking);
+      await platform.store(path, options);
+      const hit = await platform.fetch(path, options);
       expect(hit.headers["cache-status"]).toContain(";hit");
       return hit;
     };

@@ -95,7 +95,7 @@ const config: ConfigInput = {
 
 function usePlatform(
   ownCode?: string,
-): (url: string, asking?: Parameters<Platform["fetch"]>[1]) => ReturnType<Platform["fetch"]> {
+): (url: string, options?: Parameters<Platform["fetch"]>[1]) => ReturnType<Platform["fetch"]> {
   let platform: Platform;
   let folder: string | undefined;
   beforeAll(async () => {
@@ -111,13 +111,13 @@ function usePlatform(
     await platform?.stop();
     if (folder !== undefined) await rm(folder, { recursive: true });
   });
-  return (url, asking) => platform.fetch(url, asking);
+  return (url, options) => platform.fetch(url, options);
 }
 
 describe("without own code", () => {
   const visit = usePlatform();
-  const redirectOf = async (...asked: Parameters<typeof visit>): Promise<string> => {
-    const { status, headers } = await visit(...asked);
+  const redirectOf = async (...args: Parameters<typeof visit>): Promise<string> => {
+    const { status, headers } = await visit(...args);
     return `${status} ${headers.location}`;
   };
 

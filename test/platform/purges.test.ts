@@ -59,13 +59,13 @@ async function afterChange(path: string) {
   await platform.store(path);
   version = "new";
   expect(await platform.purge({ urls: [`${SITE}${path}`] })).toMatchObject({ state: "complete" });
-  return { text: (await platform.fetch(path)).text, asked: requests.at(-1) };
+  return { text: (await platform.fetch(path)).text, originHeaders: requests.at(-1) };
 }
 
 test("after a purge, a file comes from the origin and not from the zone's cache", async () => {
   expect(await afterChange("/a.css")).toMatchObject({
     text: "new",
-    asked: { "cache-control": "min-fresh=0", pragma: "0" },
+    originHeaders: { "cache-control": "min-fresh=0", pragma: "0" },
   });
 });
 

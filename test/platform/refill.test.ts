@@ -30,7 +30,7 @@ test("a refill warms what visitors used, skips a deleted page once, and says wha
   onTestFinished(() => platform.stop());
   origin.pages.set("/page", { body: Buffer.from("old"), fields: { vary: "Accept-Encoding" } });
   origin.pages.set("/offer", { body: Buffer.from("offer") });
-  for (const [path, asking] of VISITS) await platform.store(path, asking);
+  for (const [path, options] of VISITS) await platform.store(path, options);
   await platform.store("/offer");
   // An edge sends its counts along with a request to a shard.
   const counted = async (): Promise<string> => {
@@ -49,13 +49,13 @@ test("a refill warms what visitors used, skips a deleted page once, and says wha
   expect(out).toContain(`Skipped ${SITE}/offer: it is gone (status 404).`);
   expect(out).toMatch(/may not know requests of the last \d+ s before the purge/);
   expect(exit).toBe(0);
-  for (const [path, asking] of VISITS) {
-    const { text, headers } = await platform.fetch(path, asking);
+  for (const [path, options] of VISITS) {
+    const { text, headers } = await platform.fetch(path, options);
     expect([text, headers["cache-status"]]).toEqual(["new", expect.stringContaining(";hit")]);
   }
 
   await platform.evict("meter");
-  const asked = origin.requests("/offer");
+  const requestCount = origin.requests("/offer");
   expect((await deploy()).exit).toBe(0);
-  expect(origin.requests("/offer")).toBe(asked);
+  expect(origin.requests("/offer")).toBe(requestCount);
 }, 60_000);

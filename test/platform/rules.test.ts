@@ -23,8 +23,8 @@ site.serve("/broken", (_, response) => response.destroy());
 for (const status of [200, 206])
   site.serve(`/${status}`, (_, response) => response.writeHead(status, { "content-encoding": "gzip" }).end(PACKED));
 
-const ask = (path: string) => site.platform.fetch(path, { headers: { "accept-encoding": "deflate" } });
-const textOf = async (path: string) => (await ask(path)).text;
+const get = (path: string) => site.platform.fetch(path, { headers: { "accept-encoding": "deflate" } });
+const textOf = async (path: string) => (await get(path)).text;
 const jsonOf = async (path: string) => JSON.parse(await textOf(path));
 
 /** The headers of the response to the script's `fetch`. */
@@ -32,7 +32,7 @@ const fieldsOf = (url: string, init = {}) =>
   jsonOf(`/fields?${new URLSearchParams({ url, init: JSON.stringify(init) })}`);
 
 async function isSecondFetchCached(init = {}): Promise<boolean> {
-  await ask(`/relay?url=${ORIGIN}/style.css`);
+  await get(`/relay?url=${ORIGIN}/style.css`);
   return (await fieldsOf(`${ORIGIN}/style.css`, init))["cf-cache-status"] === "HIT";
 }
 
@@ -49,14 +49,14 @@ function callsInARow(count: number): Promise<string> {
 async function isCallAnsweredFirst(): Promise<boolean> {
   const [object, waiting] = [newObject(), [] as ServerResponse[]];
   site.serve("/held", (_, response) => waiting.push(response));
-  const fetches = ask(`/object/${object}/together?count=6&url=${ORIGIN}/held`);
+  const fetches = get(`/object/${object}/together?count=6&url=${ORIGIN}/held`);
   await expect.poll(() => waiting.length).toBe(6);
   const callee = `shard:weur:${newObject()}`;
   await site.platform.calls();
-  const call = ask(`/object/${object}/calls?count=1&url=${callee}`);
+  const call = get(`/object/${object}/calls?count=1&url=${callee}`);
   await expect.poll(async () => (await site.platform.calls()).all.some(({ to }) => to === callee)).toBe(true);
   // A call that was sent has arrived by the time a later one has its response.
-  await ask(`/object/${newObject()}/visits`);
+  await get(`/object/${newObject()}/visits`);
   const hasArrived = (await site.platform.objects()).includes(callee);
   for (const response of waiting) response.end();
   await Promise.all([fetches, call]);
@@ -68,10 +68,10 @@ async function fetchesAtOnce(): Promise<number> {
   const waiting: ServerResponse[] = [];
   site.serve("/held", (_, response) => waiting.push(response));
   const before = site.platform.fetched.length;
-  const fetches = ask(`/together?count=7&url=${ORIGIN}/held`);
+  const fetches = get(`/together?count=7&url=${ORIGIN}/held`);
   await expect.poll(() => waiting.length).toBeGreaterThanOrEqual(6);
   // Another invocation's fetch leaves after all that the first one has sent.
-  await ask(`/fields?url=${ORIGIN}/tagged`);
+  await get(`/fields?url=${ORIGIN}/tagged`);
   const count = site.platform.fetched.length - before - 1;
   // Headers are enough to free a connection.
   waiting[0]?.flushHeaders();
@@ -97,7 +97,7 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
     ["deflate", undefined],
   ],
   conversion: [
-    () => Promise.all([200, 206].map(async (status) => (await ask(`/relay?url=${ORIGIN}/${status}`)).body)),
+    () => Promise.all([200, 206].map(async (status) => (await get(`/relay?url=${ORIGIN}/${status}`)).body)),
     [Buffer.from("text"), PACKED],
     [PACKED, PACKED],
   ],
@@ -109,7 +109,7 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
     ["gzip", undefined, 'W/"1"'],
     [undefined, "48", '"1"'],
   ],
-  clientCookies: [async () => (await ask("/visits")).headers["set-cookie"], [matching(/^__cf_bm=door/)], undefined],
+  clientCookies: [async () => (await get("/visits")).headers["set-cookie"], [matching(/^__cf_bm=door/)], undefined],
   originCookies: [
     async () => (await fieldsOf(`${ORIGIN}/tagged`))["set-cookie"],
     matching(/^__cf_bm=origin/),
@@ -180,5 +180,5 @@ test("an object finds its memory again after an eviction, but not after a move, 
 });
 
 test("a name that the test has not listed is not resolved", async () => {
-  expect((await ask("/relay?url=https://unlisted.invalid/")).status).toBe(530);
+  expect((await get("/relay?url=https://unlisted.invalid/")).status).toBe(530);
 });

@@ -98,15 +98,17 @@ test("many cold pages at once all arrive, although each shard has only six conne
 });
 
 test("many cold files at once cost a scout and a fill each, which need connections too", async () => {
-  const asked: string[] = [];
+  const requestedPaths: string[] = [];
   site.serve("/cold.png", ({ method, url = "" }, response) => {
-    asked.push(`${method} ${url}`);
+    requestedPaths.push(`${method} ${url}`);
     const fields = { "content-type": "image/png", etag: '"1"', "content-length": url.length };
     response.writeHead(200, { ...CACHEABLE, ...fields }).end(url);
   });
   const paths = Array.from({ length: 16 }, (_, index) => `/cold.png?file=${index}`);
   expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));
-  await expect.poll(() => asked.toSorted()).toEqual(paths.flatMap((path) => [`GET ${path}`, `GET ${path}`]).toSorted());
+  await expect
+    .poll(() => requestedPaths.toSorted())
+    .toEqual(paths.flatMap((path) => [`GET ${path}`, `GET ${path}`]).toSorted());
 });
 
 test.each([
@@ -152,9 +154,9 @@ test("one fill of a plain text is enough, and each client gets it in its own enc
   onTestFinished(() => site.platform.set({ rules: { compression: true } }));
   const text = "A line of text.\n".repeat(10_000);
   const { requests } = Object.assign(page("/text"), { text });
-  const asking = { from: "enam", headers: { "accept-encoding": "gzip, br, zstd" } } as const;
-  await site.platform.store("/text", asking);
-  const packed = await site.platform.fetch("/text", asking);
+  const options = { from: "enam", headers: { "accept-encoding": "gzip, br, zstd" } } as const;
+  await site.platform.store("/text", options);
+  const packed = await site.platform.fetch("/text", options);
   expect(packed.headers["content-encoding"]).toBe("br");
   expect(brotliDecompressSync(packed.body).toString()).toBe(text);
   expect(await textsOf("/text")).toEqual(inAll(text));

@@ -125,9 +125,9 @@ describe("a data centre's store", () => {
   test("serves conditional requests, HEAD and several ranges for a large object", async () => {
     const { get, bytes } = objectAt(site, "/forms", SIZES.film);
     await untilStored(site, get);
-    const stored = async (asking: object, check: (got: Received) => void) =>
+    const stored = async (options: object, check: (got: Received) => void) =>
       untilStored(site, async () => {
-        const got = await site.platform.fetch("/forms", asking);
+        const got = await site.platform.fetch("/forms", options);
         check(got);
         return statusOf(got);
       });
@@ -145,9 +145,9 @@ describe("a data centre's store", () => {
     for (const [kind, size] of KINDS) {
       for (const route of ["never", "resident", "keyed"]) {
         const { get } = objectAt(site, `/${route}/${kind}`, size);
-        const asking = route === "keyed" ? { headers: { cookie: "user=anna" } } : {};
-        for (const _ of ["scout", "fill"]) await get(asking);
-        expect([await get(asking), await get(asking)]).toEqual(Array(2).fill(expect.stringContaining(";hit")));
+        const options = route === "keyed" ? { headers: { cookie: "user=anna" } } : {};
+        for (const _ of ["scout", "fill"]) await get(options);
+        expect([await get(options), await get(options)]).toEqual(Array(2).fill(expect.stringContaining(";hit")));
       }
     }
     expect(await records()).toEqual(before);

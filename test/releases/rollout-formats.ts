@@ -7,11 +7,11 @@ import type {
   RolloutState,
   VersionCommand,
 } from "../../control-plane/hub/rollout/messages.ts";
-import type { VersionAsked, VersionTold } from "../../edge/tier/wire.ts";
+import type { VersionRequest, VersionTold } from "../../edge/tier/wire.ts";
 import type { Format } from "./format.ts";
 
 export interface RolloutMessages {
-  "/version": VersionAsked;
+  "/version": VersionRequest;
   "/version answer": VersionTold;
   "/versions": VersionCommand;
   "/versions refusal": RolloutRefusal;

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { filePaths, ROOT } from "../tidy/source-tree.ts";
 import config from "../vitest.config.ts";
 import { FOR_EACH_CHANGE, GATES, MUTANT_TESTS, slowFilesOf } from "./gates.ts";
-import { kindOf, kindsAskedFor, QUICK_KINDS, UNIT_KINDS } from "./kinds.ts";
+import { kindOf, QUICK_KINDS, requestedKinds, UNIT_KINDS } from "./kinds.ts";
 import { filesByLane } from "./lanes.node.ts";
 import { SLOW_UNITS } from "./slow-units.ts";
 
@@ -40,5 +40,5 @@ test.each([
   ["run --project=sites", ["sites"]],
   ["run --project proof", ["proof"]],
 ])("npx vitest %s adds the kinds %j to the units", (words, kinds) => {
-  expect(kindsAskedFor(words.split(" "), tests).filter((kind) => !UNIT_KINDS.includes(kind))).toEqual(kinds);
+  expect(requestedKinds(words.split(" "), tests).filter((kind) => !UNIT_KINDS.includes(kind))).toEqual(kinds);
 });

@@ -69,7 +69,7 @@ export const filesOf = (kind: Kind): { name: Kind; include: string[]; exclude: s
 });
 
 /** The units, and the kinds that vitest's arguments name: as a project, or by a path to some of `files`. */
-export function kindsAskedFor(words: readonly string[], files: readonly string[]): Kind[] {
+export function requestedKinds(words: readonly string[], files: readonly string[]): Kind[] {
   const projects = [...words.join(" ").matchAll(/--project[ =](\S+)/g)].map(([, name]) => name);
   // A path may end with the line of a test.
   const paths = words.filter((word) => word.includes("/")).map((word) => word.replace(/:\d+$/, ""));

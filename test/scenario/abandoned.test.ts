@@ -49,7 +49,7 @@ afterAll(async () => {
 });
 
 /** Sends a request and returns the connection. Nothing reads from it. */
-function ask(port: number, path: string): Socket {
+function sendRequest(port: number, path: string): Socket {
   const socket = connect(port, "127.0.0.1");
   socket.on("error", () => undefined);
   socket.write(`GET ${path} HTTP/1.1\r\nHost: site.test\r\n\r\n`);
@@ -61,16 +61,16 @@ function ask(port: number, path: string): Socket {
  */
 async function crowd(path: string, count: number): Promise<Socket[]> {
   const edge = cdn.cluster.edges.weur ?? "";
-  const first = ask(Number(new URL(edge).port), path);
+  const first = sendRequest(Number(new URL(edge).port), path);
   await expect.poll(() => open.size).toBe(1);
-  const others = Array.from({ length: count - 1 }, () => ask(Number(new URL(edge).port), path));
+  const others = Array.from({ length: count - 1 }, () => sendRequest(Number(new URL(edge).port), path));
   await Promise.all(others.map((socket) => once(socket, "connect")));
   await passEdge();
   return [first, ...others];
 }
 
-const passEdge = () => cdn.ask(`${cdn.cluster.edges.weur}/answered/own`);
-const passDoor = () => cdn.ask(`${cdn.cluster.frontDoor}/answered/own`);
+const passEdge = () => cdn.request(`${cdn.cluster.edges.weur}/answered/own`);
+const passDoor = () => cdn.request(`${cdn.cluster.frontDoor}/answered/own`);
 
 test("requests that wait at an edge get the response to the first one, whose client has reset its connection", async () => {
   const [leader, ...followers] = await crowd("/silent/crowd/page", 5);
@@ -96,9 +96,9 @@ test("their fill is given up when the last of them has left", async () => {
 test("a visitor who waits for a scout gets the page, although the scout's client has reset its connection", async () => {
   const { frontDoor } = cdn.cluster;
   const path = "/silent/scouted/page";
-  const leader = ask(Number(new URL(frontDoor).port), path);
+  const leader = sendRequest(Number(new URL(frontDoor).port), path);
   await expect.poll(() => open.size).toBe(1);
-  const follower = ask(Number(new URL(frontDoor).port), path);
+  const follower = sendRequest(Number(new URL(frontDoor).port), path);
   await once(follower, "connect");
   await passDoor();
   leader.resetAndDestroy();
@@ -124,10 +124,10 @@ test.each([
   async (_, door, kind, leave, atOnce) => {
     const { frontDoor, edges } = cdn.cluster;
     const port = Number(new URL(door === "front" ? frontDoor : (edges.weur ?? "")).port);
-    const sockets = Array.from({ length: 8 }, (_, index) => ask(port, `/silent/${door}-${index}/${kind}`));
+    const sockets = Array.from({ length: 8 }, (_, index) => sendRequest(port, `/silent/${door}-${index}/${kind}`));
     await expect.poll(() => open.size).toBe(atOnce);
     for (const socket of sockets) socket[leave]();
     await expect.poll(() => open.size).toBe(0);
-    expect((await cdn.ask(`${edges.weur}/answered/${door}/${kind}`)).status).toBe(200);
+    expect((await cdn.request(`${edges.weur}/answered/${door}/${kind}`)).status).toBe(200);
   },
 );

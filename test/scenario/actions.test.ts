@@ -15,12 +15,12 @@ import { register as registerSign } from "../../control-plane/cli/commands/sign.
 import { runCommand } from "../control-plane/cli/run-command.ts";
 import {
   type Answer,
-  type Asking,
   cacheStatusOf,
   HIT,
   opaqueTagOf,
   type Running,
   startCdn,
+  type VisitInit,
 } from "../fixtures/cluster.node.ts";
 
 const KEY = "SCENARIO_URL_KEY";
@@ -134,7 +134,7 @@ afterAll(async () => {
 });
 
 /** Sends a request to the front door from another address. */
-async function visitFromElsewhere(path: string, { headers = {} }: Asking = {}): Promise<Answer> {
+async function visitFromElsewhere(path: string, { headers = {} }: VisitInit = {}): Promise<Answer> {
   const response = await request(`${cdn.cluster.frontDoor}${path}`, { headers, dispatcher: elsewhere });
   return { status: response.statusCode, headers: response.headers, text: await response.body.text() };
 }
@@ -171,7 +171,7 @@ test("conditions on a request's headers choose its route", async () => {
 
 test("every request is in the request log, which the local run writes to a file", async () => {
   await cdn.visit("/products/5?log=1", "DE", { headers: { "user-agent": "logged/1" } });
-  await cdn.ask(`${cdn.cluster.frontDoor}/product/5?log=2`, { headers: { "meridian-from": "DE" } });
+  await cdn.request(`${cdn.cluster.frontDoor}/product/5?log=2`, { headers: { "meridian-from": "DE" } });
   const logged = async () => {
     const text = await readFile(join(stateFolder, "logs", "requests.ndjson"), "utf8").catch(() => "");
     const lines = text.split("\n").filter((line) => line.includes("log="));
@@ -339,7 +339,7 @@ describe("signed URLs", () => {
   test("the site is the same under all names of this machine", async () => {
     const url = (await sign("/images/5.svg")).replace(/^/, cdn.cluster.frontDoor).replace("127.0.0.1", "localhost");
     const { hostname, port, pathname, search } = new URL(url);
-    const answer = await cdn.ask(`http://127.0.0.1:${port}${pathname}${search}`, {
+    const answer = await cdn.request(`http://127.0.0.1:${port}${pathname}${search}`, {
       headers: { host: `${hostname}:${port}` },
     });
     expect(answer.status).toBe(200);
@@ -358,7 +358,7 @@ describe("in the origin's request", () => {
   test("a path is rewritten after the key, so a purge of the client's URL finds it", async () => {
     const first = await cdn.prime("/api/5", "DE");
     expect(cacheStatusOf(await cdn.visit("/api/5", "DE"))).toMatch(HIT);
-    await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
+    await cdn.request(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
     const { status } = await cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}/api/5`], wait: "applied" });
     expect(status).toBe(200);
     expect(opaqueTagOf(await cdn.visit("/api/5", "DE"))).not.toBe(opaqueTagOf(first));

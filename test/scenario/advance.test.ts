@@ -148,7 +148,7 @@ test("an advance waits for a fill under way, which would otherwise time out", as
   const [held] = await once(origin, "held");
   const passing = pass(HOUR);
   // Each of these takes about as long as a step of the advance.
-  for (let asked = 0; asked < 5; asked += 1) await cdn.api("/v1/health");
+  for (let call = 0; call < 5; call += 1) await cdn.api("/v1/health");
   held.writeHead(200, { "cache-control": "private" }).end("late");
   await passing;
   expect(await visit).toMatchObject({ status: 200, text: "late" });

@@ -103,7 +103,7 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
   const urlOf = (path: string) => `${cdn.cluster.frontDoor}/${path}`;
   const admin = async (path: string) => {
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-    expect((await cdn.ask(cdn.cluster.addresses.admin + path, { method: "POST", headers })).status).toBe(200);
+    expect((await cdn.request(cdn.cluster.addresses.admin + path, { method: "POST", headers })).status).toBe(200);
   };
 
   /** The same as `expectAlerts`, for a fault of `meridian chaos`. */

@@ -43,7 +43,7 @@ describe("geography", () => {
   });
 
   test("a request to the wrong region's edge is served by the region that its geography selects", async () => {
-    const answer = await cdn.ask(`${cdn.cluster.edges.sam}/`, { headers: { "meridian-from": "JP" } });
+    const answer = await cdn.request(`${cdn.cluster.edges.sam}/`, { headers: { "meridian-from": "JP" } });
     expect(regionOf(answer)).toBe("apac");
   });
 
@@ -79,7 +79,7 @@ describe("caching", () => {
   });
 
   test("the regions' own ports are the same site as the front door", async () => {
-    await Promise.all(NINE_REGIONS.map((region) => cdn.ask(`${cdn.cluster.edges[region]}/products/3`)));
+    await Promise.all(NINE_REGIONS.map((region) => cdn.request(`${cdn.cluster.edges[region]}/products/3`)));
     await cdn.visit("/products/3", "FR");
     expect(await cdn.originRequests("/products/3")).toBe(1);
   });
@@ -112,7 +112,7 @@ describe("purging", () => {
   ])("by %s from another region than the one that serves brings the new version at once", async (_scope, body) => {
     const before = await cdn.prime("/products/5", "JP");
     expect(cacheStatusOf(await cdn.visit("/products/5", "JP"))).toMatch(HIT);
-    await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
+    await cdn.request(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
     expect(opaqueTagOf(await cdn.visit("/products/5", "JP"))).toBe(opaqueTagOf(before));
     await purge(body(), "sam");
     const after = await cdn.visit("/products/5", "JP");
@@ -142,7 +142,7 @@ describe("purging", () => {
 
   test("a client that names a purge never gets a response from an older purge state", async () => {
     await cdn.prime("/products/8", "AU");
-    await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/8`, { method: "POST" });
+    await cdn.request(`${cdn.cluster.origin?.url}/admin/products/8`, { method: "POST" });
     const { json } = await cdn.api("/v1/purges?via=weur", { tags: ["product-8"] });
     const answer = await cdn.visit("/products/8", "AU", {
       headers: { "meridian-min-purge": (json as { id: string }).id },
@@ -169,7 +169,7 @@ describe("access", () => {
     ["a URL with a fragment", "right", { urls: ["http://h/a#b"] }, 422],
   ])("a purge with %s is refused with a problem that says why", async (_what, token, body, status) => {
     const authorization = token && `Bearer ${token === "right" ? cdn.cluster.token : token}`;
-    const answer = await cdn.ask(`${cdn.cluster.control}/v1/purges`, {
+    const answer = await cdn.request(`${cdn.cluster.control}/v1/purges`, {
       method: "POST",
       headers: { "content-type": "application/json", ...(authorization && { authorization }) },
       body: JSON.stringify(body),
@@ -186,7 +186,7 @@ describe("access", () => {
       "meridian-internal-facts": "{}",
       "x-forwarded-for": "6.6.6.6",
     };
-    const answer = await cdn.ask(`${cdn.cluster.edges.weur}/echo`, { method: "POST", headers: forged, body: "x" });
+    const answer = await cdn.request(`${cdn.cluster.edges.weur}/echo`, { method: "POST", headers: forged, body: "x" });
     expect(answer.status).toBe(200);
     expect(answer.text.toLowerCase()).not.toContain("meridian-internal");
     expect(answer.text).not.toContain("6.6.6.6");
@@ -195,7 +195,7 @@ describe("access", () => {
 
   test("the port between regions refuses unsigned requests", async () => {
     const { internal } = cdn.cluster.region("weur").options.ports;
-    const answer = await cdn.ask(`http://127.0.0.1:${internal}/sync`, {
+    const answer = await cdn.request(`http://127.0.0.1:${internal}/sync`, {
       method: "POST",
       headers: { "meridian-internal-node": "hub" },
       body: "{}",
@@ -286,7 +286,7 @@ describe("features that sites need", () => {
 
 describe("operations", () => {
   test("health, regions, statistics, metrics and explanations are correct", async () => {
-    expect((await cdn.ask(`${cdn.cluster.control}/v1/health`)).status).toBe(200);
+    expect((await cdn.request(`${cdn.cluster.control}/v1/health`)).status).toBe(200);
     const regions = (await cdn.api("/v1/regions")).json as { regions: { id: string }[] };
     expect(regions.regions).toHaveLength(9);
     const explained = (
@@ -302,7 +302,7 @@ describe("operations", () => {
     const posted = await cdn.api(`/v1/explain?url=${encodeURIComponent(`${cdn.cluster.frontDoor}/cart`)}&method=POST`);
     expect(posted.json).toMatchObject({ mode: "bypass", origin: { name: "shop" } });
     expect(posted.json).not.toHaveProperty("shard");
-    const metrics = await cdn.ask(`${cdn.cluster.control}/metrics`, {
+    const metrics = await cdn.request(`${cdn.cluster.control}/metrics`, {
       headers: { authorization: `Bearer ${cdn.cluster.token}` },
     });
     expect(metrics.status).toBe(200);
@@ -312,7 +312,7 @@ describe("operations", () => {
   test("an explanation with live=true shows what each region has stored, and which purge has invalidated it", async () => {
     await cdn.prime("/products/12", "JP");
     await cdn.prime("/products/12", "JP");
-    const asked = await cdn.originRequests("/products/12");
+    const requestCount = await cdn.originRequests("/products/12");
     const live = async () => {
       const url = encodeURIComponent(`${cdn.cluster.frontDoor}/products/12`);
       const fields = encodeURIComponent(NAVIGATION_LINES.join("\n"));
@@ -329,7 +329,7 @@ describe("operations", () => {
     await purge({ tags: ["product-12"] }, "sam");
     const after = await live();
     expect(after.get("apac")?.next.text).toMatch(/purge sam\.\w+\.\d+ \(tag product-12\) has invalidated/);
-    expect(await cdn.originRequests("/products/12")).toBe(asked);
+    expect(await cdn.originRequests("/products/12")).toBe(requestCount);
   });
 
   test("a listener sees the next request in every region, and only those that match its filter", async () => {
@@ -341,9 +341,12 @@ describe("operations", () => {
       if (line.kind === "listening") {
         await cdn.visit("/products/1", "JP");
         for (const place of ["JP", "JP", "BR"]) await cdn.prime("/products/13", place);
-        await cdn.ask(`${cdn.cluster.frontDoor}/products/13`, { method: "POST", headers: { "meridian-from": "DE" } });
+        await cdn.request(`${cdn.cluster.frontDoor}/products/13`, {
+          method: "POST",
+          headers: { "meridian-from": "DE" },
+        });
         // An edge elsewhere learns of the listener only from the response.
-        await cdn.ask(`${cdn.cluster.edges.weur}/products/13?by=weur`, { headers: { "meridian-from": "AU" } });
+        await cdn.request(`${cdn.cluster.edges.weur}/products/13?by=weur`, { headers: { "meridian-from": "AU" } });
       }
       if (line.kind === "request") seen.push(`${line.region} ${line.method} ${line.path} ${line.outcome}`);
       if (seen.length === 5) break;
@@ -400,7 +403,9 @@ describe("losing a region", () => {
     const meanwhile = await cdn.visit("/products/11", "JP");
     expect(meanwhile.status).toBe(200);
     expect(regionOf(meanwhile)).not.toBe("apac");
-    const elsewhere = await cdn.ask(`${cdn.cluster.edges.weur}/products/11`, { headers: { "meridian-from": "JP" } });
+    const elsewhere = await cdn.request(`${cdn.cluster.edges.weur}/products/11`, {
+      headers: { "meridian-from": "JP" },
+    });
     expect(elsewhere.status).toBe(200);
     await cdn.cluster.startRegion("apac");
     await expect.poll(async () => regionOf(await cdn.visit("/products/11", "JP")), { interval: 200 }).toBe("apac");
@@ -414,7 +419,7 @@ describe("losing a region", () => {
 
   test("a purge that was accepted survives the loss of the region that accepted it", async () => {
     await cdn.prime("/products/13", "AU");
-    await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/13`, { method: "POST" });
+    await cdn.request(`${cdn.cluster.origin?.url}/admin/products/13`, { method: "POST" });
     const { status, json } = await cdn.api("/v1/purges?via=afr", { tags: ["product-13"] });
     expect([200, 202]).toContain(status);
     await cdn.cluster.stopRegion("afr");

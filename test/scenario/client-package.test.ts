@@ -51,7 +51,7 @@ test("the README's example purges and warms, with nothing else installed", async
   const { stdout } = await run("node", ["example.js"], { cwd: folder, env });
   api.stop();
   expect(stdout).toBe(`${RECEIPT.id} complete 2\n`);
-  expect(api.asked).toMatchObject([
+  expect(api.requests).toMatchObject([
     { token: "Bearer secret", body: { tags: ["product-7"], wait: "complete" } },
     { body: { after: RECEIPT.id } },
   ]);
@@ -71,7 +71,7 @@ test("its command relays a PURGE, and stops at SIGTERM", async () => {
   expect((await fetch(`http://${JSON.parse(line).address}/a`, { method: "PURGE" })).status).toBe(200);
   relay.kill("SIGTERM");
   expect(await once(relay, "exit")).toEqual([0, null]);
-  expect(api.asked).toMatchObject([
+  expect(api.requests).toMatchObject([
     { token: "Bearer secret", body: { dryRun: true } },
     { token: "Bearer secret", body: { urls: ["//shop.example/a"] } },
   ]);

@@ -40,7 +40,7 @@ const site = (): string => new URL(cdn.cluster.frontDoor).host;
 /** Stores a page for each case in a region, and then changes it at the origin. Returns the first version's ETag. */
 async function storedThenChanged(product: number): Promise<string> {
   const first = await cdn.prime(`/products/${product}`, "US");
-  await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/${product}`, { method: "POST" });
+  await cdn.request(`${cdn.cluster.origin?.url}/admin/products/${product}`, { method: "POST" });
   const hit = await cdn.visit(`/products/${product}`, "US");
   expect([HIT.test(cacheStatusOf(hit)), opaqueTagOf(hit)]).toEqual([true, opaqueTagOf(first)]);
   return opaqueTagOf(first);
@@ -139,7 +139,7 @@ test("a URL is purged with the method PURGE", async () => {
   const before = await storedThenChanged(18);
   const { control, token } = cdn.cluster;
   const headers = { "fastly-key": token, "meridian-wait": "applied" };
-  const answer = await cdn.ask(`${control}/purge/${site()}/products/18`, { method: "PURGE" as "POST", headers });
+  const answer = await cdn.request(`${control}/purge/${site()}/products/18`, { method: "PURGE" as "POST", headers });
   expect([answer.status, JSON.parse(answer.text).status]).toEqual([200, "ok"]);
   expect(opaqueTagOf(await cdn.visit("/products/18", "US"))).not.toBe(before);
   expect((await cdn.visit("/products/18", "US", { method: "PURGE" as "POST" })).status).toBe(405);

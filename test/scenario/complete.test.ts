@@ -91,7 +91,7 @@ class Book {
 /** Purges a page at a region's own API and hub, which no cut link separates. Returns the state, or the problem. */
 async function purge(region: RegionId, page: number): Promise<string> {
   const { control } = cdn.cluster.region(region).options.ports;
-  const { text } = await cdn.ask(`http://127.0.0.1:${control}/v1/purges?via=${region}`, {
+  const { text } = await cdn.request(`http://127.0.0.1:${control}/v1/purges?via=${region}`, {
     method: "POST",
     headers: { authorization: `Bearer ${cdn.cluster.token}`, "content-type": "application/json" },
     body: JSON.stringify({ tags: [`page-${page}`], wait: "complete", timeoutSeconds: LIMITS.purgeWaitSeconds }),

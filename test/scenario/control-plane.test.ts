@@ -50,14 +50,14 @@ function start(): Miniflare {
   );
 }
 
-const ask = (path: string, init: { method?: string; body?: string; headers?: Record<string, string> } = {}) =>
+const call = (path: string, init: { method?: string; body?: string; headers?: Record<string, string> } = {}) =>
   miniflare.dispatchFetch(`http://control.test${path}`, { headers, ...init });
 // biome-ignore lint/suspicious/noExplicitAny: answers are checked against their schemas in the API's own tests.
-const json = async (path: string, init?: Parameters<typeof ask>[1]): Promise<any> => (await ask(path, init)).json();
+const json = async (path: string, init?: Parameters<typeof call>[1]): Promise<any> => (await call(path, init)).json();
 const purge = (body: object) => json("/v1/purges", { method: "POST", body: JSON.stringify(body) });
 const push = async (counters: Counters) => {
   const body = JSON.stringify(counters.takeDeltas());
-  return (await ask("/test/meter/add", { method: "POST", body })).json();
+  return (await call("/test/meter/add", { method: "POST", body })).json();
 };
 const HIT = { tier: "edge", outcome: "hit", status: "2xx", route: "all" } as const;
 
@@ -73,7 +73,7 @@ afterAll(async () => {
 describe("the control API in workerd", () => {
   test("is healthy, and serves its page with a policy of its own", async () => {
     expect(await json("/v1/health", { headers: {} })).toEqual({ status: "ok", region: "weur", mode: "local" });
-    const page = await ask("/", { headers: {} });
+    const page = await call("/", { headers: {} });
     expect(page.headers.get("content-security-policy")).toMatch(/script-src 'sha256-[\w+/]{43}='/);
     expect(await page.text()).toContain("<title>Meridian</title>");
   });
@@ -86,7 +86,7 @@ describe("the control API in workerd", () => {
   });
 
   test("responds to a wait for complete once every earlier lease has expired, without using the whole time limit", async () => {
-    const response = await ask("/v1/purges", { method: "POST", body: '{"tags":["a"],"wait":"complete"}' });
+    const response = await call("/v1/purges", { method: "POST", body: '{"tags":["a"],"wait":"complete"}' });
     expect(response.status).toBe(200);
     expect(await response.json()).toMatchObject({ state: "complete", completeAt: expect.any(String) });
   });
@@ -102,7 +102,7 @@ describe("the control API in workerd", () => {
   test("counts what a purge would hit over the shards that the hub serves", async () => {
     for (const shard of [0, 1]) {
       const body = JSON.stringify({ v: 1, shard, isolate: `isolate-${shard}`, vector: {} });
-      expect((await ask("/test/hub/sync", { method: "POST", body })).status).toBe(200);
+      expect((await call("/test/hub/sync", { method: "POST", body })).status).toBe(200);
     }
     expect(await purge({ everything: true, dryRun: true })).toMatchObject({ entries: 6, bytes: 600, missing: [] });
   });
@@ -126,7 +126,7 @@ describe("the control API in workerd", () => {
   test("remembers between requests how often a token was used, because it is built only once", async () => {
     const statuses = await Promise.all(
       Array.from({ length: API_REQUEST_BURST + 100 }, async () => {
-        const response = await ask("/v1/purges/none", { headers: { authorization: "Bearer busy" } });
+        const response = await call("/v1/purges/none", { headers: { authorization: "Bearer busy" } });
         await response.arrayBuffer();
         return response.status;
       }),
@@ -142,7 +142,7 @@ test("a meter counts each push once, and keeps its counts after its process ends
   expect(await push(counters)).toEqual({ v: 1, sequence: 1 });
   expect(await push(counters)).toEqual({ v: 1, sequence: 1 });
   const line = /^meridian_requests_total\{.*\} (\d+)$/m;
-  const shown = async () => line.exec(await (await ask("/metrics")).text())?.[1];
+  const shown = async () => line.exec(await (await call("/metrics")).text())?.[1];
   expect(await shown()).toBe("5");
   // The counts were read once, so they are written: no reported count may be lost, even if no alarm has fired yet.
   await miniflare.dispose();
@@ -154,13 +154,13 @@ test("a meter counts each push once, and keeps its counts after its process ends
   await push(counters);
   expect(await shown()).toBe("7");
   expect((await json("/v1/stats")).regions[0]).toMatchObject({ requests: 7, hitRatio: 1 });
-  expect(await (await ask("/metrics")).text()).toMatch(
+  expect(await (await call("/metrics")).text()).toMatch(
     /meridian_purge_scopes_total\{.*severity="hard",scope="tag"\} \d/,
   );
 });
 
 test("a meter refuses an invalid push", async () => {
-  const refused = await ask("/test/meter/add", { method: "POST", body: "{}" });
+  const refused = await call("/test/meter/add", { method: "POST", body: "{}" });
   expect(refused.status).toBe(400);
-  expect((await ask("/test/meter/nothing", { method: "POST", body: "{}" })).status).toBe(404);
+  expect((await call("/test/meter/nothing", { method: "POST", body: "{}" })).status).toBe(404);
 });

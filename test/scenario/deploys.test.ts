@@ -10,8 +10,8 @@ afterEach(() => site?.stop());
 const REGIONS = Object.keys(CLIENTS) as ClientOf[];
 
 /** Waits until the origin has received `count` requests. */
-const untilAsked = (count: number): Promise<void> =>
-  vi.waitFor(() => expect(site.asked.length).toBe(count), { timeout: 20_000, interval: 20 });
+const untilRequested = (count: number): Promise<void> =>
+  vi.waitFor(() => expect(site.requests.length).toBe(count), { timeout: 20_000, interval: 20 });
 
 test("clients get what they wait for, each from its region, and the origin gets each page's request once more", async () => {
   site = await startSite();
@@ -26,13 +26,13 @@ test("clients get what they wait for, each from its region, and the origin gets 
   );
   // A route with one allowed region has no other that could respond instead.
   const bound = site.visit("weur", "/bound/page");
-  await untilAsked(8);
+  await untilRequested(8);
   expect(await site.deploy()).toBeGreaterThan(REGIONS.length);
   site.answersIn = 0;
   for (const [region, visit] of await Promise.all(visits)) expect(visit).toEqual({ status: 200, region, text: "page" });
   expect(await bound).toEqual({ status: 200, region: "weur", text: "page" });
   // The scout that the deployment cut off, another one, and the fill.
-  for (const [path, requests] of Map.groupBy(site.asked, (request) => request))
+  for (const [path, requests] of Map.groupBy(site.requests, (request) => request))
     expect(requests.length, path).toBeLessThanOrEqual(3);
 });
 
@@ -43,14 +43,14 @@ test("an unsafe request reaches the origin once, directly or through a shard tha
   const bound = [{ body: "order" }, {}].map((content, number) =>
     site.visit("weur", `/bound/order-${number}`, { method: "POST", ...content }),
   );
-  await untilAsked(3);
+  await untilRequested(3);
   await site.deploy();
   site.answersIn = 0;
   expect((await direct).status).toBe(200);
   // Nobody knows whether the origin has carried them out.
   for (const visit of await Promise.all(bound))
     expect(visit).toMatchObject({ status: 502, text: expect.stringContaining("lost-on-the-way") });
-  expect([...site.asked].sort()).toEqual(["POST /bound/order-0", "POST /bound/order-1", "POST /order"]);
+  expect([...site.requests].sort()).toEqual(["POST /bound/order-0", "POST /bound/order-1", "POST /order"]);
 });
 
 test("a purge during the deployment becomes complete, and no region has the old page afterwards", async () => {
@@ -75,12 +75,12 @@ test("a new or renamed route works before any object is updated, and is cached w
   );
   await site.prime("weur", "/page");
   await site.deployEdge();
-  site.asked.length = 0;
+  site.requests.length = 0;
   expect(await site.visit("weur", "/page")).toMatchObject({ status: 200, text: "page" });
-  expect(site.asked).toEqual([]);
+  expect(site.requests).toEqual([]);
   for (const visit of [1, 2]) {
     expect(await site.visit("weur", "http://new.test/page")).toMatchObject({ status: 200, text: "page" });
-    expect(site.asked).toHaveLength(visit);
+    expect(site.requests).toHaveLength(visit);
   }
 });
 

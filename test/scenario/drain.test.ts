@@ -13,11 +13,11 @@ const HALF = "x".repeat(100_000);
 const held: (() => void)[] = [];
 const hold = (response: ServerResponse, rest: string): void => void held.push(() => response.end(rest));
 
-const origin = createServer(async (asked, response) => {
-  const kind = asked.url?.split("/").at(-1);
-  if (asked.method === "POST") {
+const origin = createServer(async (incoming, response) => {
+  const kind = incoming.url?.split("/").at(-1);
+  if (incoming.method === "POST") {
     let length = 0;
-    for await (const piece of asked) length += piece.length;
+    for await (const piece of incoming) length += piece.length;
     response.end(`took ${length}`);
   } else if (kind === "late") hold(response, "late");
   else if (kind === "events") {

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import type { StatsAnswer } from "../../control-plane/api/observe/stats.ts";
-import { type Answer, type Asking, cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { type Answer, cacheStatusOf, type Running, startCdn, type VisitInit } from "../fixtures/cluster.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("./failover/copy.node.ts", import.meta.url));
@@ -97,8 +97,8 @@ beforeEach(async () => {
 afterEach(() => Promise.all([a?.kill(), b?.kill()]));
 
 /** A request for the test's site, by a visitor in Germany. */
-const visit = (path: string, asking: Asking = {}): Promise<Answer> =>
-  cdn.visit(path, "DE", { ...asking, headers: { ...asking.headers, host } });
+const visit = (path: string, options: VisitInit = {}): Promise<Answer> =>
+  cdn.visit(path, "DE", { ...options, headers: { ...options.headers, host } });
 const prime = (path: string): Promise<Answer> => cdn.prime(path, "DE", { headers: { host } });
 
 let page = 0;
@@ -144,7 +144,7 @@ test("an origin that is killed under steady load costs no safe request, and gets
     await load.end();
   }
   expect([...load.got.keys()].sort()).toEqual(["200 a", "200 b"]);
-  const metrics = await cdn.ask(`${cdn.cluster.control}/metrics`, {
+  const metrics = await cdn.request(`${cdn.cluster.control}/metrics`, {
     headers: { authorization: `Bearer ${cdn.cluster.token}` },
   });
   expect(metrics.text).toMatch(/^meridian_origin_failovers_total\{.*origin="a-\d".*\} [1-9]/m);
@@ -155,7 +155,9 @@ test("an origin that only edges contact is reported as down, and no longer once 
   const healthAfterVisit = async (): Promise<string | undefined> => {
     await visit(newPage("own"));
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-    const { regions }: StatsAnswer = JSON.parse((await cdn.ask(`${cdn.cluster.control}/v1/stats`, { headers })).text);
+    const { regions }: StatsAnswer = JSON.parse(
+      (await cdn.request(`${cdn.cluster.control}/v1/stats`, { headers })).text,
+    );
     return regions.flatMap(({ origins = [] }) => origins).find(({ origin }) => origin === name)?.health;
   };
   const slowPoll = { interval: 300 };
@@ -216,7 +218,7 @@ test("an origin that accepts connections and never responds is given up long bef
 test("an origin that is tried out gets copies of requests, and clients do not wait for it", async () => {
   const compared = async () => {
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-    const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
+    const { text } = await cdn.request(`${cdn.cluster.control}/metrics`, { headers });
     return text.split("\n").find((line) => line.startsWith("meridian_shadow_requests_total{")) ?? "";
   };
   // Of a scout and its fill, the second is copied only if the first copy has ended.

@@ -35,8 +35,8 @@ beforeAll(async () => {
 afterEach(release);
 afterAll(() => origin.close().closeAllConnections());
 
-const statusesOf = async (count: number, ask: (index: number) => Promise<number>): Promise<number[]> => [
-  ...new Set(await Promise.all(Array.from({ length: count }, (_, index) => ask(index)))),
+const statusesOf = async (count: number, send: (index: number) => Promise<number>): Promise<number[]> => [
+  ...new Set(await Promise.all(Array.from({ length: count }, (_, index) => send(index)))),
 ];
 
 describe("after quick files, the origin gets at once", () => {

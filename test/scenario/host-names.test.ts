@@ -8,7 +8,7 @@ import { networkInterfaces } from "node:os";
 import { getCACertificates, setDefaultCACertificates, type TLSSocket } from "node:tls";
 import { WebSocket } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { askerOf } from "../../control-plane/init/look.node.ts";
+import { siteFetcherOf } from "../../control-plane/init/look.node.ts";
 import { echoWebSocket } from "../../origin/example/websocket.node.ts";
 import { EXPIRED_CERTIFICATE, TEST_AUTHORITY, TEST_KEY, VALID_CERTIFICATE } from "../fixtures/certificates.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
@@ -77,9 +77,9 @@ afterAll(async () => {
 
 test("an HTTPS origin is contacted at its url with its host as the name, by the CDN, the direct door and init", async () => {
   expect((await cdn.visit("/")).text).toBe(`${HOST} ${HOST}`);
-  expect((await cdn.ask(cdn.cluster.addresses.direct)).text).toBe(`${HOST} ${HOST}`);
-  expect((await cdn.ask(cdn.cluster.addresses.direct, { method: "PUT", body: "a" })).text).toBe(`${HOST} ${HOST}`);
-  expect((await askerOf(url, new AbortController().signal)("/", { host: HOST })).status).toBe(200);
+  expect((await cdn.request(cdn.cluster.addresses.direct)).text).toBe(`${HOST} ${HOST}`);
+  expect((await cdn.request(cdn.cluster.addresses.direct, { method: "PUT", body: "a" })).text).toBe(`${HOST} ${HOST}`);
+  expect((await siteFetcherOf(url, new AbortController().signal)("/", { host: HOST })).status).toBe(200);
 });
 
 test("a body that ends with its TLS connection arrives whole, and a broken connection is an error", async () => {

@@ -57,7 +57,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function ask(region: string, path: string, body?: unknown): Promise<{ status: number; answer: unknown }> {
+async function callHub(region: string, path: string, body?: unknown): Promise<{ status: number; answer: unknown }> {
   const init =
     body === undefined ? {} : { method: "POST", body: typeof body === "string" ? body : JSON.stringify(body) };
   const response = await fetch(new URL(`/hub/${region}/${path}`, door), init);
@@ -86,35 +86,38 @@ describe("a log in SQLite", () => {
 
 describe("hubs as objects", () => {
   test("accept a purge, notify shards and each other, and list it everywhere", async () => {
-    await ask("apac", "sync", { v: 1, shard: 1, isolate: "a", vector: {} });
-    const { status, answer } = await ask("weur", "purges", command());
+    await callHub("apac", "sync", { v: 1, shard: 1, isolate: "a", vector: {} });
+    const { status, answer } = await callHub("weur", "purges", command());
     expect({ status, answer }).toMatchObject({ status: 200, answer: { state: "complete", hub: "weur", missing: [] } });
     const { id } = answer as Receipt;
     for (const region of ["enam", "weur", "apac"]) {
-      expect((await ask(region, `purges/${id}`)).answer).toMatchObject({ id, state: "complete" });
-      expect(((await ask(region, "purges?limit=1")).answer as ReceiptPage).purges[0]?.id).toBe(id);
-      const brief = (await ask(region, "purges?limit=1&scopes=none")).answer as ReceiptPage;
+      expect((await callHub(region, `purges/${id}`)).answer).toMatchObject({ id, state: "complete" });
+      expect(((await callHub(region, "purges?limit=1")).answer as ReceiptPage).purges[0]?.id).toBe(id);
+      const brief = (await callHub(region, "purges?limit=1&scopes=none")).answer as ReceiptPage;
       expect(brief.purges[0]).toMatchObject({ id, scopes: [] });
     }
     const many = Array.from({ length: 101 }, (_, index) => ({ kind: "tag", tag: `tag-${index}` }));
-    await ask("weur", "purges", command({ scopes: many }));
+    await callHub("weur", "purges", command({ scopes: many }));
     for (const [query, count] of Object.entries({ "scopes=few": 0, "brief=true": 10, "scopes=all": 101 })) {
-      const { purges } = (await ask("weur", `purges?limit=2&${query}`)).answer as ReceiptPage;
+      const { purges } = (await callHub("weur", `purges?limit=2&${query}`)).answer as ReceiptPage;
       expect(purges.map(({ scopes }) => scopes.length)).toEqual([count, 1]);
       expect(purges[0]?.omittedScopes?.tags).toBe(query === "brief=true" ? 91 : undefined);
     }
-    expect((await ask("apac", "dry-run", { v: 1, scopes: [] })).answer).toEqual({ v: 1, entries: 12, bytes: 1200 });
+    expect((await callHub("apac", "dry-run", { v: 1, scopes: [] })).answer).toEqual({ v: 1, entries: 12, bytes: 1200 });
   });
 
   test("refuse with the status that the API forwards", async () => {
-    const first = await ask("weur", "purges", command({ idempotencyKey: "k" }));
-    const again = await ask("apac", "purges", command({ idempotencyKey: "k" }));
+    const first = await callHub("weur", "purges", command({ idempotencyKey: "k" }));
+    const again = await callHub("apac", "purges", command({ idempotencyKey: "k" }));
     const id = (first.answer as Receipt).id;
     expect(again).toMatchObject({ status: 200, answer: { id } });
-    const other = await ask("apac", "purges", command({ idempotencyKey: "k", severity: "soft" }));
+    const other = await callHub("apac", "purges", command({ idempotencyKey: "k", severity: "soft" }));
     expect(other).toMatchObject({ status: 409, answer: { code: "idempotency-conflict", id } });
-    expect(await ask("apac", "purges/weur.zzzz.1")).toMatchObject({ status: 404, answer: { code: "no-such-purge" } });
-    expect(await ask("apac", "purges/nonsense")).toMatchObject({ status: 404, answer: { code: "no-such-purge" } });
+    expect(await callHub("apac", "purges/weur.zzzz.1")).toMatchObject({
+      status: 404,
+      answer: { code: "no-such-purge" },
+    });
+    expect(await callHub("apac", "purges/nonsense")).toMatchObject({ status: 404, answer: { code: "no-such-purge" } });
   });
 
   test.each([
@@ -127,42 +130,42 @@ describe("hubs as objects", () => {
     ["sync", { v: 1, shard: 256, isolate: "a", vector: {} }],
     ["drain", { v: 1, region: "moon", drained: true, by: "tester" }],
   ])("respond to a bad message to /%s with 400, and log nothing: %j", async (path, body) => {
-    const before = (await ask("weur", "state")).answer as HubState;
-    expect((await ask("weur", path, body)).status).toBe(400);
-    expect(((await ask("weur", "state")).answer as HubState).vector).toEqual(before.vector);
+    const before = (await callHub("weur", "state")).answer as HubState;
+    expect((await callHub("weur", path, body)).status).toBe(400);
+    expect(((await callHub("weur", "state")).answer as HubState).vector).toEqual(before.vector);
   });
 
   test.each(["purges?limit=0", "purges?cursor=x", "purges?state=new", "purges/weur.aaaa.1?wait=forever"])(
     "respond to GET /%s with 400",
     async (path) => {
-      expect((await ask("weur", path)).status).toBe(400);
+      expect((await callHub("weur", path)).status).toBe(400);
     },
   );
 
   test("deliver to a hub that was cut off when the alarm fires, without a request", async () => {
     await fetch(new URL("/deaf/apac", door), { method: "PUT" });
-    const { answer } = await ask("weur", "drain", { v: 1, region: "apac", drained: true, by: "tester" });
+    const { answer } = await callHub("weur", "drain", { v: 1, region: "apac", drained: true, by: "tester" });
     expect(answer).toMatchObject({ drained: ["apac"] });
-    expect((await ask("apac", "state")).answer).toMatchObject({ drained: [] });
+    expect((await callHub("apac", "state")).answer).toMatchObject({ drained: [] });
     await fetch(new URL("/deaf/apac", door), { method: "DELETE" });
-    await vi.waitFor(async () => expect((await ask("apac", "state")).answer).toMatchObject({ drained: ["apac"] }), {
+    await vi.waitFor(async () => expect((await callHub("apac", "state")).answer).toMatchObject({ drained: ["apac"] }), {
       timeout: 20_000,
       interval: 200,
     });
   });
 
   test("are the same members with the same log after a restart of the process", async () => {
-    const { answer } = await ask("enam", "purges", command({ reason: "before the end" }));
-    const before = (await ask("weur", "state")).answer as HubState;
+    const { answer } = await callHub("enam", "purges", command({ reason: "before the end" }));
+    const before = (await callHub("weur", "state")).answer as HubState;
     await miniflare.dispose();
     await start();
-    const after = (await ask("weur", "state")).answer as HubState;
+    const after = (await callHub("weur", "state")).answer as HubState;
     expect(after).toMatchObject({ hub: before.hub, vector: before.vector, joined: true, drained: ["apac"] });
-    expect((await ask("weur", `purges/${(answer as Receipt).id}`)).answer).toMatchObject({
+    expect((await callHub("weur", `purges/${(answer as Receipt).id}`)).answer).toMatchObject({
       state: "complete",
       reason: "before the end",
     });
-    expect((await ask("weur", "purges", command())).status).toBe(200);
+    expect((await callHub("weur", "purges", command())).status).toBe(200);
   });
 });
 

@@ -12,7 +12,7 @@ import { answerFilm } from "../fixtures/film-origin.node.ts";
 let cdn: Running;
 let origin: Server;
 /** The origin's requests, as path and Range, or `HEAD`. */
-const asked: string[] = [];
+const requests: string[] = [];
 let version = 1;
 
 beforeAll(async () => {
@@ -60,7 +60,7 @@ const bytesOf = (of: number, first: number, last: number): Uint8Array =>
 function answer(request: IncomingMessage, response: ServerResponse): void {
   const { pathname } = new URL(request.url ?? "/", "http://origin");
   const fields = { "cache-control": "max-age=600", "content-type": "application/octet-stream" };
-  asked.push(`${pathname} ${request.method === "HEAD" ? "HEAD" : (request.headers.range ?? "whole")}`);
+  requests.push(`${pathname} ${request.method === "HEAD" ? "HEAD" : (request.headers.range ?? "whole")}`);
   if (pathname === "/film.mp4") return void answerFilm(request, response);
   if (pathname.startsWith("/short/")) {
     const length = pathname.endsWith("length") ? { "content-length": 100_000 } : {};
@@ -98,8 +98,8 @@ async function get(path: string, range?: string, from = "DE"): Promise<Got> {
 
 const same = (bytes: Uint8Array, of: number, first: number, last: number): boolean =>
   Buffer.compare(bytes, bytesOf(of, first, last)) === 0;
-const askedFor = (path: string): string[] =>
-  asked.filter((entry) => entry.startsWith(`${path} `)).map((entry) => entry.slice(path.length + 1));
+const requestsFor = (path: string): string[] =>
+  requests.filter((entry) => entry.startsWith(`${path} `)).map((entry) => entry.slice(path.length + 1));
 
 /** Sends the first request for a URL. Its range goes to the origin as it is, and nothing is stored. */
 async function scout(path: string): Promise<void> {
@@ -114,7 +114,10 @@ describe("ranges of a large object", () => {
       expect([got.status, got.headers.get("content-range")]).toEqual([206, `bytes ${first}-${first + 99}/${TOTAL}`]);
       expect(same(got.bytes, 1, first, first + 99)).toBe(true);
     }
-    expect(askedFor("/whole/range.mp4")).toEqual([`bytes=${first}-${first + 99}`, `bytes=${2 * MiB}-${3 * MiB - 1}`]);
+    expect(requestsFor("/whole/range.mp4")).toEqual([
+      `bytes=${first}-${first + 99}`,
+      `bytes=${2 * MiB}-${3 * MiB - 1}`,
+    ]);
   });
 
   test("over several segments, from the end and in several parts have their bytes", async () => {
@@ -143,7 +146,7 @@ describe("ranges of a large object", () => {
       }),
     );
     expect(new Set(got)).toEqual(new Set([true]));
-    const [_scout, ...fills] = askedFor("/whole/many.mp4");
+    const [_scout, ...fills] = requestsFor("/whole/many.mp4");
     expect(fills.sort()).toEqual([0, 1, 2, 3].map((index) => `bytes=${index * MiB}-${(index + 1) * MiB - 1}`));
   });
 });
@@ -175,7 +178,7 @@ describe("ranges of a large object whose origin ignores them", () => {
         expect(same(got.bytes, 1, first, last)).toBe(true);
       }
     }
-    expect(askedFor("/unranged/all.mp4").length).toBeLessThanOrEqual(3);
+    expect(requestsFor("/unranged/all.mp4").length).toBeLessThanOrEqual(3);
   });
 });
 
@@ -188,7 +191,7 @@ describe("a whole large object", () => {
     expect(cacheStatusOf(again)).toMatch(HIT);
     for (const from of ["DE", "US"])
       expect(same((await get("/whole/all.mp4", undefined, from)).bytes, 1, 0, TOTAL - 1)).toBe(true);
-    expect(askedFor("/whole/all.mp4")).toEqual(["bytes=0-0", "whole"]);
+    expect(requestsFor("/whole/all.mp4")).toEqual(["bytes=0-0", "whole"]);
   });
 
   test("without an extension costs a scout as well", async () => {
@@ -196,7 +199,7 @@ describe("a whole large object", () => {
       expect(same((await get("/whole/download", undefined, from)).bytes, 1, 0, TOTAL - 1)).toBe(true);
       await cdn.filled();
     }
-    expect(askedFor("/whole/download")).toEqual(["whole", "whole"]);
+    expect(requestsFor("/whole/download")).toEqual(["whole", "whole"]);
   });
 
   test("that changed between two segments is never mixed", async () => {
@@ -246,7 +249,7 @@ test("a download whose client disconnects is closed at the edge, which counts th
   socket.resetAndDestroy();
   const counted = async () => {
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-    const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
+    const { text } = await cdn.request(`${cdn.cluster.control}/metrics`, { headers });
     return Number(/^meridian_body_bytes_total\{.*route="films",source="fetched"\} (\d+)/m.exec(text)?.[1] ?? 0);
   };
   await expect.poll(counted, { interval: 500 }).toBeGreaterThan(3 * MiB);
@@ -257,12 +260,12 @@ describe("a truncated body", () => {
     "from %s is an error for its client, and is not stored",
     async (path) => {
       for (const _ of ["scout", "fill", "again"]) {
-        const before = askedFor(path).length;
+        const before = requestsFor(path).length;
         const { head, body, clean } = await raw(path);
         expect(head).toMatch(/^HTTP\/1\.1 (200|502)/);
         if (head.startsWith("HTTP/1.1 200")) expect([body.length > 0, clean]).toEqual([true, false]);
         await cdn.filled();
-        expect(askedFor(path).length).toBeGreaterThan(before);
+        expect(requestsFor(path).length).toBeGreaterThan(before);
       }
     },
   );

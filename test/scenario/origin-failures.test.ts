@@ -19,7 +19,7 @@ let originPort = 0;
 
 beforeAll(async () => {
   originPort = await server.listen();
-  const entry = fileURLToPath(new URL("./origin-failures/asker.worker.ts", import.meta.url));
+  const entry = fileURLToPath(new URL("./origin-failures/origin-client.worker.ts", import.meta.url));
   const bundle = await build({
     entryPoints: [entry],
     bundle: true,
@@ -71,7 +71,7 @@ async function launch({ origin = {}, binding = false }: Setting = {}): Promise<n
   return Number((await instance.ready).port);
 }
 
-const ask = async (port: number, path: string, init: RequestInit = {}) => {
+const send = async (port: number, path: string, init: RequestInit = {}) => {
   const headers = { "x-test": path, ...(init.headers as Record<string, string>) };
   const response = await fetch(`http://127.0.0.1:${port}${path}`, { ...init, headers });
   return (await response.json()) as { readonly text?: string; readonly fields?: string[][] };
@@ -84,7 +84,7 @@ describe("an origin", () => {
   });
 
   test("that works gets one request, with its own Host and the secret", async () => {
-    const answer = await ask(port, "/echo", { headers: { "x-secret": "forged", "x-custom": "1" } });
+    const answer = await send(port, "/echo", { headers: { "x-secret": "forged", "x-custom": "1" } });
     expect(answer).toMatchObject({ kind: "response", status: 200, retried: false });
     expect(answer.text).toMatch(new RegExp(`^host: 127.0.0.1:${originPort}\r$`, "im"));
     expect(answer.text).toMatch(/^x-secret: s3cret$/im);
@@ -94,12 +94,12 @@ describe("an origin", () => {
   });
 
   test("that resets new connections is tried twice and then is a 502", async () => {
-    expect(await ask(await launch(), "/reset")).toMatchObject({ status: 502, proxyError: "connection_terminated" });
+    expect(await send(await launch(), "/reset")).toMatchObject({ status: 502, proxyError: "connection_terminated" });
     expect(server.counts.get("/reset")).toBe(2);
   });
 
   test("that stalls before its header causes a 504, after one request", async () => {
-    expect(await ask(await launch({ origin: HURRIED }), "/stall")).toMatchObject({
+    expect(await send(await launch({ origin: HURRIED }), "/stall")).toMatchObject({
       status: 504,
       proxyError: "http_response_timeout",
     });
@@ -109,18 +109,18 @@ describe("an origin", () => {
   test("that stalls in its body makes the read fail, and the slot is released", async () => {
     const hurried = await launch({ origin: { ...HURRIED, headerTimeoutSeconds: 3600 } });
     const stalled = { status: 200, bodyError: expect.stringContaining("paused") };
-    expect(await ask(hurried, "/body-stall")).toMatchObject(stalled);
-    expect(await ask(hurried, "/state", { headers: { "x-test": "/body-stall" } })).toMatchObject({ running: 0 });
+    expect(await send(hurried, "/body-stall")).toMatchObject(stalled);
+    expect(await send(hurried, "/state", { headers: { "x-test": "/body-stall" } })).toMatchObject({ running: 0 });
   });
 
   test("that sends less than it announced makes the read fail: a part never looks complete", async () => {
-    expect(await ask(port, "/short")).toMatchObject({ status: 200, bodyError: expect.stringContaining("lost") });
+    expect(await send(port, "/short")).toMatchObject({ status: 200, bodyError: expect.stringContaining("lost") });
   });
 
   test("that sends more than it announced has its response cut at that length, and later requests are not affected", async () => {
     for (let round = 0; round < 4; round += 1) {
-      expect(await ask(port, "/long")).toMatchObject({ status: 200, text: "hello" });
-      expect(await ask(port, `/after-${round}`, { headers: { "x-test": "/long" } })).toMatchObject({
+      expect(await send(port, "/long")).toMatchObject({ status: 200, text: "hello" });
+      expect(await send(port, `/after-${round}`, { headers: { "x-test": "/long" } })).toMatchObject({
         text: `hello from /after-${round}`,
       });
     }
@@ -129,7 +129,7 @@ describe("an origin", () => {
   test.each([3, 15, 0])(
     "that sends chunks and a length of %i has the chunks forwarded without a length",
     async (length) => {
-      const answer = await ask(port, `/chunked-and-${length}`);
+      const answer = await send(port, `/chunked-and-${length}`);
       expect(answer).toMatchObject({ status: 200, text: "hello" });
       expect(answer.fields?.filter(([name]) => name === "content-length")).toEqual([]);
       expect(server.counts.get(`/chunked-and-${length}`)).toBe(1);
@@ -143,25 +143,25 @@ describe("an origin", () => {
     ["/bad-length", "http_protocol_error"],
     ["/two-lengths", "http_protocol_error"],
   ])("that responds with %s is a 502, %s, and gets one request", async (path, proxyError) => {
-    expect(await ask(port, path)).toMatchObject({ status: 502, proxyError });
+    expect(await send(port, path)).toMatchObject({ status: 502, proxyError });
     expect(server.counts.get(path)).toBe(1);
   });
 
   test("whose pooled connection is stale is retried without an error for the client", async () => {
     // The runtime itself repeats a GET once if the connection was pooled. The second reset is left to Meridian.
     server.flaky.push("ok", "reset", "reset", "ok");
-    expect(await ask(port, "/flaky")).toMatchObject({ retried: false });
-    expect(await ask(port, "/flaky")).toMatchObject({ retried: true, text: "hello from /flaky" });
+    expect(await send(port, "/flaky")).toMatchObject({ retried: false });
+    expect(await send(port, "/flaky")).toMatchObject({ retried: true, text: "hello from /flaky" });
   });
 
   test("has its redirects, separate cookies and encoded bytes forwarded unchanged", async () => {
-    expect(await ask(port, "/redirect")).toMatchObject({
+    expect(await send(port, "/redirect")).toMatchObject({
       status: 302,
       fields: expect.arrayContaining([["location", "/elsewhere"]]),
     });
-    const cookies = await ask(port, "/cookies");
+    const cookies = await send(port, "/cookies");
     expect(cookies.fields?.filter(([name]) => name === "set-cookie")).toHaveLength(2);
-    expect(await ask(port, "/gzip")).toMatchObject({
+    expect(await send(port, "/gzip")).toMatchObject({
       text: "not really gzip",
       fields: expect.arrayContaining([["content-encoding", "gzip"]]),
     });
@@ -170,7 +170,7 @@ describe("an origin", () => {
   test("gets an upload complete and with its length", async () => {
     const before = server.uploaded;
     const body = "x".repeat(300_000);
-    expect(await ask(port, "/upload", { method: "POST", body })).toMatchObject({ text: "hello from /upload" });
+    expect(await send(port, "/upload", { method: "POST", body })).toMatchObject({ text: "hello from /upload" });
     expect(server.uploaded - before).toBe(300_000);
   });
 
@@ -182,7 +182,7 @@ describe("an origin", () => {
     const reader = response.body?.getReader();
     const first = await reader?.read();
     expect(new TextDecoder().decode(first?.value)).toBe("data: one\n\n");
-    expect(await ask(port, "/state", { headers: { "x-test": "events" } })).toMatchObject({ running: 0 });
+    expect(await send(port, "/state", { headers: { "x-test": "events" } })).toMatchObject({ running: 0 });
     await reader?.cancel();
   });
 
@@ -193,7 +193,7 @@ describe("an origin", () => {
       socket.addEventListener("error", reject);
     });
     expect(message).toBe("hello");
-    expect(await ask(port, "/state", { headers: { "x-test": "" } })).toMatchObject({ running: 0 });
+    expect(await send(port, "/state", { headers: { "x-test": "" } })).toMatchObject({ running: 0 });
     socket.close();
   });
 });
@@ -208,16 +208,16 @@ test("an origin that is not listening is a 502, and after enough failures it is 
   const headers = { "x-test": "nobody-listens" };
   for (let index = 0; index < 3; index += 1) {
     const failed = { status: 502, proxyError: "connection_terminated" };
-    expect(await ask(port, `/part-${index}`, { headers })).toMatchObject(failed);
+    expect(await send(port, `/part-${index}`, { headers })).toMatchObject(failed);
   }
-  const refused = await ask(port, "/", { headers });
+  const refused = await send(port, "/", { headers });
   expect(refused).toMatchObject({ error: "breaker-open", status: 503, retryAfterSeconds: expect.any(Number) });
   expect(server.counts.has("/")).toBe(false);
 });
 
 test("a name that does not resolve is a 502", async () => {
   const port = await launch({ origin: { url: "http://nowhere.invalid" } });
-  expect(await ask(port, "/")).toMatchObject({ status: 502, proxyError: "dns_error" });
+  expect(await send(port, "/")).toMatchObject({ status: 502, proxyError: "dns_error" });
 });
 
 test("a client that aborts its upload does not count against the origin", async () => {
@@ -227,18 +227,18 @@ test("a client that aborts its upload does not count against the origin", async 
   client.write("POST /half HTTP/1.1\r\nHost: a\r\nx-test: half\r\nContent-Length: 200000\r\n\r\n");
   // More than is buffered before the origin is contacted, and less than the announced length.
   client.write("x".repeat(LIMITS.uploadHeadBytes + 1));
-  await server.asked("/half");
+  await server.untilRequested("/half");
   client.resetAndDestroy();
   // The next request can only start once the first one has returned its slot, which is the only one.
-  expect(await ask(port, "/whole", { headers: { "x-test": "half" } })).toMatchObject({ text: "hello from /whole" });
-  expect(await ask(port, "/state", { headers: { "x-test": "half" } })).toMatchObject({ breaker: "closed" });
+  expect(await send(port, "/whole", { headers: { "x-test": "half" } })).toMatchObject({ text: "hello from /whole" });
+  expect(await send(port, "/state", { headers: { "x-test": "half" } })).toMatchObject({ breaker: "closed" });
 });
 
 test("a response that is never read still releases its slot", async () => {
   const port = await launch({ origin: { maxConcurrent: 1, queueTimeoutSeconds: 30, idleTimeoutSeconds: 1 } });
   const headers = { "x-test": "forgotten" };
-  expect(await ask(port, "/forget/body-stall", { headers })).toMatchObject({ status: 200 });
-  expect(await ask(port, "/next", { headers })).toMatchObject({ text: "hello from /next" });
+  expect(await send(port, "/forget/body-stall", { headers })).toMatchObject({ status: 200 });
+  expect(await send(port, "/next", { headers })).toMatchObject({ text: "hello from /next" });
 });
 
 test("a client whose connection is reset while the body stalls releases the slot at once", async () => {
@@ -248,21 +248,21 @@ test("a client whose connection is reset while the body stalls releases the slot
   await once(client, "data");
   client.resetAndDestroy();
   const headers = { "x-test": "stopped" };
-  expect(await ask(port, "/after-stop", { headers })).toMatchObject({ text: "hello from /after-stop" });
+  expect(await send(port, "/after-stop", { headers })).toMatchObject({ text: "hello from /after-stop" });
 });
 
 test("a binding can send any Host; without one a client's Host is never resolved", async () => {
   const headers = { "x-client-host": "www.example" };
   const bound = await launch({ origin: { host: "client" }, binding: true });
-  expect((await ask(bound, "/echo", { headers })).text).toMatch(/^host: www\.example\r$/im);
+  expect((await send(bound, "/echo", { headers })).text).toMatch(/^host: www\.example\r$/im);
   const local = await launch({ origin: { host: "client" } });
-  expect((await ask(local, "/echo", { headers })).text).toContain(`127.0.0.1:${originPort}\r`);
+  expect((await send(local, "/echo", { headers })).text).toContain(`127.0.0.1:${originPort}\r`);
   const unbound = await launch({ origin: { url: "http://origin.invalid", host: "client" } });
-  expect(await ask(unbound, "/echo", { headers })).toMatchObject({ error: "not-configured" });
+  expect(await send(unbound, "/echo", { headers })).toMatchObject({ error: "not-configured" });
 });
 
 test("without its secret in the environment an origin is not contacted", async () => {
   const port = await launch({ origin: { secretHeader: { name: "X-Secret", secret: "NO_SUCH_SECRET" } } });
-  expect(await ask(port, "/needs-secret")).toMatchObject({ error: "not-configured", status: 502 });
+  expect(await send(port, "/needs-secret")).toMatchObject({ error: "not-configured", status: 502 });
   expect(server.counts.has("/needs-secret")).toBe(false);
 });

@@ -37,13 +37,13 @@ afterAll(async () => {
   site.close();
 });
 
-const ask = async (path: string, from = "DE") => (await cdn.fetch(path, { from })).json();
+const get = async (path: string, from = "DE") => (await cdn.fetch(path, { from })).json();
 
 test("what one region writes, the others and the test read", async () => {
-  expect([await ask("/note?a", "JP"), await cdn.env.NOTES.list()]).toMatchObject([null, { keys: [] }]);
-  await ask("/write?a", "DE");
-  await ask("/upload?a", "JP");
-  expect([await ask("/note?a", "JP"), await ask("/file?a", "DE")]).toEqual(["written", "uploaded"]);
+  expect([await get("/note?a", "JP"), await cdn.env.NOTES.list()]).toMatchObject([null, { keys: [] }]);
+  await get("/write?a", "DE");
+  await get("/upload?a", "JP");
+  expect([await get("/note?a", "JP"), await get("/file?a", "DE")]).toEqual(["written", "uploaded"]);
   const file = await cdn.env.FILES.get("a");
   expect([await cdn.env.NOTES.get("a"), await file.text()]).toEqual(["written", "uploaded"]);
   expect(file).toMatchObject({ size: 8, customMetadata: { by: "code" }, uploaded: expect.any(Date) });
@@ -52,7 +52,7 @@ test("what one region writes, the others and the test read", async () => {
 test("both handlers resize with an Images binding of any name", async () => {
   await cdn.env.FILES.put("a.png", new Uint8Array(drawPng({ hue: 0, version: 1 })));
   for (const path of ["/shrink?a.png", "/hook/shrink?a.png"])
-    expect(await ask(path)).toMatchObject({ format: "image/webp", width: 32 });
+    expect(await get(path)).toMatchObject({ format: "image/webp", width: 32 });
 });
 
 test("both handlers and the imported env read what the test has seeded", async () => {
@@ -64,7 +64,7 @@ test("both handlers and the imported env read what the test has seeded", async (
   await DB.batch([insert.bind("sencha", 4.5), insert.bind("assam", 3)]);
   for (const handler of ["", "/hook"]) {
     const paths = ["/note?b", "/imported?b", "/file?b", "/price?sencha", "/click", "/double?2"];
-    const answers = await Promise.all(paths.map((path) => ask(handler + path, "JP")));
+    const answers = await Promise.all(paths.map((path) => get(handler + path, "JP")));
     expect(answers).toEqual(["grün", "grün", "grün", 4.5, null, 4]);
   }
   expect((await DB.prepare("SELECT name FROM teas WHERE price < ?").bind(4).all()).results).toEqual([
@@ -80,31 +80,31 @@ test("a binding's error, an unknown method and an unknown binding reach the test
 
 test("a rate limiter refuses", async () => {
   // A window of the limiter may end between two of them.
-  const logins = await Promise.all(["DE", "JP", "DE", "JP", "DE"].map((from) => ask("/login?ada", from)));
+  const logins = await Promise.all(["DE", "JP", "DE", "JP", "DE"].map((from) => get("/login?ada", from)));
   expect(logins).toEqual(expect.arrayContaining([true, false]));
 });
 
 test("a queue's consumer gets what the code has sent", async () => {
-  await ask("/job?brew");
+  await get("/job?brew");
   await expect.poll(() => cdn.env.NOTES.get("job")).toBe("brew");
 });
 
 test("there is one Durable Object for all regions, both handlers and the test, and it knows its name", async () => {
-  const counts = [await ask("/enter?a", "DE"), await ask("/enter?a", "JP"), await ask("/hook/enter?a", "JP")];
+  const counts = [await get("/enter?a", "DE"), await get("/enter?a", "JP"), await get("/hook/enter?a", "JP")];
   const { ROOMS } = cdn.env;
   expect([...counts, await ROOMS.getByName("a").enter(), await ROOMS.get(ROOMS.idFromName("a")).enter()]).toEqual([
     1, 2, 3, 4, 5,
   ]);
-  expect([await ask("/name?grün"), await ask("/fail")]).toEqual(["gr%C3%BCn", "RangeError: the room is full"]);
-  const id = await ask("/unique");
-  expect([await ask(`/unique?${id}`, "DE"), await ask(`/unique?${id}`, "JP")]).toEqual([1, 2]);
+  expect([await get("/name?grün"), await get("/fail")]).toEqual(["gr%C3%BCn", "RangeError: the room is full"]);
+  const id = await get("/unique");
+  expect([await get(`/unique?${id}`, "DE"), await get(`/unique?${id}`, "JP")]).toEqual([1, 2]);
 });
 
 test("an object gets the visitor's request, runs its alarm, and can call the cache without the code's fetch", async () => {
-  expect(await ask("https://www.example.com/room", "JP")).toEqual(["https://www.example.com/room", "JP"]);
-  await ask("/remind?b");
+  expect(await get("https://www.example.com/room", "JP")).toEqual(["https://www.example.com/room", "JP"]);
+  await get("/remind?b");
   await expect.poll(() => cdn.env.NOTES.get("alarm")).toBe("b");
-  expect(await ask("/look?/note")).toEqual([true, "the page /note"]);
+  expect(await get("/look?/note")).toEqual([true, "the page /note"]);
   expect(Object.keys((await cdn.originRequests("/note"))[0].headers).join()).not.toContain("own-object");
   expect(await (await cdn.fetch("/note?none", { headers: { "meridian-own-object": "guessed" } })).json()).toBeNull();
 });
@@ -119,8 +119,8 @@ test("WebSockets from two regions meet in one object", async ({ onTestFinished }
 });
 
 test("a test's object takes the place of a service, with its fetch, its methods and its errors", async () => {
-  expect(await ask("/account?ada")).toBe("POST https://accounts/me ada");
-  expect([await ask("/hook/check?ada"), await ask("/check?eve")]).toEqual([
+  expect(await get("/account?ada")).toBe("POST https://accounts/me ada");
+  expect([await get("/hook/check?ada"), await get("/check?eve")]).toEqual([
     { name: "ada", isKnown: true },
     "eve is locked out",
   ]);
@@ -135,8 +135,8 @@ test("a test runs the scheduled handler with all its work, and learns of its fai
 
 test.for(["weur", "apac"])("the data and the objects stay while %s is lost", async (region) => {
   await using _outage = await cdn.chaos(`kill:${region}`);
-  await ask(`/write?${region}`);
-  expect([await ask(`/note?${region}`, "JP"), await ask(`/enter?${region}`)]).toEqual(["written", 1]);
+  await get(`/write?${region}`);
+  expect([await get(`/note?${region}`, "JP"), await get(`/enter?${region}`)]).toEqual(["written", 1]);
 });
 
 test("another test starts empty, may replace any binding, and leaves nothing in the project", async () => {

@@ -15,7 +15,7 @@ import { navigationFields } from "../fixtures/browser-fields.ts";
 const page = (title, paragraphs = 4_000) => `<h1>${title}</h1>${"<p>tea</p>".repeat(paragraphs)}`;
 const LARGE = page("old", 600_000);
 const received = [];
-const askedFor = (path) => received.filter(({ url }) => url === path);
+const requestsFor = (path) => received.filter(({ url }) => url === path);
 let extra = {};
 let isDown = false;
 /** Pages below /read/ name no TTL. They may have a form, and they may be held until a test releases them. */
@@ -170,10 +170,10 @@ describe("behind the cache", () => {
     await cdn.cached(path);
     for (const _round of [1, 2]) {
       await cdn.advance(61);
-      const before = askedFor(path).length;
+      const before = requestsFor(path).length;
       const hit = await cdn.cached(path, { status: 200 });
       expect(
-        askedFor(path)
+        requestsFor(path)
           .slice(before)
           .map(({ status }) => status),
       ).toEqual([304]);
@@ -192,7 +192,7 @@ describe("behind the cache", () => {
     extra = { "cache-control": "private" };
     const outcomes = [(await cdn.fetch(path)).cache.outcome, (await cdn.fetch(path)).cache.outcome];
     extra = {};
-    expect(askedFor(path).map(({ status }) => status)).toContain(304);
+    expect(requestsFor(path).map(({ status }) => status)).toContain(304);
     expect(outcomes).not.toContain("hit");
   });
 
@@ -224,7 +224,7 @@ describe("behind the cache", () => {
     const path = "/private/large?hook=lifetime";
     const part = await cdn.cached(path, { headers: { range: "bytes=5000000-5000019" } });
     expect([part.status, await part.text()]).toEqual([206, LARGE.slice(5_000_000, 5_000_020)]);
-    expect(askedFor(path).map(({ status }) => status)).toContain(206);
+    expect(requestsFor(path).map(({ status }) => status)).toContain(206);
     expect((await (await cdn.fetch(path)).text()) === LARGE).toBe(true);
   });
 
@@ -252,7 +252,7 @@ describe("behind the cache", () => {
   test("a page from another path has the secret, and is purged by its public URL", async () => {
     const path = "/missing?hook=other";
     await cdn.cached(path, { status: 200 });
-    expect(askedFor("/found").at(-1).headers["x-from-cdn"]).toBe("only-for-the-origin");
+    expect(requestsFor("/found").at(-1).headers["x-from-cdn"]).toBe("only-for-the-origin");
     await cdn.purge({ urls: [path] });
     expect((await cdn.fetch(path)).cache.outcome).not.toBe("hit");
   });
@@ -267,7 +267,7 @@ describe("behind the cache", () => {
 
   test("connections to the origin are used again", async () => {
     for (let visit = 0; visit < 10; visit++) await (await cdn.fetch("/passed/again")).text();
-    expect(new Set(askedFor("/passed/again").map(({ port }) => port)).size).toBeLessThan(10);
+    expect(new Set(requestsFor("/passed/again").map(({ port }) => port)).size).toBeLessThan(10);
   });
 
   test("uploads, HEAD and WebSockets pass both sides", async () => {
@@ -337,15 +337,15 @@ describe("with pageSeconds", () => {
   async function overlapping(path, headers) {
     const [arrival, release] = [Promise.withResolvers(), Promise.withResolvers()];
     Object.assign(unaware, { arrived: arrival.resolve, released: release.promise });
-    const before = askedFor(path).length;
+    const before = requestsFor(path).length;
     const visits = ENCODINGS.map((encoding) => visit(path, encoding, headers));
     await arrival.promise;
     // This request follows both to the only shard.
     await (await cdn.fetch("/afterwards")).text();
     release.resolve();
     const bodies = await Promise.all(visits);
-    const asked = askedFor(path).slice(before);
-    expect(asked.filter(({ headers }) => headers["x-visitor"] === undefined)).toHaveLength(1);
+    const requests = requestsFor(path).slice(before);
+    expect(requests.filter(({ headers }) => headers["x-visitor"] === undefined)).toHaveLength(1);
     return bodies;
   }
 
@@ -377,7 +377,7 @@ describe("with pageSeconds", () => {
       for (const encoding of [...ENCODINGS, ...ENCODINGS, ...ENCODINGS])
         bodies.push(await visit(path, encoding, ofVisitor));
       expect(new Set(bodies.map(tokenIn).filter(Boolean)).size).toBe(8);
-      expect(askedFor(path).filter(({ headers }) => READ_MARK in headers)).toEqual([]);
+      expect(requestsFor(path).filter(({ headers }) => READ_MARK in headers)).toEqual([]);
     },
   );
 
@@ -387,7 +387,7 @@ describe("with pageSeconds", () => {
     const responses = [await cdn.fetch(path, front("lists")), await cdn.cached(path, front("lists"))];
     await cdn.advance(301);
     responses.push(await cdn.fetch(path, front("lists")), await cdn.cached(path, front("lists")));
-    expect(askedFor(path).at(-1).status).toBe(304);
+    expect(requestsFor(path).at(-1).status).toBe(304);
     for (const { headers } of responses) {
       expect([headers.get("x-seen-in-front"), headers.get("x-seen-behind")]).toEqual([
         expect.stringContaining("etag"),
@@ -395,6 +395,6 @@ describe("with pageSeconds", () => {
       ]);
       expect(JSON.stringify([...headers])).not.toContain(READ_MARK);
     }
-    expect(JSON.stringify(askedFor(path))).not.toContain(READ_MARK);
+    expect(JSON.stringify(requestsFor(path))).not.toContain(READ_MARK);
   });
 });

@@ -34,8 +34,8 @@ afterAll(async () => {
   site.close();
 });
 
-const textOf = async (...asked) => (await cdn.fetch(...asked)).text();
-const jsonOf = async (...asked) => (await cdn.fetch(...asked)).json();
+const textOf = async (...args) => (await cdn.fetch(...args)).text();
+const jsonOf = async (...args) => (await cdn.fetch(...args)).json();
 
 test("request.cf describes the place and the connection, and has no TLS only for a URL with http", async () => {
   expect(await jsonOf("/cf", { from: "JP" })).toMatchObject({

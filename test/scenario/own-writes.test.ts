@@ -49,12 +49,12 @@ afterAll(async () => {
 
 const LONG_WAIT = { timeout: 90_000, interval: 200 };
 const read = (page: string): Promise<Answer> =>
-  cdn.ask(cdn.cluster.frontDoor + page, { headers: { "meridian-from": "JP" } });
+  cdn.request(cdn.cluster.frontDoor + page, { headers: { "meridian-from": "JP" } });
 
 /** A client in Japan changes a page. Returns the response's `Cache-Status`. */
 async function write(page: string, target = page, method = "POST"): Promise<string> {
   const headers = { "meridian-from": "JP", "x-page": page };
-  return cacheStatusOf(await cdn.ask(cdn.cluster.frontDoor + target, { method, headers }));
+  return cacheStatusOf(await cdn.request(cdn.cluster.frontDoor + target, { method, headers }));
 }
 
 /**
@@ -72,7 +72,7 @@ async function store(...pages: string[]): Promise<void> {
   for (const edge of Object.values(cdn.cluster.edges)) {
     for (const page of pages) {
       await expect
-        .poll(async () => cacheStatusOf(await cdn.ask(edge + page)), { interval: 1 })
+        .poll(async () => cacheStatusOf(await cdn.request(edge + page)), { interval: 1 })
         .toMatch(/^[\w-]+;hit[^,]*$/);
     }
   }
@@ -101,7 +101,8 @@ test("the stored response to a POST stays in the client's region and at the shie
   await store("/kept/own");
   await write("/kept/own");
   expect((await read("/kept/own")).text).toBe("posted");
-  for (const edge of Object.values(cdn.cluster.edges)) expect((await cdn.ask(`${edge}/kept/own`)).text).toBe("posted");
+  for (const edge of Object.values(cdn.cluster.edges))
+    expect((await cdn.request(`${edge}/kept/own`)).text).toBe("posted");
 });
 
 test("a write during a drain is read during it and afterwards, and needs no purge", async () => {
@@ -132,11 +133,11 @@ test("many writes while the shield is stopped take few purges, and none is undon
   await cdn.cluster.stopRegion("apac");
   await cdn.cluster.startRegion("apac");
   await cdn.cluster.startRegion("weur");
-  const atShield = (page: string) => cdn.ask(cdn.cluster.edges.weur + page);
+  const atShield = (page: string) => cdn.request(cdn.cluster.edges.weur + page);
   await expect.poll(async () => (await atShield("/many/29")).text, LONG_WAIT).toBe("new");
   await recovered();
   for (const page of pages) expect([(await atShield(page)).text, (await read(page)).text]).toEqual(["new", "new"]);
-  expect(cacheStatusOf(await cdn.ask(`${cdn.cluster.edges.enam}/untouched`))).toContain(";hit");
+  expect(cacheStatusOf(await cdn.request(`${cdn.cluster.edges.enam}/untouched`))).toContain(";hit");
 }, 240_000);
 
 test("a write while the client's region and the shield are both stopped is not undone", async () => {
@@ -159,7 +160,7 @@ test("each purge that a response announces reaches all regions at once, and leav
     expect(await write(page, target, "PUT")).not.toContain("detail");
     for (const edge of Object.values(cdn.cluster.edges)) {
       // A widened purge would wait for a minute.
-      await expect.poll(async () => (await cdn.ask(edge + page)).text, { timeout: 20_000 }).toBe("new");
+      await expect.poll(async () => (await cdn.request(edge + page)).text, { timeout: 20_000 }).toBe("new");
     }
   }
   expect(cacheStatusOf(await read("/unannounced"))).toContain(";hit");

@@ -16,7 +16,7 @@ let site: Server;
 let sitemaps: Readonly<Record<string, string | Buffer>> = {};
 /** How many more requests for a path get a 504. */
 let timeouts: Record<string, number> = {};
-const asked: string[] = [];
+const requests: string[] = [];
 let lastAgent: string | undefined;
 let underWay = 0;
 let mostAtOnce = 0;
@@ -24,7 +24,7 @@ let mostAtOnce = 0;
 beforeAll(async () => {
   // A separate site, whose sitemaps the test writes. A query becomes the response's headers.
   site = createServer((request, response) => {
-    asked.push(request.url ?? "");
+    requests.push(request.url ?? "");
     lastAgent = request.headers["user-agent"];
     mostAtOnce = Math.max(mostAtOnce, ++underWay);
     response.once("close", () => {
@@ -67,7 +67,7 @@ afterAll(async () => {
 });
 
 async function prefetch(body: object): Promise<PrefetchLine[]> {
-  const answer = await cdn.ask(`${cdn.cluster.control}/v1/prefetch`, {
+  const answer = await cdn.request(`${cdn.cluster.control}/v1/prefetch`, {
     method: "POST",
     headers: { authorization: `Bearer ${cdn.cluster.token}`, "content-type": "application/json" },
     body: JSON.stringify(body),
@@ -90,7 +90,7 @@ const BROWSER = { headers: { "accept-encoding": "gzip, br" } };
 
 test("a prefetch has a User-Agent on a route that forwards its clients' headers", async () => {
   await prefetch({ urls: [url("/whole/a")] });
-  expect([asked.at(-1), lastAgent]).toEqual(["/whole/a", FILL_AGENT]);
+  expect([requests.at(-1), lastAgent]).toEqual(["/whole/a", FILL_AGENT]);
 });
 
 describe("a refill", () => {
@@ -105,13 +105,13 @@ describe("a refill", () => {
     sitemaps = { [path]: "old" };
     for (const from of ["US", "JP"]) for (const one of [path, secret]) await cdn.prime(one, from);
     sitemaps = { [path]: "new" };
-    asked.length = 0;
+    requests.length = 0;
     expect(await refill({ tags: [`t${soft}`], soft })).toMatchObject({ urls: 1, regions: 2, warm: 2, failures: [] });
     for (const from of ["US", "JP"]) {
       const answer = await cdn.visit(path, from);
       expect([answer.text, cacheStatusOf(answer)]).toEqual(["new", expect.stringMatching(HIT)]);
     }
-    expect(asked).toEqual([path]);
+    expect(requests).toEqual([path]);
   });
 
   test("stores no response of another type than visitors got", async () => {
@@ -138,9 +138,9 @@ describe("a refill", () => {
     ];
     for (const visit of visits) await cdn.prime(...visit);
     expect(await refill({ tags: ["variants"] })).toMatchObject({ urls: 2, warm: 3, failures: [] });
-    asked.length = 0;
+    requests.length = 0;
     for (const visit of visits) expect(cacheStatusOf(await cdn.visit(...visit))).toMatch(HIT);
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 
   test("tries a visit that timed out once more, but no more", async () => {
@@ -185,7 +185,7 @@ describe("a prefetch", () => {
   test("after a purge counts only newer responses as warm", async () => {
     await prefetch({ urls: [url("/products/5")] });
     const before = await cdn.visit("/products/5", "JP", BROWSER);
-    await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
+    await cdn.request(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
     const { json } = await cdn.api("/v1/purges", { tags: ["product-5"] });
     const { id } = json as { id: string };
     const lines = await prefetch({ urls: [url("/products/5")], after: id });
@@ -200,11 +200,11 @@ describe("a prefetch", () => {
   });
 
   test("of many URLs requests each from the origin once, and only a few at a time", async () => {
-    asked.length = 0;
+    requests.length = 0;
     const lines = await prefetch({ urls: Array.from({ length: 120 }, (_, index) => url(`/site/${index}`)) });
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 360, failed: 0, left: [] });
-    expect(new Set(asked).size).toBe(120);
-    expect(asked).toHaveLength(120);
+    expect(new Set(requests).size).toBe(120);
+    expect(requests).toHaveLength(120);
     expect(mostAtOnce).toBeLessThanOrEqual(PREFETCH_CONCURRENCY);
   });
 
@@ -252,10 +252,10 @@ describe("a prefetch", () => {
       "/site/index.xml": `<sitemapindex><sitemap><loc>${url("/site/map.xml")}</loc></sitemap></sitemapindex>`,
       "/site/map.xml": `<urlset>${listed.map((each) => `<url><loc>${each}</loc></url>`).join("")}</urlset>`,
     };
-    asked.length = 0;
+    requests.length = 0;
     const lines = await prefetch({ sitemap: url("/site/index.xml"), regions: ["enam"] });
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 2, failed: 0 });
-    expect(asked.sort()).toEqual(["/site/a?b=1&c=2", "/site/b", "/site/index.xml", "/site/map.xml"]);
+    expect(requests.sort()).toEqual(["/site/a?b=1&c=2", "/site/b", "/site/index.xml", "/site/map.xml"]);
   });
 
   test.each([

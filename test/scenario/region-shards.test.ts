@@ -19,11 +19,11 @@ const FILM = Buffer.alloc(12 * MiB, "a film in many parts ");
 
 let edition = 1;
 let orders = 0;
-const asked = new Map<string, number>();
+const requestCounts = new Map<string, number>();
 /** Pages are fresh for an hour. Each POST changes `/orders`. */
 const origin = createServer((request, response) => {
   const path = request.url ?? "";
-  asked.set(path, (asked.get(path) ?? 0) + 1);
+  requestCounts.set(path, (requestCounts.get(path) ?? 0) + 1);
   if (path === "/film") return void answerFilm(request, response);
   if (request.method === "POST") orders += 1;
   const text = path === "/orders" ? `${orders} orders` : path.startsWith("/news") ? `edition ${edition}` : path;
@@ -56,10 +56,10 @@ afterAll(async () => {
   origin.close();
 });
 
-const get = (path: string) => cdn.ask(`${cdn.cluster.edges.weur}${path}`);
+const get = (path: string) => cdn.request(`${cdn.cluster.edges.weur}${path}`);
 
 /** The origin's requests for what does not change meanwhile. */
-const originRequests = (): number => [...PAGES, "/film"].reduce((sum, path) => sum + (asked.get(path) ?? 0), 0);
+const originRequests = (): number => [...PAGES, "/film"].reduce((sum, path) => sum + (requestCounts.get(path) ?? 0), 0);
 
 /** Requests each path once, with some at a time. */
 async function visitAll(paths: readonly string[]): Promise<void> {
@@ -102,7 +102,7 @@ async function traffic(signal: AbortSignal): Promise<number> {
   };
   const buys = async (): Promise<void> => {
     for (; !signal.aborted; requests += 2) {
-      const ordered = await cdn.ask(`${cdn.cluster.edges.weur}/orders`, { method: "POST" });
+      const ordered = await cdn.request(`${cdn.cluster.edges.weur}/orders`, { method: "POST" });
       expect(await get("/orders")).toMatchObject({ status: 200, text: ordered.text });
     }
   };

@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { type Asking, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import { type Running, regionOf, startCdn, type VisitInit } from "../fixtures/cluster.node.ts";
 import { filesWith, LinkRecorder, memoriesWith } from "./residency/search.node.ts";
 
 const ALLOWED = ["weur", "eeur"] as const satisfies readonly RegionId[];
@@ -62,7 +62,7 @@ afterAll(async () => {
 async function visit(path: string, text: string, edges: readonly RegionId[]): Promise<Set<number>> {
   const headers = { "meridian-from": "DE", "x-note": text };
   const own = { ...headers, cookie: `session=${text}` };
-  const requests: readonly [string, Asking][] = [
+  const requests: readonly [string, VisitInit][] = [
     [`page-${text}?q=${text}`, { headers }],
     [`page-${text}?q=${text}`, { headers }],
     [`large-${text}`, { headers: { ...headers, range: "bytes=2000000-2000100" } }],
@@ -71,8 +71,8 @@ async function visit(path: string, text: string, edges: readonly RegionId[]): Pr
   ];
   const statuses = new Set<number>();
   for (const edge of edges) {
-    for (const [end, asking] of requests) {
-      statuses.add((await cdn.visit(`${cdn.cluster.edges[edge]}${path}${end}`, undefined, asking)).status);
+    for (const [end, options] of requests) {
+      statuses.add((await cdn.visit(`${cdn.cluster.edges[edge]}${path}${end}`, undefined, options)).status);
     }
   }
   return statuses;

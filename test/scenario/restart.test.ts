@@ -54,8 +54,8 @@ async function visitAll(): Promise<string[]> {
 async function isOnDisk(path: string, { api, cluster }: Running = cdn, only?: RegionId): Promise<boolean> {
   const { json } = await api(`/v1/explain?live=true&url=${encodeURIComponent(`${cluster.frontDoor}${path}`)}`);
   const { live } = json as { live: readonly LiveRegion[] };
-  const asked = live.filter(({ region }) => region === (only ?? region));
-  return asked.every(({ stored }) => stored.some(({ tiers }) => tiers.includes("disk")));
+  const selected = live.filter(({ region }) => region === (only ?? region));
+  return selected.every(({ stored }) => stored.some(({ tiers }) => tiers.includes("disk")));
 }
 
 test("all regions are killed: the origin gets no request for what they had stored, except for what was purged", async () => {

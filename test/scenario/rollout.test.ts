@@ -35,7 +35,7 @@ afterAll(async () => {
   origin.close();
 });
 
-const get = (region: RegionId, path: string) => cdn.ask(`${cdn.cluster.edges[region]}${path}`);
+const get = (region: RegionId, path: string) => cdn.request(`${cdn.cluster.edges[region]}${path}`);
 
 const stateNow = async () => (await cdn.api("/v1/config")).json as ConfigState;
 

@@ -56,7 +56,7 @@ test("every screen counts visitors, probes, writes, redirects, refusals and erro
     const { urls, routes, missed, hosts = [], advice = [] } = (await cdn.api("/v1/top")).json as TopsAnswer;
     const { regions, total: ofStatus } = (await cdn.api("/v1/stats")).json as StatsAnswer;
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-    const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
+    const { text } = await cdn.request(`${cdn.cluster.control}/metrics`, { headers });
     const metrics = [...text.matchAll(/^meridian_requests_total.* (\d+)$/gm)].map(([, n]) => ({ requests: Number(n) }));
     const tables = { total: [total], paths, countries, urls, routes, hosts };
     for (const [name, rows] of Object.entries({ ...tables, regions, metrics }))

@@ -11,12 +11,12 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
 import {
   type Answer,
-  type Asking,
   cacheStatusOf,
   HIT,
   type Running,
   regionOf,
   startCdn,
+  type VisitInit,
 } from "../fixtures/cluster.node.ts";
 import { rudeFields } from "../fixtures/rude-errors.ts";
 import { LinkRecorder } from "./residency/search.node.ts";
@@ -87,30 +87,34 @@ afterAll(async () => {
 
 const cookieIn = ({ headers }: Arrival, name: string): string | undefined =>
   new RegExp(`(?:^|; )${name}=([^;]*)`).exec(headers.cookie ?? "")?.[1];
-const having = (cookie: string): Asking => ({ headers: { cookie } });
+const having = (cookie: string): VisitInit => ({ headers: { cookie } });
 
 /** So many visitors at once, from all regions in turn. */
-const crowd = (length: number, path: string, askingOf: (visitor: number) => Asking = () => ({})): Promise<Answer[]> =>
+const crowd = (
+  length: number,
+  path: string,
+  optionsOf: (visitor: number) => VisitInit = () => ({}),
+): Promise<Answer[]> =>
   Promise.all(
-    Array.from({ length }, (_, visitor) => cdn.visit(path, PLACES[visitor % PLACES.length], askingOf(visitor))),
+    Array.from({ length }, (_, visitor) => cdn.visit(path, PLACES[visitor % PLACES.length], optionsOf(visitor))),
   );
 
 const isCopy = (answer: Answer): boolean => cacheStatusOf(answer).startsWith("meridian-edge;hit");
 
 /** Visits a stored page in bursts until the edge serves it from a copy, and returns all responses. */
-async function untilCopied(path: string, asking?: Asking): Promise<Answer[]> {
+async function untilCopied(path: string, options?: VisitInit): Promise<Answer[]> {
   const answers: Answer[] = [];
   while (!answers.some(isCopy))
-    answers.push(...(await Promise.all(Array.from({ length: 12 }, () => cdn.visit(path, "NL", asking)))));
+    answers.push(...(await Promise.all(Array.from({ length: 12 }, () => cdn.visit(path, "NL", options)))));
   return answers;
 }
 
 /** Repeats a visit until `usual` visitors get a copy just before and after it, and returns all its responses. */
-async function besideCopies(path: string, asking: Asking, usual?: Asking): Promise<Answer[]> {
+async function besideCopies(path: string, options: VisitInit, usual?: VisitInit): Promise<Answer[]> {
   const answers: Answer[] = [];
   do {
     await untilCopied(path, usual);
-    answers.push(await cdn.visit(path, "NL", asking));
+    answers.push(await cdn.visit(path, "NL", options));
   } while (!isCopy(await cdn.visit(path, "NL", usual)));
   return answers;
 }
@@ -162,11 +166,11 @@ describe("a crowd whose responses differ by a header", () => {
   ])("at %s, each client gets the one for its %s, in any encoding and also later: %j", async (path, name, fields) => {
     pages.set(path, ({ headers }) => ({ fields: { ...PUBLIC, ...fields }, body: `${headers[name]} ${PAGE}` }));
     const own = Array.from({ length: 30 }, (_, visitor) => `client-${visitor % 5}`);
-    const askingOf = (visitor: number): Asking => ({
+    const optionsOf = (visitor: number): VisitInit => ({
       headers: { [name]: `${own[visitor]}`, "accept-encoding": `${ENCODINGS[visitor % ENCODINGS.length]}` },
     });
     for (let round = 0; round < 3; round += 1) {
-      expect((await crowd(own.length, path, askingOf)).map(nameIn)).toEqual(own);
+      expect((await crowd(own.length, path, optionsOf)).map(nameIn)).toEqual(own);
       await cdn.filled();
     }
   });
@@ -185,26 +189,26 @@ describe("a crowd whose responses differ by a header", () => {
 });
 
 describe("private requests", () => {
-  test.each<[string, string, Asking]>([
+  test.each<[string, string, VisitInit]>([
     ["for a page", "/basket", {}],
     ["by a POST that the route caches", "/search", { method: "POST", body: '{"q":"red"}' }],
-  ])("%s reach the origin all at once and whole, although its limiter admits one", async (_, path, asking) => {
+  ])("%s reach the origin all at once and whole, although its limiter admits one", async (_, path, options) => {
     const visitors = 12;
-    const askingOf = (visitor: number): Asking => ({
-      ...asking,
-      headers: { cookie: `shopper=${visitor}`, ...(asking.body && { "content-type": "application/json" }) },
+    const optionsOf = (visitor: number): VisitInit => ({
+      ...options,
+      headers: { cookie: `shopper=${visitor}`, ...(options.body && { "content-type": "application/json" }) },
     });
     pages.set(path, () => ({ fields: PRIVATE, body: "" }));
     // Each region learns from two responses that the URL is private.
-    for (const _ of ["first", "second"]) await crowd(PLACES.length, path, askingOf);
+    for (const _ of ["first", "second"]) await crowd(PLACES.length, path, optionsOf);
     const allArrived = Promise.withResolvers<void>();
     pages.set(path, async (arrival) => {
       if (arrivalsAt(path).length === 2 * PLACES.length + visitors) allArrived.resolve();
       await allArrived.promise;
       return { fields: PRIVATE, body: `${arrival.method} ${arrival.content} ${cookieIn(arrival, "shopper")}` };
     });
-    const answers = await crowd(visitors, path, askingOf);
-    const { method = "GET", body = "" } = asking;
+    const answers = await crowd(visitors, path, optionsOf);
+    const { method = "GET", body = "" } = options;
     expect(answers.map(({ text }) => text)).toEqual(answers.map((_, visitor) => `${method} ${body} ${visitor}`));
     for (const answer of answers) expect(cacheStatusOf(answer)).toMatch(/^meridian-edge;fwd=[^,]*$/);
     await cdn.filled();

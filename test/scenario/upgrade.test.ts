@@ -107,9 +107,9 @@ describe.each(RELEASES)("with the state of release %s", (release) => {
 
   test("a token keeps its scopes, and a revoked one stays revoked", async () => {
     const { kept: stored, revoked } = recorded.tokens;
-    expect((await site.ask("/v1/purges", undefined, stored)).status).toBe(200);
-    expect((await site.ask("/v1/purges", PURGE, stored)).status).toBe(403);
-    expect((await site.ask("/v1/purges", undefined, revoked)).status).toBe(401);
+    expect((await site.call("/v1/purges", undefined, stored)).status).toBe(200);
+    expect((await site.call("/v1/purges", PURGE, stored)).status).toBe(403);
+    expect((await site.call("/v1/purges", undefined, revoked)).status).toBe(401);
   });
 
   test("the audit log keeps its entries and takes new ones", async () => {
@@ -196,8 +196,8 @@ describe("state of a newer format", () => {
     const refusal = "the applied configuration has format 99";
     expect((await site.get("/added")).text).toBe("after the upgrade");
     await expect.poll(() => notices.join("\n")).toContain(refusal);
-    expect(await (await site.ask("/v1/config")).text()).toContain(refusal);
+    expect(await (await site.call("/v1/config")).text()).toContain(refusal);
     await site.api("/v1/config/rollback", { to: "0" });
-    await expect.poll(async () => (await site.ask("/v1/config")).text()).not.toContain(refusal);
+    await expect.poll(async () => (await site.call("/v1/config")).text()).not.toContain(refusal);
   });
 });

@@ -3,12 +3,12 @@
 
 import { Chance } from "./chance.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, several } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt, several } from "./steps.ts";
 
 /** Requests that keep the edge's lease valid until the purge, and then show whether its copy is still served. */
 const traffic = (chance: Chance): Step[] => [
   ...several(2, chance, 2_000, 3_000),
-  ...Array.from({ length: 12 }, (_, index) => asks(BEGINS - 300 * index - chance.between(1, 290))),
+  ...Array.from({ length: 12 }, (_, index) => requestAt(BEGINS - 300 * index - chance.between(1, 290))),
   ...several(12, chance, BEGINS, BEGINS + 1_200),
   ...several(6, chance, BEGINS + 1_200, BEGINS + 3_500),
 ];
@@ -29,7 +29,7 @@ function busyHub(chance: Chance): Step[] {
 const busyHolder =
   (node: "shards" | "edge") =>
   (chance: Chance): Step[] => [
-    { ...asks(BEGINS - chance.between(100, 1_100)), object: 1 },
+    { ...requestAt(BEGINS - chance.between(100, 1_100)), object: 1 },
     { at: BEGINS - chance.between(0, 300), kind: "busy", region: NEAR, node, late: 5_000, for: 4_000 },
     ...(chance.is(0.5) ? [{ at: BEGINS - 1, kind: "deafen", region: NEAR, for: 6_000 } as const] : []),
   ];
@@ -43,7 +43,10 @@ const slowBody = (chance: Chance): Partial<Plan> => ({
   slowObject: { object: 0, takes: 60, pauses: 3_000 },
   steps: inOrder([
     { at: BEGINS - 400, kind: "busy", region: NEAR, node: "edge", late: 5_000, for: 2_500 },
-    ...Array.from({ length: 3 }, () => ({ ...asks(BEGINS - chance.between(280, 300)), visitor: "program" as const })),
+    ...Array.from({ length: 3 }, () => ({
+      ...requestAt(BEGINS - chance.between(280, 300)),
+      visitor: "program" as const,
+    })),
     purges(BEGINS, NEAR, chance),
   ]),
 });

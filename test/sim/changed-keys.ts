@@ -3,7 +3,7 @@
 import type { Chance } from "./chance.ts";
 import { OF_CLIENTS } from "./customers.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, FAR, inOrder, NEAR } from "./steps.ts";
+import { FAR, inOrder, NEAR, requestAt } from "./steps.ts";
 import { dataCentres } from "./stored-copies.ts";
 
 const REGIONS = [NEAR, FAR] as const;
@@ -25,7 +25,7 @@ export function changedKeys(chance: Chance): Partial<Plan> {
   const crowds = Array.from({ length: 30 }, (_, index): Step[] => {
     const region = chance.pick(REGIONS);
     return [0, 1, 2].map((after) => ({
-      ...asks(2_000 + 450 * index + after, region),
+      ...requestAt(2_000 + 450 * index + after, region),
       visitor: "program",
       customer: chance.pick([0, 0, 1, undefined]),
     }));

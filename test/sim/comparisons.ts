@@ -4,7 +4,7 @@
 
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, FAR, NEAR } from "./steps.ts";
+import { FAR, NEAR, requestAt } from "./steps.ts";
 import type { VisitorKind } from "./visitors.ts";
 
 type Case = Pick<Plan, "objects"> & { readonly visitors: readonly VisitorKind[] };
@@ -33,7 +33,7 @@ const setBack = (chance: Chance): Case => ({
 export function comparisons(chance: Chance): Partial<Plan> {
   const { objects, visitors } = chance.pick([neverCleared, neverCleared, setBack])(chance);
   const region = chance.pick([NEAR, FAR]);
-  const steps = visitors.map((visitor, index): Step => ({ ...asks(2_000 + 2_500 * index, region), visitor }));
+  const steps = visitors.map((visitor, index): Step => ({ ...requestAt(2_000 + 2_500 * index, region), visitor }));
   return {
     objects,
     isCalm: true,

@@ -5,7 +5,7 @@ import { AGREEING_VALUES } from "../../edge/sharing/comparisons.ts";
 import type { Chance } from "./chance.ts";
 import type { ObjectKind } from "./origin.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt } from "./steps.ts";
 import { ANONYMOUS, VISITORS, type VisitorKind } from "./visitors.ts";
 
 type Visit = Extract<Step, { kind: "request" }> & { readonly visitor: VisitorKind };
@@ -18,13 +18,18 @@ const LATER = BEGINS + 5_000;
 function crowd(chance: Chance, at: number, kinds: readonly VisitorKind[]): Visit[] {
   const within = chance.pick([5, 150, 1_000]);
   return Array.from({ length: 12 }, () => ({
-    ...asks(at + chance.between(0, within), chance.pick([NEAR, FAR])),
+    ...requestAt(at + chance.between(0, within), chance.pick([NEAR, FAR])),
     visitor: chance.pick(kinds),
   }));
 }
 
 /** Two visitors in each region, from whom the region learns that the page is private. */
-const FIRST_VISITS: readonly Step[] = [asks(2_000, NEAR), asks(3_200, NEAR), asks(4_400, FAR), asks(5_600, FAR)];
+const FIRST_VISITS: readonly Step[] = [
+  requestAt(2_000, NEAR),
+  requestAt(3_200, NEAR),
+  requestAt(4_400, FAR),
+  requestAt(5_600, FAR),
+];
 
 /** Those who have no cookie that needs a comparison. */
 const PLAIN = ANONYMOUS.filter((kind) => kind !== "guest");
@@ -70,7 +75,7 @@ function becomesCacheable(chance: Chance): Partial<Plan> {
   const isPurged = chance.is(0.5);
   const change: Step[] = isPurged
     ? [purges(BEGINS, NEAR, chance)]
-    : [{ at: BEGINS, kind: "publish", object: 0 }, asks(BEGINS + 1, NEAR), asks(BEGINS + 1, FAR)];
+    : [{ at: BEGINS, kind: "publish", object: 0 }, requestAt(BEGINS + 1, NEAR), requestAt(BEGINS + 1, FAR)];
   return {
     objects: ["fickle"],
     maxFetches: { all: FIRST_VISITS.length + (isPurged ? 2 : 3) },
@@ -124,7 +129,7 @@ export function followers(chance: Chance, links: LinkPlan): Partial<Plan> {
     const other = kind === "members" && chance.is(0.5) ? "session-image" : chance.pick(VISITORS);
     const kinds = object < 2 ? (["analytics"] as const) : [chance.pick(ANONYMOUS), other];
     const visits = Array.from({ length: 8 }, () => ({
-      ...asks(during()),
+      ...requestAt(during()),
       object,
       visitor: chance.pick(kinds),
       language: chance.pick(["en", "en", "en", "de"] as const),

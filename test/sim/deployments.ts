@@ -5,7 +5,7 @@ import type { Chance } from "./chance.ts";
 import { ACCEPTED } from "./encodings.ts";
 import { SITE } from "./origin.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, regionOf } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, regionOf, requestAt } from "./steps.ts";
 
 /** The objects: the file, a page that claims to be immutable, and an ordinary one. */
 const FILE = 0;
@@ -27,7 +27,7 @@ export function deployments(chance: Chance): Partial<Plan> {
   const regions = [NEAR, FAR] as const;
   const shield = chance.pick(regions);
   const visit = (at: number, object: number): Step => ({
-    ...asks(at, chance.pick(regions)),
+    ...requestAt(at, chance.pick(regions)),
     object,
     accepts: chance.pick(ACCEPTED),
     visitor: at < BEGINS ? "new" : chance.pick(["new", "analytics", "reload"] as const),
@@ -68,7 +68,7 @@ export function deployments(chance: Chance): Partial<Plan> {
       visit(3_000, FILE),
       ...visits(4, 3_000, 5_000, PAGES),
       // A simulated shard writes to its disk when it has served a request, for which the origin may need 900 ms.
-      ...[1_000, 500].map((before) => ({ ...asks(BEGINS - before, shield), object: PAGES[1] })),
+      ...[1_000, 500].map((before) => ({ ...requestAt(BEGINS - before, shield), object: PAGES[1] })),
       { at: BEGINS - 1, kind: "drop", object: FILE },
       sparing(BEGINS),
       ...(chance.is(0.6) ? [{ at: BEGINS + 1, kind: "lose-isolate", region: shield } as const] : []),

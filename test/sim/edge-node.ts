@@ -24,7 +24,7 @@ import type { CallResult, TierRequest, UpstreamAnswer, UpstreamRequest, Upstream
 import type { ResponseMeta } from "../../edge/tier/wire.ts";
 import { edgeReader } from "../../edge/upstream/edge-reader.ts";
 import type { ProbeOptions } from "../../edge/upstream/only-once.ts";
-import { askNearest } from "../../edge/upstream/replicas.ts";
+import { fetchFromNearest } from "../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
 import type { AnswerChecks, Journey, VersionArrival } from "./checks/answers.ts";
@@ -66,7 +66,7 @@ export interface Wish {
 /** The result of the request. */
 export interface Client {
   readonly id: string;
-  readonly askedAt: number;
+  readonly requestedAt: number;
   outcome: "waiting" | "answered" | "refused" | "broken" | "left";
   status: number | undefined;
   detail: string | undefined;
@@ -132,11 +132,11 @@ const errorOf = (meta: ResponseMeta | undefined): string | undefined =>
 const toServers =
   (
     send: (request: UpstreamRequest, server: string, admitted: Admitted) => Promise<UpstreamResult>,
-  ): EdgePorts["askOrigin"] =>
+  ): EdgePorts["fetchFromOrigin"] =>
   (request, admitted) => {
     if (!hasReplicas(admitted.config)) return send(request, PRIMARY, admitted);
-    const ask = inTurn((sent, server) => send(sent, server, admitted));
-    return askNearest(request, admitted, () => edgeReader(request, admitted), ask);
+    const fetchInTurn = inTurn((sent, server) => send(sent, server, admitted));
+    return fetchFromNearest(request, admitted, () => edgeReader(request, admitted), fetchInTurn);
   };
 
 class NoCrowds extends Crowds {
@@ -238,14 +238,17 @@ export class EdgeNode {
         this.#call("slot", shard(to.region, to.shard).reportSlot(report), SHARD_LIMITS.syncTimeoutMillis),
       reportSharing: (to, report) =>
         this.#call("learn", shard(to.region, to.shard).learn(report), SHARD_LIMITS.syncTimeoutMillis),
-      askShard: async (to, request, { usesSlowProbe, onSilent }) => {
+      fetchFromShard: async (to, request, { usesSlowProbe, onSilent }) => {
         let wasSilent = false;
         const silent = (): void => {
           wasSilent = true;
           if (journey !== undefined) journey.lastReply = "lost";
           onSilent?.();
         };
-        const reply = await this.#askShard(isolate.edge, to, request, { usesSlowProbe, onSilent: onSilent && silent });
+        const reply = await this.#fetchFromShard(isolate.edge, to, request, {
+          usesSlowProbe,
+          onSilent: onSilent && silent,
+        });
         const meta = reply.kind === "answer" ? reply.answer.meta : undefined;
         if (reply.kind !== "answer")
           this.site.around.findings.trace(() => `${request.context.requestId} at ${to.region}: ${reply.kind}`);
@@ -258,8 +261,8 @@ export class EdgeNode {
       },
       renewLease: (to, request) =>
         this.#call("lease", shard(to.region, to.shard).leaseEdge(request), SHARD_LIMITS.sentValidMillis),
-      askVersion: async (region, asked) => {
-        const told = await this.#call("version", shard(region, 0).tellVersion(asked), SHARD_LIMITS.syncTimeoutMillis);
+      queryVersion: async (region, request) => {
+        const told = await this.#call("version", shard(region, 0).tellVersion(request), SHARD_LIMITS.syncTimeoutMillis);
         isolate.isTold = told !== undefined;
         return told;
       },
@@ -276,10 +279,10 @@ export class EdgeNode {
   }
 
   /** Sends a client's request. The returned object is updated with the result. */
-  ask(wish: Wish): Client {
+  send(wish: Wish): Client {
     const { scheduler } = this.site.around;
     const id = `${this.site.region}${this.clients.length + 1}`;
-    const client: Client = { id, askedAt: scheduler.now, outcome: "waiting", status: undefined, detail: undefined };
+    const client: Client = { id, requestedAt: scheduler.now, outcome: "waiting", status: undefined, detail: undefined };
     this.clients.push(client);
     const isolate = this.#anyIsolate();
     this.site.around.findings.trace(
@@ -302,15 +305,15 @@ export class EdgeNode {
     const { selector, releases, copies, changes, sharing, answers } = this.#around;
     const { object, visitor: kind = "analytics", customer } = wish;
     const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
-    const { id, askedAt } = client;
+    const { id, requestedAt } = client;
     const arrival = {
       requestId: id,
       assertedAddress: wish.country ? "198.51.100.1" : place?.address,
       recordOf: () => ({ country: wish.country ?? place?.country }),
     };
     const journey = this.#journeyOf(isolate, client, wish);
-    const askOrigin = toServers((...sent) => this.#askOrigin(isolate.edge, journey, ...sent));
-    const ports = this.#ports(isolate, { signal: () => signal, askOrigin }, journey);
+    const fetchFromOrigin = toServers((...sent) => this.#fetchFromOrigin(isolate.edge, journey, ...sent));
+    const ports = this.#ports(isolate, { signal: () => signal, fetchFromOrigin }, journey);
     const isNewIsolate = isolate.requests === 1;
     const sent = wish.isWriter ? this.#withJar(fields) : fields;
     const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields: sent }, arrival);
@@ -324,7 +327,15 @@ export class EdgeNode {
     const { answer, admitted, region = this.site.region } = served;
     const releasedAt = this.site.around.scheduler.now;
     const dataCentre = this.site.region;
-    const visit: Visit = { id, kind, region: dataCentre, object, askedAt, url, fields: asWhole(admitted, fields, id) };
+    const visit: Visit = {
+      id,
+      kind,
+      region: dataCentre,
+      object,
+      requestedAt,
+      url,
+      fields: asWhole(admitted, fields, id),
+    };
     sharing.answered(visit, answer.status, admitted);
     const error = errorOf(answer.meta);
     if (error === undefined) this.#answered(isolate, journey, answer.fields);
@@ -333,7 +344,7 @@ export class EdgeNode {
       releases.delivered(visit, answer, releasedAt, bytes, admitted.requiredPurges);
       copies.delivered(id, answer);
       const longLease = answer.meta?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
-      changes.delivered({ dataCentre, region, isNewIsolate }, askedAt, bytes, longLease);
+      changes.delivered({ dataCentre, region, isNewIsolate }, requestedAt, bytes, longLease);
       sharing.delivered(visit, answer, bytes);
       this.#around.replicas?.delivered(visit, answer.status, bytes);
     };
@@ -373,13 +384,13 @@ export class EdgeNode {
     return fields;
   }
 
-  #journeyOf({ versionArrival, deployment, privatePages }: Isolate, { id, askedAt }: Client, wish: Wish): Journey {
+  #journeyOf({ versionArrival, deployment, privatePages }: Isolate, { id, requestedAt }: Client, wish: Wish): Journey {
     const { object, visitor = "analytics", minPurge } = wish;
     return {
       id,
       object,
       visitor,
-      askedAt,
+      requestedAt,
       demandsPurge: minPurge !== undefined,
       isolate: versionArrival,
       dataCentre: deployment.versionArrival,
@@ -409,7 +420,7 @@ export class EdgeNode {
   }
 
   /** Stands for the origin's client. */
-  async #askOrigin(
+  async #fetchFromOrigin(
     { now }: EdgeIsolate,
     journey: Journey,
     request: UpstreamRequest,
@@ -440,7 +451,7 @@ export class EdgeNode {
     const isolate = this.#anyIsolate();
     let version = 0;
     const ports = this.#ports(isolate, {
-      askOrigin: async () => {
+      fetchFromOrigin: async () => {
         const at = isolate.edge.now();
         version = origin.publish(object);
         const head = { status: 204, fields: new Fields() };
@@ -481,7 +492,7 @@ export class EdgeNode {
     let isAhead = false;
     const ports = this.#ports(isolate, {
       waitUntil: (work) => void rest.push(work),
-      askOrigin: toServers(async ({ context }, server) => {
+      fetchFromOrigin: toServers(async ({ context }, server) => {
         if (server !== PRIMARY) findings.report("write-at-replica", `${server} gets a POST for ${context.url}`);
         if (also !== undefined) ownPage = { object: also, version: origin.publish(also) };
         const at = isolate.edge.now();
@@ -537,17 +548,19 @@ export class EdgeNode {
     return reached.kind === "response" ? reached.value : undefined;
   }
 
-  async #askShard(
+  async #fetchFromShard(
     { now }: EdgeIsolate,
     to: ShardId,
-    asked: TierRequest,
+    original: TierRequest,
     timeout: ProbeOptions,
   ): Promise<CallResult<UpstreamAnswer>> {
     const { region, shard } = to;
     const isSpread = this.#chance.is(this.#around.spread ?? 0);
     // Plans that spread requests have two shards.
     const other = isSpread ? 1 - shard : shard;
-    const request = isSpread ? { ...asked, context: { ...asked.context, askedAs: "replica" as const } } : asked;
+    const request = isSpread
+      ? { ...original, context: { ...original.context, askedAs: "replica" as const } }
+      : original;
     const target = this.#around.shard(region, other).request(request);
     const requestAt = now();
     const { budgetMillis } = request.context;

@@ -2,10 +2,10 @@
 
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, several } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt, several } from "./steps.ts";
 
 /** Both regions have the page by `BEGINS`, however slow it is. */
-const FIRST_VISITS: readonly Step[] = [1_500, 1_600, 4_000].flatMap((at) => [asks(at, NEAR), asks(at, FAR)]);
+const FIRST_VISITS: readonly Step[] = [1_500, 1_600, 4_000].flatMap((at) => [requestAt(at, NEAR), requestAt(at, FAR)]);
 
 /** The family `frequent-edits`: saves come faster than the origin renders the page, and every visitor must get it. */
 export function frequentEdits(chance: Chance): Partial<Plan> {

@@ -3,7 +3,7 @@
 
 import type { Chance } from "./chance.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt } from "./steps.ts";
 import { ANONYMOUS, type VisitorKind } from "./visitors.ts";
 
 /** Three crowds of eight, most of them at one edge. */
@@ -11,7 +11,7 @@ const crowds = (chance: Chance, kinds: readonly VisitorKind[]): Step[] =>
   [5_000, BEGINS + 1_000, BEGINS + 3_500].flatMap((at) => {
     const within = chance.pick([5, 150, 1_000]);
     return Array.from({ length: 8 }, () => ({
-      ...asks(at + chance.between(0, within), chance.pick([NEAR, NEAR, FAR])),
+      ...requestAt(at + chance.between(0, within), chance.pick([NEAR, NEAR, FAR])),
       visitor: chance.pick(kinds),
     }));
   });
@@ -25,7 +25,7 @@ function club(chance: Chance): Partial<Plan> {
     const purge = chance.is(0.5) ? [purges(BEGINS, NEAR, chance)] : [];
     return { objects: ["club"], steps: [...crowds(chance, ["new", "lapsed", "lapsed", "member"]), ...purge] };
   }
-  const first = [NEAR, FAR].map((region): Step => ({ ...asks(2_000, region), visitor: "member" }));
+  const first = [NEAR, FAR].map((region): Step => ({ ...requestAt(2_000, region), visitor: "member" }));
   const visits = crowds(chance, ["new", "expired", "expired", "member"]);
   const surplus = visits.filter((step) => step.kind === "request" && step.visitor === "expired").slice(9);
   return { objects: ["club"], steps: [...first, ...visits.filter((step) => !surplus.includes(step))] };

@@ -3,7 +3,7 @@
 import type { Chance } from "./chance.ts";
 import { PAGE_TTL } from "./origin.ts";
 import { mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, several } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt, several } from "./steps.ts";
 
 /** The shield's region stores the page. The other one requests it late in its window, after an edit or a purge. */
 function fromShield(chance: Chance): Partial<Plan> {
@@ -18,7 +18,7 @@ function fromShield(chance: Chance): Partial<Plan> {
     shields: [FAR],
     answersAll: true,
     steps: inOrder([
-      ...[2_000, 3_000, 4_000].map((at) => asks(at, FAR)),
+      ...[2_000, 3_000, 4_000].map((at) => requestAt(at, FAR)),
       change,
       ...several(6, chance, late, late + chance.pick([100, 3_000]), NEAR),
     ]),

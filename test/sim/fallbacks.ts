@@ -5,7 +5,7 @@
 import type { Chance } from "./chance.ts";
 import { RELIABLE, UNRELIABLE } from "./edge-plans.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, regionOf } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, regionOf, requestAt } from "./steps.ts";
 import type { VisitorKind } from "./visitors.ts";
 
 const OBJECTS = ["tagged", "private", "members"] as const;
@@ -14,7 +14,7 @@ const MINUTE = 60_000;
 
 const visits = (count: number, chance: Chance, from: number, to: number): Step[] =>
   Array.from({ length: count }, () => ({
-    ...asks(chance.between(from, to), chance.pick([NEAR, NEAR, FAR])),
+    ...requestAt(chance.between(from, to), chance.pick([NEAR, NEAR, FAR])),
     object: chance.between(0, OBJECTS.length - 1),
     visitor: chance.pick(KINDS),
   }));
@@ -108,7 +108,7 @@ export function slowObjects(chance: Chance): Partial<Plan> {
   const to = chance.is(0.5) && { region: chance.pick([NEAR, FAR]), node: chance.pick(["hub", "shards"] as const) };
   const slowCalls = { from: BEGINS, there, back: delay - there, ...(to && { to }) };
   const links = Array.from({ length: LINKS }, (_, link) => ({
-    ...asks(BEGINS + chance.between(0, 20_000), chance.pick([NEAR, FAR])),
+    ...requestAt(BEGINS + chance.between(0, 20_000), chance.pick([NEAR, FAR])),
     object: OBJECTS.length + link,
     visitor: chance.pick(["new", "analytics", "program"] as const),
   }));

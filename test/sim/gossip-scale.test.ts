@@ -47,7 +47,7 @@ test("without repairs some hub never gets the purge, so the tests above can fail
 test("hubs that report which others are up to date need far fewer messages than hubs that must each hear all others", () => {
   const hubs = 64;
   const told = spread({ hubs, loss: 0.1, seed: 1 });
-  const asked = spread({ hubs, loss: 0.1, seed: 1, holders: "not-reported" });
+  const unreported = spread({ hubs, loss: 0.1, seed: 1, holders: "not-reported" });
   expect(told.reached).toBe(hubs);
-  expect(told.messagesToRest).toBeLessThan(asked.messagesToRest / 2);
+  expect(told.messagesToRest).toBeLessThan(unreported.messagesToRest / 2);
 });

@@ -112,7 +112,7 @@ class LeaseRace implements Case {
       store: new ShardStore("shard:enam:0", this.#entries, purgeState),
       purgeState,
       copyList: new CopyList(),
-      upstream: () => this.#askOrigin(),
+      upstream: () => this.#fetchFromOrigin(),
       now: this.#now,
       after: (delay, act) => this.#time.at(delay, act),
       hold: () => undefined,
@@ -195,7 +195,7 @@ class LeaseRace implements Case {
 
   async #request(index: number): Promise<void> {
     const ports = edgePorts(CONFIG, NEAR, {
-      askShard: (_to, request) => this.#reply(request),
+      fetchFromShard: (_to, request) => this.#reply(request),
       renewLease: (_to, request) => this.#leaseEdge(request),
     });
     const received = { method: "GET", url: URL, fields: new Fields() };
@@ -243,7 +243,7 @@ class LeaseRace implements Case {
     return Promise.race([answer, late]);
   }
 
-  async #askOrigin(): Promise<UpstreamAnswer> {
+  async #fetchFromOrigin(): Promise<UpstreamAnswer> {
     const requestAt = this.#now();
     const fields = Fields.from([
       ["date", new Date(requestAt).toUTCString()],

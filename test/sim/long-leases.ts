@@ -6,7 +6,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Chance } from "./chance.ts";
 import { MAX_DRIFT, type Plan, type Step } from "./plan.ts";
-import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";
+import { FAR, inOrder, NEAR, purges, regionOf, requestAt, several } from "./steps.ts";
 
 const THIRD: RegionId = "apac";
 const ALL = [FAR, NEAR, THIRD];
@@ -51,14 +51,14 @@ export function longLeases(chance: Chance): Partial<Plan> {
   const others = chance.pick(["same", "usual", "usual", "earlier-release"] as const);
   const steps: Step[] = [
     ...several(3, chance, leasedAt - 12_000, leasedAt - 9_000),
-    ...[8_000, 6_000, 4_000, 1_500].map((ago, index) => ({ ...asks(leasedAt - ago), object: index + 1 })),
-    { ...asks(leasedAt - 50), object: 5 },
+    ...[8_000, 6_000, 4_000, 1_500].map((ago, index) => ({ ...requestAt(leasedAt - ago), object: index + 1 })),
+    { ...requestAt(leasedAt - 50), object: 5 },
   ];
   if (change === "trouble") steps.push(...chance.pick(TROUBLES)(at, chance));
   // The shard grants the lease at the end of its own.
   if (change === "last-moment") steps.push({ at: leasedAt - 1_450, kind: "deafen", region: NEAR, for: 6_000 });
   // The shard and the edge still have the setting, long after the hub has stopped permitting it.
-  if (change === "ended-permit") steps.push({ ...asks(4_000), object: 6 }, deploy(8_000, NEAR, 1));
+  if (change === "ended-permit") steps.push({ ...requestAt(4_000), object: 6 }, deploy(8_000, NEAR, 1));
   if (change === "version") {
     const canary = chance.is(0.5) ? { trial: NEAR, for: at - 3_000 } : {};
     steps.push({ ...version(3_000, seconds), ...canary }, version(at, chance.pick([1, 2])));
@@ -67,7 +67,7 @@ export function longLeases(chance: Chance): Partial<Plan> {
   const ends = leasedAt + length / (1 - MAX_DRIFT);
   const from = chance.is(0.5) ? purgedAt + 2_500 : ends - 1_000;
   steps.push(purges(purgedAt, chance.pick([NEAR, FAR, FAR]), chance), ...several(2, chance, from, ends + 200));
-  if (chance.is(0.3)) steps.push(asks(ends + chance.between(0, 12_000)));
+  if (chance.is(0.3)) steps.push(requestAt(ends + chance.between(0, 12_000)));
   if (others !== "same") {
     const release = others === "earlier-release" ? ({ release: "earlier" } as const) : {};
     steps.push(...[FAR, THIRD].map((region) => ({ ...deploy(0, region, 1), ...release })));

@@ -1,5 +1,5 @@
 // The production client of the origin in a simulated shard: its breaker, its limiter, and the platform's six connections.
-// Like `edge/upstream/ask-origin.worker.ts`, this file only translates between a tier's requests and the client's.
+// Like `edge/upstream/fetch-from-origin.worker.ts`, this file only translates between a tier's requests and the client's.
 // The checks learn when the origin is busy with a request, and which slots the shard lends.
 
 import { addMillis } from "../../config/runtime/units.ts";
@@ -49,7 +49,7 @@ export class LimitedOrigin {
     );
   }
 
-  async ask(request: UpstreamRequest, send: Send): Promise<UpstreamResult> {
+  async fetch(request: UpstreamRequest, send: Send): Promise<UpstreamResult> {
     const { method, keyed, context, signal, urgency } = request;
     const path = `${keyed.forwardPath}?${this.#sends.size}`;
     this.#sends.set(path, send);

@@ -4,7 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
 import { MAX_DRIFT, type Plan, type RegionPlan, type Step } from "./plan.ts";
-import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";
+import { FAR, inOrder, NEAR, purges, regionOf, requestAt, several } from "./steps.ts";
 
 /** When the hub hears the others for the last time before the pause. */
 const HEARD_AT = 30_000;
@@ -20,7 +20,7 @@ function regions(chance: Chance): readonly RegionPlan[] {
 
 const beforeThePause = (chance: Chance): readonly Step[] => [
   ...several(3, chance, 2_500, 5_000),
-  asks(HEARD_AT - chance.between(400, 600)),
+  requestAt(HEARD_AT - chance.between(400, 600)),
 ];
 
 /** The region is cut off during its pause, so its hub cannot tell that it misses a purge. */
@@ -43,7 +43,7 @@ export function quietAndCutOff(chance: Chance): Partial<Plan> {
       ...[returnsAt, later].flatMap((at) => [
         ...(chance.is(0.6) ? [evicted(at - 100)] : []),
         ...(chance.is(0.2) ? [{ at: at - 50, kind: "lose-isolate", region: NEAR } as const] : []),
-        asks(at),
+        requestAt(at),
         ...several(8, chance, at, at + 4_000),
       ]),
     ]),
@@ -84,7 +84,7 @@ function overtaken(chance: Chance, links: Plan["links"]): Partial<Plan> {
     links: { ...links, edge: 400 },
     steps: inOrder([
       ...beforeThePause(chance),
-      asks(returnsAt),
+      requestAt(returnsAt),
       purges(returnsAt + chance.between(200, 500), NEAR, chance),
       ...several(4, chance, returnsAt + 1_000, returnsAt + 4_000),
     ]),

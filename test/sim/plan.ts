@@ -487,7 +487,7 @@ function leaseRace(chance: Chance, names: readonly RegionId[], at: number, objec
   const deaf = chance.pick(names);
   const from = chance.pick(names);
   const { object: _published, ...purge } = purgeOf(chance, object, objects);
-  const asks = (after: number): Step => ({
+  const requestAfter = (after: number): Step => ({
     at: Math.max(0, at + after),
     kind: "request",
     region: deaf,
@@ -496,8 +496,8 @@ function leaseRace(chance: Chance, names: readonly RegionId[], at: number, objec
     demands: false,
     leavesAfter: undefined,
   });
-  const before = Array.from({ length: 3 }, () => asks(chance.between(-1_200, 0)));
-  const after = Array.from({ length: 6 }, () => asks(chance.between(1_500, 3_000)));
+  const before = Array.from({ length: 3 }, () => requestAfter(chance.between(-1_200, 0)));
+  const after = Array.from({ length: 6 }, () => requestAfter(chance.between(1_500, 3_000)));
   return [
     ...before,
     { at, kind: "purge", region: from, object, ...purge, severity: "hard", waits: "complete" },
@@ -513,7 +513,7 @@ function leaseRace(chance: Chance, names: readonly RegionId[], at: number, objec
  */
 function closeRace(chance: Chance, names: readonly RegionId[], at: number, object: number): Step[] {
   const region = chance.pick(names);
-  const asks = (after: number): Step => ({
+  const requestAfter = (after: number): Step => ({
     at: Math.max(0, at + after),
     kind: "request",
     region,
@@ -532,10 +532,10 @@ function closeRace(chance: Chance, names: readonly RegionId[], at: number, objec
   // The object has to be there already, and the lease to be new.
   const before = isRestart ? [-2_900, -700] : [-3_100, -9 - chance.between(0, 8)];
   return [
-    ...before.map(asks),
+    ...before.map(requestAfter),
     fault,
     { at, kind: "purge", ...purge },
-    ...Array.from({ length: 6 }, () => asks(chance.between(from, to))),
+    ...Array.from({ length: 6 }, () => requestAfter(chance.between(from, to))),
   ];
 }
 

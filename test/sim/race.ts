@@ -17,7 +17,7 @@ import { IsolatePurgeState } from "../../edge/shard/purges/isolate-purge-state.t
 import { PurgeState } from "../../edge/shard/purges/purge-state.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
-import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
+import { ShieldClient } from "../../edge/shard/upstream/shield-client.ts";
 import { digesterWith } from "../../edge/sharing/content.worker.ts";
 import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
@@ -69,7 +69,7 @@ class Race implements Case {
     readonly scope: Scope;
     readonly severity: Severity;
     readonly version: number;
-    readonly asks: number;
+    readonly originRequests: number;
   }[] = [];
   #answers: (TierResponse | undefined)[] = [];
   now = NOW;
@@ -79,7 +79,7 @@ class Race implements Case {
   readonly #shard = new Tier(this, "weur", "shard");
   readonly #shield = new Tier(this, "enam", "shield");
   #version = 1;
-  #asks = 0;
+  #originRequests = 0;
 
   constructor(plan: RacePlan) {
     this.#plan = plan;
@@ -118,8 +118,9 @@ class Race implements Case {
   /** Both tiers fetched the object's first version long enough ago for it to be stale. */
   async #storeFirstVersion(): Promise<void> {
     this.now = epochMillis(NOW - 100_000);
-    this.#asks = 1;
-    for (const tier of [this.#shield, this.#shard]) await tier.store(this.#answerOf(1, 1), this.#asked({}, tier.name));
+    this.#originRequests = 1;
+    for (const tier of [this.#shield, this.#shard])
+      await tier.store(this.#answerOf(1, 1), this.#requestOf({}, tier.name));
   }
 
   check(): readonly Finding[] {
@@ -137,7 +138,7 @@ class Race implements Case {
   #issue({ scope, severity, from }: RacePlan["purges"][number], counter: number): void {
     this.#version++;
     const dot: Dot = { hub: `${from === "shard" ? "weur" : "enam"}.test${counter}`, counter: 1 };
-    this.#purges.push({ dot, scope, severity, version: this.#version, asks: this.#asks });
+    this.#purges.push({ dot, scope, severity, version: this.#version, originRequests: this.#originRequests });
     const event = { v: 1, kind: "purge", severity, scopes: [scope], by: "test", requestDigest: "" } as const;
     // Each purge comes from a different hub with its own log, so none waits for another.
     const log = new PurgeSet(canonicalUrls(CONFIG.routes));
@@ -150,12 +151,12 @@ class Race implements Case {
   }
 
   async #request(index: number): Promise<void> {
-    const answer = await this.#shard.handle(this.#asked({}, "shard"));
+    const answer = await this.#shard.handle(this.#requestOf({}, "shard"));
     if (!("status" in answer)) throw new Error("only a shield says that it is behind");
     this.#answers[index] = answer;
   }
 
-  #asked(vector: Vector, tier: "shard" | "shield"): TierRequest {
+  #requestOf(vector: Vector, tier: "shard" | "shield"): TierRequest {
     return {
       method: "GET",
       fields: new Fields(),
@@ -195,11 +196,11 @@ class Race implements Case {
     return context.tier === "shield" || this.#purges.filter(({ severity }) => severity === "hard").length > 1;
   }
 
-  /** A tier releases `version` from the origin's response number `ask`, while it knows `known`. */
-  released(tier: string, known: Vector, version: number, ask: number): void {
+  /** A tier releases `version` from the origin's response number `serial`, while it knows `known`. */
+  released(tier: string, known: Vector, version: number, serial: number): void {
     for (const purge of this.#purges) {
       if (purge.severity !== "hard" || !covers(known, purge.dot)) continue;
-      if (version < purge.version || ask <= purge.asks) {
+      if (version < purge.version || serial <= purge.originRequests) {
         const detail = `${tier} releases v${version} though it knows the purge that came with v${purge.version}`;
         this.#wrong.push({ check: "older-than-purge", detail });
       }
@@ -207,11 +208,11 @@ class Race implements Case {
   }
 
   /** From a tier to the origin and back. The origin reads the object when the request arrives. */
-  askOrigin(node: string, request: UpstreamRequest): Promise<UpstreamAnswer> {
+  fetchFromOrigin(node: string, request: UpstreamRequest): Promise<UpstreamAnswer> {
     return new Promise((resolve) => {
       this.pending.add("origin", () => {
-        this.#asks++;
-        const answer = this.#answerOf(this.#version, this.#asks);
+        this.#originRequests++;
+        const answer = this.#answerOf(this.#version, this.#originRequests);
         const isSame = this.#confirms(request.fields);
         this.pending.add(node, () => {
           const { body, ...head } = answer;
@@ -224,14 +225,14 @@ class Race implements Case {
   }
 
   /** The shard sends a request to the next tier, and repeats it until it has a response. */
-  asks<T>(vector: Vector, ask: () => Promise<T>): Promise<T> {
+  whileFetching<T>(vector: Vector, send: () => Promise<T>): Promise<T> {
     const question = { vector };
     this.#questions.add(question);
-    return ask().finally(() => this.#questions.delete(question));
+    return send().finally(() => this.#questions.delete(question));
   }
 
   /** From the shard to its shield and back. */
-  askShield(request: UpstreamRequest): Promise<ShardReply> {
+  fetchFromShield(request: UpstreamRequest): Promise<ShardReply> {
     return new Promise((resolve) => {
       this.pending.add("shield", () => {
         void this.#shield.handle(request).then((answer) => {
@@ -273,14 +274,14 @@ class Race implements Case {
     return fields.get("if-none-match") === `"${this.#version}"`;
   }
 
-  #answerOf(version: number, ask: number): UpstreamAnswer {
+  #answerOf(version: number, serial: number): UpstreamAnswer {
     const fields = new Fields();
     fields.set("date", new Date(this.now).toUTCString());
     fields.set("cache-control", "max-age=60");
     fields.set("cache-tag", "page");
     if (this.#plan.stored === "stale-by-date") fields.set("last-modified", new Date(NOW - 86_400_000).toUTCString());
     else fields.set("etag", `"${version}"`);
-    const whole = encoder.encode(`${version} ${ask}`);
+    const whole = encoder.encode(`${version} ${serial}`);
     let rest: Uint8Array | undefined = whole;
     const read = async (): Promise<Uint8Array | undefined> => {
       const piece = rest;
@@ -307,19 +308,19 @@ class Tier {
     this.#world = world;
     const purges = new PurgeSet(canonicalUrls(CONFIG.routes));
     // The region's hub knows the purges that have reached the region, and grants leases.
-    const ask = async () => ({ ...purges.deltaSince(purges.vector), drained: [], leaseMillis: millis(2_000) });
+    const callHub = async () => ({ ...purges.deltaSince(purges.vector), drained: [], leaseMillis: millis(2_000) });
     const now = () => world.now;
-    this.purgeState = new PurgeState(ask, now, new IsolatePurgeState(purges));
-    const asker = new ShieldAsker({
+    this.purgeState = new PurgeState(callHub, now, new IsolatePurgeState(purges));
+    const shieldClient = new ShieldClient({
       config: CONFIG,
       region,
       shard: 0,
       now,
       deltaSince: (vector) => this.purgeState.purges.deltaSince(vector),
       isAlive: async () => true,
-      request: (_to, request) => world.askShield(request),
+      request: (_to, request) => world.fetchFromShield(request),
       apply: (_to, delta) => world.tellShield(delta),
-      origin: (request) => world.askOrigin(this.name, request),
+      origin: (request) => world.fetchFromOrigin(this.name, request),
     });
     this.core = new ShardCore({
       touchStorage: () => undefined,
@@ -331,7 +332,10 @@ class Tier {
       purgeState: this.purgeState,
       copyList: new CopyList(),
       upstream: async (request) =>
-        this.#first ?? (name === "shard" ? world.asks(request.vector, () => asker.ask(request)) : asker.ask(request)),
+        this.#first ??
+        (name === "shard"
+          ? world.whileFetching(request.vector, () => shieldClient.fetch(request))
+          : shieldClient.fetch(request)),
       now,
       after: () => () => undefined,
       hold: () => undefined,
@@ -347,8 +351,8 @@ class Tier {
     if (answer.meta.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return answer;
     const known = join(this.purgeState.vector, request.context.vector);
     const check = (piece: Uint8Array): void => {
-      const [version, ask] = new TextDecoder().decode(piece).split(" ").map(Number);
-      if (version !== undefined && ask !== undefined) this.#world.released(this.name, known, version, ask);
+      const [version, serial] = new TextDecoder().decode(piece).split(" ").map(Number);
+      if (version !== undefined && serial !== undefined) this.#world.released(this.name, known, version, serial);
     };
     const { body } = answer;
     if (body.kind === "bytes") {

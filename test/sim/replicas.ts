@@ -7,7 +7,7 @@ import type { Chance } from "./chance.ts";
 import { PRIMARY } from "./origin.ts";
 import type { Plan, Step } from "./plan.ts";
 import { ORIGIN_DOWN } from "./sent.ts";
-import { asks, BEGINS, inOrder, purges, regionOf } from "./steps.ts";
+import { BEGINS, inOrder, purges, regionOf, requestAt } from "./steps.ts";
 import { ANONYMOUS, type VisitorKind } from "./visitors.ts";
 
 export const REPLICAS = {
@@ -20,7 +20,7 @@ export const NEAREST: Partial<Record<RegionId, string>> = { enam: PRIMARY, weur:
 const REGIONS = Object.keys(NEAREST) as RegionId[];
 const DISTANT = REGIONS.slice(1);
 
-/** Imitates `askInTurn` in `edge/upstream/ask-origin.worker.ts`. */
+/** Imitates `fetchInTurn` in `edge/upstream/fetch-from-origin.worker.ts`. */
 export const inTurn =
   (send: (request: UpstreamRequest, server: string) => Promise<UpstreamResult>) =>
   async (servers: readonly string[], request: UpstreamRequest): Promise<UpstreamResult> => {
@@ -34,7 +34,7 @@ export const inTurn =
 /** Requests in each region, within three seconds. */
 const reads = (chance: Chance, from: number, visitors = ANONYMOUS, regions = REGIONS) =>
   [...regions, ...regions, ...regions].map((region) => ({
-    ...asks(from + chance.between(0, 3_000), region),
+    ...requestAt(from + chance.between(0, 3_000), region),
     visitor: chance.pick(visitors),
   }));
 

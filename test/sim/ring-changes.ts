@@ -4,12 +4,12 @@
 
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, regionOf } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, regionOf, requestAt } from "./steps.ts";
 
 const OBJECTS = 3;
 const LASTS = 30_000;
 
-const asksFor = (at: number, object: number): Step => ({ ...asks(at), object }) as Step;
+const requestFor = (at: number, object: number): Step => ({ ...requestAt(at), object }) as Step;
 
 const changes = (at: number, object: number, shard: number): Step => ({
   at,
@@ -22,7 +22,7 @@ const changes = (at: number, object: number, shard: number): Step => ({
 /** Constant requests for these objects keep the leases of their shards alive. */
 function traffic(chance: Chance, objects: readonly number[], pause: number): Step[] {
   const steps: Step[] = [];
-  for (let at = 2_500; at < LASTS; at += chance.between(1, 2 * pause)) steps.push(asksFor(at, chance.pick(objects)));
+  for (let at = 2_500; at < LASTS; at += chance.between(1, 2 * pause)) steps.push(requestFor(at, chance.pick(objects)));
   return steps;
 }
 
@@ -50,7 +50,7 @@ function unrest(chance: Chance, shards: number): Step[] {
       const changedAt = at + after + chance.between(-300, 500);
       const object = chance.between(0, OBJECTS - 1);
       steps.push(changes(changedAt, object, chance.between(0, shards - 1)));
-      for (let more = 4; more > 0; more -= 1) steps.push(asksFor(changedAt + chance.between(-50, 900), object));
+      for (let more = 4; more > 0; more -= 1) steps.push(requestFor(changedAt + chance.between(-50, 900), object));
     }
     if (chance.is(0.3)) steps.push(purges(at + chance.between(0, 5_000), chance.pick([NEAR, FAR]), chance));
     if (chance.is(0.2)) steps.push({ at: at + chance.between(0, 5_000), kind: "evict-shard", region: NEAR, shard: 0 });
@@ -67,7 +67,7 @@ export function idle(chance: Chance): Step[] {
   const steps = [...traffic(chance, objects, 400), movesTo(BEGINS, [0, 0, 1, 1])];
   for (let at = BEGINS + 6_000; at < LASTS; at += 4_000) {
     const object = chance.pick(objects);
-    steps.push(changes(at, object, 0), asksFor(at + chance.between(300, 3_000), object));
+    steps.push(changes(at, object, 0), requestFor(at + chance.between(300, 3_000), object));
   }
   return steps;
 }
@@ -80,11 +80,11 @@ function late(chance: Chance): Step[] {
   const last = BEGINS + chance.between(6_500, 9_500);
   return [
     ...traffic(chance, [0, 1], 400),
-    asksFor(3_000, 2),
+    requestFor(3_000, 2),
     movesTo(BEGINS, [0, 0, 1]),
     changes(last, 2, 0),
-    ...Array.from({ length: 8 }, () => asksFor(last + chance.between(0, 500), 2)),
-    ...Array.from({ length: 3 }, () => asksFor(last + chance.between(1_500, 3_000), 2)),
+    ...Array.from({ length: 8 }, () => requestFor(last + chance.between(0, 500), 2)),
+    ...Array.from({ length: 3 }, () => requestFor(last + chance.between(1_500, 3_000), 2)),
   ];
 }
 
@@ -92,11 +92,11 @@ function late(chance: Chance): Step[] {
 function hasty(chance: Chance): Step[] {
   const steps = [movesTo(BEGINS, [0, 0, 1, 1])];
   for (let at = BEGINS - 1_500; at < BEGINS + 2_000; at += chance.between(5, 60)) {
-    steps.push(asksFor(at, chance.between(0, OBJECTS - 1)));
+    steps.push(requestFor(at, chance.between(0, OBJECTS - 1)));
   }
   for (const object of [0, 1, 2]) {
     const at = BEGINS + chance.between(50, 1_000);
-    steps.push(changes(at, object, chance.between(0, 1)), asksFor(at + chance.between(50, 400), object));
+    steps.push(changes(at, object, chance.between(0, 1)), requestFor(at + chance.between(50, 400), object));
   }
   return steps;
 }
@@ -108,11 +108,11 @@ function hasty(chance: Chance): Step[] {
 export function unaware(chance: Chance): Step[] {
   const changedAt = BEGINS + chance.between(500, 900);
   return [
-    asksFor(BEGINS - chance.between(20, 200), 0),
+    requestFor(BEGINS - chance.between(20, 200), 0),
     movesTo(BEGINS, [0, 0, 1, 1]),
-    ...Array.from({ length: 3 }, () => asksFor(BEGINS + chance.between(20, 400), 1)),
+    ...Array.from({ length: 3 }, () => requestFor(BEGINS + chance.between(20, 400), 1)),
     changes(changedAt, 1, 0),
-    ...Array.from({ length: 4 }, () => asksFor(changedAt + chance.between(50, 3_000), 1)),
+    ...Array.from({ length: 4 }, () => requestFor(changedAt + chance.between(50, 3_000), 1)),
   ];
 }
 
@@ -122,7 +122,7 @@ function hot(chance: Chance): Step[] {
   for (let at = BEGINS; at < LASTS; at += chance.between(500, 2_000)) {
     const object = chance.between(0, OBJECTS - 1);
     steps.push(changes(at, object, chance.between(0, 1)));
-    for (let more = 6; more > 0; more -= 1) steps.push(asksFor(at + chance.between(-20, 300), object));
+    for (let more = 6; more > 0; more -= 1) steps.push(requestFor(at + chance.between(-20, 300), object));
     if (chance.is(0.1)) steps.push(purges(at, chance.pick([NEAR, FAR]), chance));
   }
   return steps;

@@ -2,7 +2,7 @@
 
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt } from "./steps.ts";
 import { dataCentres } from "./stored-copies.ts";
 import { VISITORS, type VisitorKind } from "./visitors.ts";
 
@@ -13,7 +13,7 @@ const KINDS: readonly VisitorKind[] = [...VISITORS.filter((kind) => kind !== "re
 
 const crowd = (chance: Chance, at: number, size: number): Step[] =>
   Array.from({ length: size }, () => ({
-    ...asks(at + chance.between(0, 150), chance.pick(REGIONS)),
+    ...requestAt(at + chance.between(0, 150), chance.pick(REGIONS)),
     visitor: chance.pick(KINDS),
   }));
 

@@ -5,7 +5,7 @@
 import { Chance } from "./chance.ts";
 import type { ObjectKind } from "./origin.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, regionOf, several } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, regionOf, requestAt, several } from "./steps.ts";
 
 /** A separate random stream. */
 const SLOW = 11_000_003;
@@ -29,7 +29,7 @@ function withSlowPages(objects: readonly ObjectKind[], { count, takes, at }: Slo
   const slow = Array.from({ length: count }, () => chance.pick(kinds));
   const steps = slow.map(
     (kind, index): Step => ({
-      ...asks(at(), chance.pick(regions)),
+      ...requestAt(at(), chance.pick(regions)),
       object: objects.length + index,
       visitor: chance.pick(kind === "private" ? ["token", "analytics"] : ["program", "program", "analytics"]),
     }),
@@ -42,7 +42,9 @@ function coldCrowd(chance: Chance): Partial<Plan> {
   const takes = chance.pick([1_500, 12_000, 30_000]);
   const slow = withSlowPages(["tagged"], { count: 8, takes, at: () => BEGINS - chance.between(0, 1_000) }, chance);
   const within = chance.pick([5, 150, 1_000]);
-  const crowd = Array.from({ length: 12 }, () => asks(BEGINS + chance.between(0, within), chance.pick([NEAR, FAR])));
+  const crowd = Array.from({ length: 12 }, () =>
+    requestAt(BEGINS + chance.between(0, within), chance.pick([NEAR, FAR])),
+  );
   return {
     ...calm(chance),
     ...slow,
@@ -74,8 +76,8 @@ function stalePage(chance: Chance): Partial<Plan> {
     chance,
   );
   const visits = [NEAR, FAR].flatMap((region) => [
-    asks(2_000, region),
-    asks(3_500, region),
+    requestAt(2_000, region),
+    requestAt(3_500, region),
     ...several(3, chance, expiredAt, expiredAt + 6_000, region),
   ]);
   const errors = { at: expiredAt - 1, kind: "origin-errs", for: 8_000 } as const;

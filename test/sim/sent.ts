@@ -16,7 +16,7 @@ export type Sent = { readonly answer: ShardAnswer; readonly from: Life };
 /** Undefined if the shard declines the request, because of its version. `overloaded`: the platform refuses it. */
 export type ShardAnswer = TierResponse | BehindResponse | "overloaded" | undefined;
 
-/** The request as the origin receives it. Imitates `ask-origin.worker.ts`. */
+/** The request as the origin receives it. Imitates `fetch-from-origin.worker.ts`. */
 export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
   const { context, selecting, isOwn, keyed } = request;
   const fields = forwardedFields({

@@ -5,7 +5,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
 import { RELIABLE, UNRELIABLE } from "./edge-plans.ts";
 import { MAX_DRIFT, type Plan, type Step } from "./plan.ts";
-import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";
+import { FAR, inOrder, NEAR, purges, regionOf, requestAt, several } from "./steps.ts";
 
 const SECONDS = 20;
 const SKEW = LIMITS.dataCentreSkewMillis;
@@ -13,10 +13,10 @@ const SKEW = LIMITS.dataCentreSkewMillis;
 const LEASED_AT = 50_000;
 
 /** Each further object is requested once, so its request reaches a shard and brings a lease. */
-const leases = (at: number, object: number): Step => ({ ...asks(at), object });
+const leases = (at: number, object: number): Step => ({ ...requestAt(at), object });
 
 const BEFORE: readonly Step[] = [
-  ...[-12_000, -11_000, -10_000, -9_000].map((ago) => asks(LEASED_AT + ago)),
+  ...[-12_000, -11_000, -10_000, -9_000].map((ago) => requestAt(LEASED_AT + ago)),
   ...[-8_000, -4_000, -1_500, -50].map((ago, index) => leases(LEASED_AT + ago, index + 1)),
 ];
 

@@ -20,7 +20,7 @@ export function regionOf(region: RegionId, shards: number, chance: Chance): Regi
   return { region, shards, clocks: { hub: clock(1), shards: clock(-1), edge: clock(-1) } };
 }
 
-export const asks = (at: number, region: RegionId = NEAR): Extract<Step, { kind: "request" }> => ({
+export const requestAt = (at: number, region: RegionId = NEAR): Extract<Step, { kind: "request" }> => ({
   at: Math.max(0, at),
   kind: "request",
   region,
@@ -31,7 +31,7 @@ export const asks = (at: number, region: RegionId = NEAR): Extract<Step, { kind:
 });
 
 export const several = (count: number, chance: Chance, from: number, to: number, region?: RegionId): Step[] =>
-  Array.from({ length: count }, () => asks(chance.between(from, to), region));
+  Array.from({ length: count }, () => requestAt(chance.between(from, to), region));
 
 const SCOPES: readonly Scope[] = [
   { kind: "everything" },

@@ -4,13 +4,13 @@
 import type { Chance } from "./chance.ts";
 import { shortLists, UNRELIABLE } from "./edge-plans.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, regionOf } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, regionOf, requestAt } from "./steps.ts";
 
 const OBJECTS = [0, 1, 2];
 const STILL: LinkPlan = { loss: 0, repetition: 0, delay: 5, hub: 1, hubSlow: 0, edge: 1, slow: 0, stragglers: 0 };
 
 const requests = (chance: Chance, object: number, count: number, from: number, to: number): Step[] =>
-  Array.from({ length: count }, () => ({ ...asks(chance.between(from, to)), object }));
+  Array.from({ length: count }, () => ({ ...requestAt(chance.between(from, to)), object }));
 
 /** The shards store these objects, and the edges copy them. */
 const copied = (chance: Chance, objects: readonly number[]): Step[] =>
@@ -39,7 +39,7 @@ export function storedCopies(chance: Chance): Partial<Plan> {
       steps.push({ ...purges(at + chance.between(-300, 900), from, chance), object: undefined, scopes });
     }
     steps.push(
-      { ...asks(at + chance.between(30, 400)), demands: true },
+      { ...requestAt(at + chance.between(30, 400)), demands: true },
       ...requests(chance, 0, 8, at + 400, at + 3_000),
     );
     if (chance.is(0.3)) {
@@ -70,7 +70,7 @@ export function slowLeases(chance: Chance): Partial<Plan> {
     lasts: at + 5_000,
     steps: inOrder([
       ...copied(chance, [0]),
-      { ...asks(BEGINS), object: 1 },
+      { ...requestAt(BEGINS), object: 1 },
       purges(at, NEAR, chance),
       ...requests(chance, 0, 2, at + 950, at + 1_700),
     ]),
@@ -155,7 +155,7 @@ export function lateLeases(chance: Chance): Partial<Plan> {
  */
 export function unstoredCopies(chance: Chance): Partial<Plan> {
   const steps = Array.from({ length: 16 }, (_, index): Step => {
-    const request = asks(3_000 + 500 * index + chance.between(0, 400), chance.pick([NEAR, FAR]));
+    const request = requestAt(3_000 + 500 * index + chance.between(0, 400), chance.pick([NEAR, FAR]));
     return { ...request, visitor: chance.pick(["regular", "regular", "new"]) };
   });
   return {

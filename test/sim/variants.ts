@@ -5,7 +5,7 @@ import { Chance } from "./chance.ts";
 import { CUSTOMERS, OF_CLIENTS, OF_MERIDIAN, routeFor } from "./customers.ts";
 import { ACCEPTED } from "./encodings.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, requestAt } from "./steps.ts";
 
 /** How the origin tells customers apart, and what it then does. */
 function originOf(chance: Chance): Required<Pick<Plan, "objects" | "selector">> {
@@ -31,7 +31,7 @@ export function customers(chance: Chance): Partial<Plan> {
   const crowd = (at: number, within: number): Step[] =>
     Array.from({ length: 10 }, (_, index) => ({
       // The customer who is over its quota leads.
-      ...asks(index === 0 ? at - 1 : at + chance.between(0, within), chance.pick([NEAR, FAR])),
+      ...requestAt(index === 0 ? at - 1 : at + chance.between(0, within), chance.pick([NEAR, FAR])),
       visitor,
       customer: index === 0 ? 0 : chance.pick(customers),
       accepts: chance.pick(encodings),

@@ -4,7 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, purges, regionOf } from "./steps.ts";
+import { BEGINS, FAR, inOrder, NEAR, purges, regionOf, requestAt } from "./steps.ts";
 
 const OBJECTS = 3;
 const LASTS = 60_000;
@@ -14,7 +14,7 @@ export function versionChanges(chance: Chance): Partial<Plan> {
   const bypassed = chance.is(0.5) ? [0, 1, 2] : [];
   const anyObject = (): number => chance.between(0, OBJECTS - 1);
   const requests = (count: number, from: number, to: number, object: number): void => {
-    for (let more = count; more > 0; more -= 1) steps.push({ ...asks(chance.between(from, to)), object } as Step);
+    for (let more = count; more > 0; more -= 1) steps.push({ ...requestAt(chance.between(from, to)), object } as Step);
   };
   for (let at = BEGINS; at < LASTS - 10_000; at += chance.pick([1_500, 4_000, 9_000, 13_000])) {
     const next = chance.is(0.3) ? bypassed : [0, 1, 2].filter(() => chance.is(0.4));
@@ -56,7 +56,7 @@ export function firstAfterVersion(chance: Chance): Partial<Plan> {
   const bypassesAll = chance.is(0.3);
   const replacedAt = BEGINS + 300 + (bypassesAll ? LIMITS.versionHeldMillis : 0);
   const visits = Array.from({ length: 6 }, () => ({
-    ...asks(replacedAt + chance.between(1, 1_500), chance.pick([NEAR, FAR])),
+    ...requestAt(replacedAt + chance.between(1, 1_500), chance.pick([NEAR, FAR])),
     object: chance.between(0, OBJECTS - 1),
   }));
   const bypassed = [0, 1, 2].filter(() => chance.is(0.3));
@@ -68,7 +68,7 @@ export function firstAfterVersion(chance: Chance): Partial<Plan> {
     edgeCache: false,
     objects: ["tagged", "private", "private"],
     steps: inOrder([
-      ...[NEAR, FAR].map((region) => asks(BEGINS - 500, region)),
+      ...[NEAR, FAR].map((region) => requestAt(BEGINS - 500, region)),
       { at: BEGINS, kind: "version", via: NEAR, bypassed },
       ...visits,
     ]),

@@ -3,7 +3,7 @@
 
 import { Chances } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, inOrder } from "./steps.ts";
+import { inOrder, requestAt } from "./steps.ts";
 
 export function withWarming(plan: Plan): Plan {
   const chance = new Chances(plan.seed).of("warming");
@@ -11,8 +11,8 @@ export function withWarming(plan: Plan): Plan {
   const visits = plan.steps.flatMap((step): Step[] => {
     if (step.kind !== "purge") return [];
     const source = chance.pick(regions);
-    const before = [1_200, chance.between(300, 900)].map((earlier) => asks(step.at - earlier, source));
-    const after = regions.map((region) => asks(step.at + chance.between(0, 2_500), region));
+    const before = [1_200, chance.between(300, 900)].map((earlier) => requestAt(step.at - earlier, source));
+    const after = regions.map((region) => requestAt(step.at + chance.between(0, 2_500), region));
     return [...before, ...after].map((visit) => ({ ...visit, object: step.object ?? 0 }));
   });
   // Few kinds of objects qualify.

@@ -26,7 +26,7 @@ const direct = `http://127.0.0.1:${ports.site}`;
 let cdn: Meridian;
 let login: string;
 
-async function ask(url: string, headers = {}, form?: Record<string, string>) {
+async function send(url: string, headers = {}, form?: Record<string, string>) {
   const body = form && new URLSearchParams(form).toString();
   const sent = { ...BROWSER, "accept-encoding": "gzip", ...headers };
   const options = form && {
@@ -43,9 +43,9 @@ async function ask(url: string, headers = {}, form?: Record<string, string>) {
 
 /** Saves a page as the wiki's form does. */
 async function save(site: string, page: string, editedText: string): Promise<void> {
-  const form = await ask(`${site}/_edit/${page}`, { cookie: login });
+  const form = await send(`${site}/_edit/${page}`, { cookie: login });
   const sha1 = /value="([\da-f]{40})"/.exec(form.text)?.[1] ?? "";
-  const saved = await ask(
+  const saved = await send(
     `${site}/${page}`,
     { cookie: login },
     { editedText, logMsg: editedText, sha1, update: "Save" },
@@ -55,8 +55,8 @@ async function save(site: string, page: string, editedText: string): Promise<voi
 
 /** The last of several visits: the first ones teach the cache. */
 async function visit(path: string, headers = {}) {
-  for (const _ of [1, 2, 3]) await ask(cdn.url + path, headers);
-  return ask(cdn.url + path, headers);
+  for (const _ of [1, 2, 3]) await send(cdn.url + path, headers);
+  return send(cdn.url + path, headers);
 }
 
 beforeAll(async () => {
@@ -67,7 +67,7 @@ beforeAll(async () => {
   const env = { GIT_COMMITTER_NAME: "Wiki", GIT_COMMITTER_EMAIL: "wiki@example.com", LANG: "C.UTF-8" };
   const wiki = await serve(ports.site, "gitit", ["-f", "wiki.conf"], { cwd: folder, env });
   const account = { username: "ann", email: "ann@example.com", password: "secret-1", password2: "secret-1" };
-  const registered = await ask(`${direct}/_register`, {}, { ...account, register: "Register" });
+  const registered = await send(`${direct}/_register`, {}, { ...account, register: "Register" });
   [login] = `${registered.headers["set-cookie"]}`.split(";");
   for (const page of PAGES) await save(direct, page, `About ${page}`);
   return () => wiki.stop().finally(() => rm(folder, { recursive: true, force: true }));
@@ -84,7 +84,7 @@ test("pages become hits", async () => {
 test("prefetch and explain take the route that browsers take", async () => {
   await save(direct, "Keemun", "Smoky");
   await cdn.command("prefetch", `${cdn.url}/Keemun`);
-  expect((await ask(`${cdn.url}/Keemun`, { "accept-encoding": "gzip, deflate, br, zstd" })).isHit).toBe(true);
+  expect((await send(`${cdn.url}/Keemun`, { "accept-encoding": "gzip, deflate, br, zstd" })).isHit).toBe(true);
   expect(JSON.parse(await cdn.command("explain", `${cdn.url}/Keemun`, "--json")).route).toBe("all");
 });
 
@@ -111,8 +111,8 @@ test("three seconds after an edit, its page, the list and the feed are new in tw
   // This is the promise under test, not a wait for something to happen.
   await pause(3_000);
   for (const { path, headers, text } of watched)
-    expect((await ask(cdn.url + path, headers)).text, path).toContain(text);
-  for (const headers of logos) expect((await ask(`${cdn.url}/img/logo.png`, headers)).isHit).toBe(true);
+    expect((await send(cdn.url + path, headers)).text, path).toContain(text);
+  for (const headers of logos) expect((await send(`${cdn.url}/img/logo.png`, headers)).isHit).toBe(true);
   expect(await cdn.command("purge", "list")).toMatch(
     /route:all.*pages of 127\.0\.0\.1|pages of 127\.0\.0\.1.*route:all/,
   );

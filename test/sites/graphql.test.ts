@@ -48,8 +48,8 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
   });
   afterAll(() => Promise.all([cdn?.end(), program?.stop()]));
 
-  const send = ({ search = "", fields, ...rest }: Call, base = cdn.cluster.frontDoor): ReturnType<Running["ask"]> =>
-    cdn.ask(`${base}/graphql${search}`, { ...rest, headers: { ...CLIENT, ...fields } });
+  const send = ({ search = "", fields, ...rest }: Call, base = cdn.cluster.frontDoor): ReturnType<Running["request"]> =>
+    cdn.request(`${base}/graphql${search}`, { ...rest, headers: { ...CLIENT, ...fields } });
 
   async function compared(call: Call): Promise<{ readonly text: string; readonly isHit: boolean }> {
     const { status, text, headers } = await send(call, direct);
@@ -142,19 +142,19 @@ describe("Apollo's persisted queries behind init", () => {
   });
   afterAll(() => Promise.all([cdn?.stop(), program?.stop()]));
 
-  async function ask(search: string, init: RequestInit) {
+  async function send(search: string, init: RequestInit) {
     const response = await fetch(`${cdn.url}/graphql${search}`, init);
     const isHit = HIT.test(response.headers.get("cache-status") ?? "");
     return { status: response.status, text: (await response.text()).trim(), isHit };
   }
 
-  function read(id: number, fields: Fields = headers): ReturnType<typeof ask> {
+  function read(id: number, fields: Fields = headers): ReturnType<typeof send> {
     const parameters = { operationName: "Price", variables: `{"id":${id}}`, extensions: JSON.stringify(extensions) };
-    return ask(`?${new URLSearchParams(parameters)}`, { headers: fields });
+    return send(`?${new URLSearchParams(parameters)}`, { headers: fields });
   }
 
-  const write = (body: object): ReturnType<typeof ask> =>
-    ask("", { method: "POST", headers, body: JSON.stringify(body) });
+  const write = (body: object): ReturnType<typeof send> =>
+    send("", { method: "POST", headers, body: JSON.stringify(body) });
   const expectHit = (id: number): Promise<void> =>
     expect
       .poll(() => read(id), { timeout: 30_000 })

@@ -50,7 +50,7 @@ const cookies = new Map<string, string>();
 
 /** Calls the wiki's API in the editor's session. */
 async function call(parameters: Readonly<Record<string, string>>) {
-  const { headers, text } = await cdn.ask(`${wiki.url}/api.php`, {
+  const { headers, text } = await cdn.request(`${wiki.url}/api.php`, {
     method: "POST",
     headers: { "content-type": "application/x-www-form-urlencoded", cookie: [...cookies.values()].join("; ") },
     body: new URLSearchParams({ format: "json", ...parameters }).toString(),

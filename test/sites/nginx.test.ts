@@ -60,11 +60,11 @@ const download = (
   shown: readonly string[],
 ): Promise<unknown[]> =>
   page.evaluate(
-    async (asked) => {
-      const response = await fetch(asked.path, { headers: asked.headers });
+    async (wanted) => {
+      const response = await fetch(wanted.path, { headers: wanted.headers });
       const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer()));
       const hex = Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
-      return [response.status, hex, ...asked.shown.map((name) => response.headers.get(name))];
+      return [response.status, hex, ...wanted.shown.map((name) => response.headers.get(name))];
     },
     { path, headers, shown },
   );

@@ -34,6 +34,6 @@ test("logged-in viewers see the whole film, and the origin sends each of its fil
   for (const viewer of ["ann", "bob"]) {
     expect(await play("-headers", `Cookie: sessionid=${viewer}\r\n`, "-i", address)).toBe(original);
   }
-  const asked = (await readFile(`${nginx.root}/../access.log`, "utf8")).match(/(?<=GET \/films\/)\S+/g);
-  expect(asked?.toSorted()).toEqual(["tea.m3u8", "tea0.ts", "tea1.ts"]);
+  const requestedPaths = (await readFile(`${nginx.root}/../access.log`, "utf8")).match(/(?<=GET \/films\/)\S+/g);
+  expect(requestedPaths?.toSorted()).toEqual(["tea.m3u8", "tea0.ts", "tea1.ts"]);
 });

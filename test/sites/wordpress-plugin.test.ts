@@ -54,12 +54,12 @@ beforeAll(async () => {
   return () => cdn.end();
 });
 
-type Answer = ReturnType<Running["ask"]>;
-const directly = (path: string): Answer => cdn.ask(site.url + path, { headers: { host: HOST } });
+type Answer = ReturnType<Running["request"]>;
+const directly = (path: string): Answer => cdn.request(site.url + path, { headers: { host: HOST } });
 const visit = (path: string, cookie = "_ga=GA1.1.1.1"): Answer =>
-  cdn.ask(cdn.cluster.frontDoor + path, { headers: { host: HOST, cookie } });
+  cdn.request(cdn.cluster.frontDoor + path, { headers: { host: HOST, cookie } });
 const submit = (path: string, body: string, cookie = "_ga=GA1.1.1.1"): Answer =>
-  cdn.ask(cdn.cluster.frontDoor + path, {
+  cdn.request(cdn.cluster.frontDoor + path, {
     method: "POST",
     headers: { host: HOST, cookie, "content-type": "application/x-www-form-urlencoded" },
     body,
@@ -193,7 +193,7 @@ test("behind Cloudflare Access, a login page is a failure, and a service token p
   const { clientId, clientSecret } = SERVICE_TOKEN;
   const access = { MERIDIAN_ACCESS_CLIENT_ID: clientId, MERIDIAN_ACCESS_CLIENT_SECRET: clientSecret };
   expect(await retriesAfterPurge(access)).toBe("0");
-  expect(api.asked.map(({ url }) => url)).toEqual(["/v1/purges", "/v1/purges"]);
+  expect(api.requests.map(({ url }) => url)).toEqual(["/v1/purges", "/v1/purges"]);
 });
 
 test.each([

@@ -15,7 +15,7 @@ interface CauseText {
 export type CauseTexts = Readonly<Record<string, CauseText>>;
 
 /** For causes whose remedy depends on the site's headers and settings. The advisor (edge/advice/) finds it by trying. */
-export const ASK_THE_ADVISOR = "npx meridian top says which setting or header would give hits, if any does.";
+export const SEE_THE_ADVISOR = "npx meridian top says which setting or header would give hits, if any does.";
 
 /** The cause of the misses that a measurement makes. They say nothing about the site, so rankings put them last. */
 export const MEASURED = "measurement";
@@ -29,11 +29,11 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   scout: { text: "a first visit, sent with the visitor's headers to find out whether its response may be shared" },
   compared: {
     text: "sent to the origin to find out whether the visitor's cookies or credentials change the response",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   query: {
     text: "each query string is cached separately",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   [MEASURED]: { text: "test requests of meridian latency, doctor or chaos" },
   "vary-miss": {
@@ -43,7 +43,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   "at-shield": { text: "new in its region, but cached at the shield" },
   stale: {
     text: "expired, or sent with max-age=0",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   request: {
     text: "the client demanded a new response",
@@ -57,31 +57,31 @@ export const UNUSABLE_CAUSES: CauseTexts = {
 export const UNCACHED_CAUSES: CauseTexts = {
   "no-freshness": {
     text: "the origin gives it no TTL, or sends max-age=0 or no-cache",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "never-usable": {
     text: "the response expires at once and has no ETag or Last-Modified",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "no-store": {
     text: "the origin forbids caching it (no-store)",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   private: {
     text: "the origin marks it as private",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   cookie: {
     text: 'requests have cookies that are not in the key, and the response varies by them, has differed with them, or the route has unknownCookies: "origin"',
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   authorization: {
     text: "requests have credentials, and the response is not public or differs for them",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "set-cookie": {
     text: "the response sets a cookie",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "form-token": {
     text: "the page has a form's token, a nonce or no HTML tag, or was too long or too slow to be searched, so pageSeconds leaves it out",
@@ -89,7 +89,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   "cross-origin": {
     text: "the origin answers requests from other sites differently, without Vary: Origin",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   parameters: {
     text: "the URL redirects to another site, and requests have parameters that are not in the key",
@@ -97,15 +97,15 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   "fill-differs": {
     text: "a request without the visitors' headers and cookies gets another status, type, redirect or content than they do",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "fill-fails": {
     text: "the origin answers visitors, but sends an error to a request without their headers",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "fill-limited": {
     text: "the origin's rate limit counts all of Meridian's fills as one client, and answers them with 429",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   personal: { text: "the response was made for one client" },
   "other-cache": {
@@ -114,11 +114,11 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   vary: {
     text: "the origin varies by * or by the client",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "vary-withheld": {
     text: "the origin varies by a header that it is not sent",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "too-large": {
     text: "larger than 8 MiB and without a strong ETag or a Content-Length",
@@ -201,7 +201,7 @@ export const BYPASS_CAUSES: CauseTexts = {
   bypass: { text: "the route or the method bypasses the cache" },
   "bypass-cookie": {
     text: "requests have a login or preview cookie, or one of bypassCookies, as logged-in users do",
-    advice: ASK_THE_ADVISOR,
+    advice: SEE_THE_ADVISOR,
   },
   "content-too-large": {
     text: "the request's body is too large for the cache key",
@@ -235,7 +235,7 @@ export function explainCause(cause: string): CauseText {
 }
 
 /** Whether the remedy for a cause comes from the advisor. */
-export const isAdvised = (cause: string): boolean => CAUSES[cause]?.advice === ASK_THE_ADVISOR;
+export const isAdvised = (cause: string): boolean => CAUSES[cause]?.advice === SEE_THE_ADVISOR;
 
 /** The remedy for a cause that is the same on every site, to show beside the advisor's. */
 export const generalRemedyOf = (cause: string): string | undefined =>

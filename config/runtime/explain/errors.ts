@@ -10,7 +10,7 @@ export type ErrorText = readonly [status: number, text: string, advice: string];
 /** Errors by their codes. */
 export type ErrorTexts = Readonly<Record<string, ErrorText>>;
 
-const ASK = "npx meridian doctor asks every origin.";
+const RUN_THE_DOCTOR = "npx meridian doctor asks every origin.";
 const SLOW = "Find out why it is slow. If it can take more requests at once, raise maxConcurrent.";
 const STATUS = "npx meridian status shows the regions.";
 const LOG = "Search Meridian's log for the response's Meridian-Request-Id.";
@@ -28,27 +28,31 @@ export const EXEMPT_FROM_CHALLENGE =
 
 /** The origin gave no response that could be used. */
 export const ORIGIN_ERRORS: ErrorTexts = {
-  "origin-connection-refused": [502, "the origin refuses connections", `Is its server running? ${ASK}`],
+  "origin-connection-refused": [502, "the origin refuses connections", `Is its server running? ${RUN_THE_DOCTOR}`],
   "origin-connection-terminated": [
     502,
     "nothing listens at the origin, or it closes connections without a response",
-    `Is its server running? ${ASK}`,
+    `Is its server running? ${RUN_THE_DOCTOR}`,
   ],
   "origin-connection-timeout": [
     504,
     "the origin accepts no connections in time",
-    `A firewall may be in the way. ${ASK}`,
+    `A firewall may be in the way. ${RUN_THE_DOCTOR}`,
   ],
-  "origin-destination-unavailable": [502, "the origin cannot be reached: its name is unknown, or TLS fails", ASK],
-  "origin-dns-error": [502, "the origin's name cannot be resolved", `Check its url. ${ASK}`],
-  "origin-tls-protocol-error": [502, "TLS to the origin fails", ASK],
-  "origin-tls-certificate-error": [502, "the origin's certificate is not valid", `Renew it. ${ASK}`],
+  "origin-destination-unavailable": [
+    502,
+    "the origin cannot be reached: its name is unknown, or TLS fails",
+    RUN_THE_DOCTOR,
+  ],
+  "origin-dns-error": [502, "the origin's name cannot be resolved", `Check its url. ${RUN_THE_DOCTOR}`],
+  "origin-tls-protocol-error": [502, "TLS to the origin fails", RUN_THE_DOCTOR],
+  "origin-tls-certificate-error": [502, "the origin's certificate is not valid", `Renew it. ${RUN_THE_DOCTOR}`],
   "origin-http-response-timeout": [
     504,
     "the origin does not respond in time",
     "Its own log may say why. headerTimeoutSeconds is the limit.",
   ],
-  "origin-http-protocol-error": [502, "the origin's response is not valid HTTP", ASK],
+  "origin-http-protocol-error": [502, "the origin's response is not valid HTTP", RUN_THE_DOCTOR],
   "origin-http-response-transfer-coding": [
     502,
     "the origin uses a transfer coding that is not supported",
@@ -64,7 +68,7 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-breaker-open": [
     503,
     "the origin failed repeatedly, so it is asked only every few seconds",
-    `The failures before have the reason: npx meridian tail --status 5xx. ${ASK}`,
+    `The failures before have the reason: npx meridian tail --status 5xx. ${RUN_THE_DOCTOR}`,
   ],
   "origin-challenged": [
     502,

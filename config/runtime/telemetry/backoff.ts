@@ -3,10 +3,10 @@
 // consults it when there is something to send, so an outage keeps no isolate or object awake.
 
 /**
- * The pause after a failed delivery doubles from `first` to `max`. A receiver's `Retry-After` counts up to `asked`,
+ * The pause after a failed delivery doubles from `first` to `max`. A receiver's `Retry-After` counts up to `retryAfter`,
  * so that a wrong one does not stop telemetry for hours.
  */
-const EXPORT_PAUSE_MILLIS = { first: 5_000, max: 60_000, asked: 600_000 };
+const EXPORT_PAUSE_MILLIS = { first: 5_000, max: 60_000, retryAfter: 600_000 };
 
 /** The pause for one receiver. Instants are milliseconds since 1970. */
 export class Backoff {
@@ -20,10 +20,10 @@ export class Backoff {
 
   /** A delivery has failed. `random`, from 0 to 1, decides half of the pause, so that isolates return apart. */
   failed(now: number, random: number, retryAfterMillis = 0): void {
-    const { first, max, asked } = EXPORT_PAUSE_MILLIS;
+    const { first, max, retryAfter } = EXPORT_PAUSE_MILLIS;
     const own = Math.min(max, first * 2 ** this.#failures) * (0.5 + random / 2);
     this.#failures += 1;
-    this.#until = Math.max(this.#until, Math.ceil(now + Math.max(own, Math.min(asked, retryAfterMillis))));
+    this.#until = Math.max(this.#until, Math.ceil(now + Math.max(own, Math.min(retryAfter, retryAfterMillis))));
   }
 
   /** The receiver has responded. A pause that it demanded in response to another delivery remains. */

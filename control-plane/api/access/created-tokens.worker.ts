@@ -8,7 +8,7 @@ import type { TokenRecord } from "../../access/access.ts";
 import type { TokenList } from "../../hub/commands.ts";
 import type { ActiveToken } from "../../membership/tokens.ts";
 import { API_LIMITS } from "../limits.ts";
-import { askHubs, type NodeFailure } from "../nodes.worker.ts";
+import { callHubs, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 
 export type CreatedTokensAnswer =
@@ -22,7 +22,7 @@ export class CreatedTokens {
     const at = ports.now();
     const age = this.#last === undefined ? Number.POSITIVE_INFINITY : at - this.#last.at;
     if (this.#last !== undefined && age >= 0 && age < API_LIMITS.tokenListMillis) return this.#last.answer;
-    const listed = await askHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" });
+    const listed = await callHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" });
     const answer: CreatedTokensAnswer =
       listed.kind === "answer" ? { kind: "tokens", tokens: listed.body.tokens } : { kind: "unknown", failure: listed };
     this.#last = { at, answer };

@@ -8,7 +8,7 @@ import { coversLimits } from "../../access/token-limits.ts";
 import { isWebhook } from "../../access/webhook.ts";
 import type { TokenList } from "../../hub/commands.ts";
 import type { ActiveToken } from "../../membership/tokens.ts";
-import { askHubs } from "../nodes.worker.ts";
+import { callHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 
 const DAY_MILLIS = 86_400_000;
@@ -22,7 +22,7 @@ export async function expiringFor(ports: ControlPorts, reader: TokenRecord) {
   const timeout = ports.deadline(millis(LIMITS.gatherTimeoutMillis));
   const late = new Promise<undefined>((resolve) => timeout.addEventListener("abort", () => resolve(undefined)));
   // Not through `CreatedTokens`: it would keep this list, and refuse a token that is created in the next second.
-  const listed = await Promise.race([askHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" }), late]);
+  const listed = await Promise.race([callHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" }), late]);
   const expiring = (listed?.kind === "answer" ? listed.body.tokens : [])
     .filter((token) => purges(token) && !token.replaced && !isTemporary(token))
     .filter((token) => token.expiresAt - ports.now() < WARNING_MILLIS && coversLimits(reader, token));

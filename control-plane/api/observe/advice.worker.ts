@@ -8,7 +8,7 @@ import { withheldAdvice } from "../../../edge/advice/withheld.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited } from "../../access/token-limits.ts";
 import type { ReceiptPage } from "../../hub/commands.ts";
-import { answersIn, askAll, askHubs, type NodeAnswer, throwIfAllStopped } from "../nodes.worker.ts";
+import { answersIn, callAll, callHubs, type NodeAnswer, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { presentConfig } from "../present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
@@ -21,7 +21,7 @@ type CountedTops = Pick<AdvisedTops, "tops" | "missing"> & { readonly answers: r
 
 /** What the meters of all regions have counted. */
 export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
-  const answers = await askAll<Tops>(ports, ports.meter, { path: "/tops" });
+  const answers = await callAll<Tops>(ports, ports.meter, { path: "/tops" });
   const { bodies, missing } = answersIn(answers);
   const tops: Tops = {};
   for (const ofRegion of bodies) mergeTops(tops, ofRegion, Number.POSITIVE_INFINITY);
@@ -42,7 +42,7 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
   if (isLimited(token) || !(hasMisses || hasCookies || hasSaves)) return { tops, missing, routes: [] };
   const [config, purges] = await Promise.all([
     presentConfig(ports),
-    askHubs<ReceiptPage>(ports, ports.ownRegion, { path: `/purges?limit=${TELLING_PURGES}&scopes=none` }),
+    callHubs<ReceiptPage>(ports, ports.ownRegion, { path: `/purges?limit=${TELLING_PURGES}&scopes=none` }),
   ]);
   const routes = config?.routes ?? [];
   // The reader's own purges are by hand, and those of routes are for single writes or for edits.

@@ -6,7 +6,7 @@ import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { configOfVersion } from "../../../config/version/settings.ts";
 import type { KnownVersion } from "../../hub/rollout/messages.ts";
-import { ask } from "../nodes.worker.ts";
+import { callRegion } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { missPathsOf } from "./miss-paths.ts";
 import type { MissPaths } from "./miss-paths-schema.ts";
@@ -28,7 +28,7 @@ export async function missPathsIn(
   let config: Config | undefined = ports.config;
   if (id !== COMPILED) {
     const path = `/versions/${encodeURIComponent(id)}`;
-    const content = await ask<KnownVersion>(ports, { node: ports.hub(region), region }, { path });
+    const content = await callRegion<KnownVersion>(ports, { node: ports.hub(region), region }, { path });
     if (content.kind !== "answer") return undefined;
     const result = configOfVersion(ports.config, id, content.body);
     config = result.kind === "valid" ? result.config : undefined;

@@ -13,7 +13,7 @@ import { limitsOf, mayExplain } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
-import { answersIn, ask, askAll, askHubs, throwIfAllStopped } from "../nodes.worker.ts";
+import { answersIn, callAll, callHubs, callRegion, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
@@ -43,7 +43,7 @@ export function mountObservation(on: Mount): void {
     return jsonResponse(healthSchema, lastHealth.health);
   });
   mount(on, ROUTES.stats, async () => {
-    const answers = await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
+    const answers = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
     throwIfAllStopped(answers);
     const regions = answers.map((answer) =>
       answer.kind === "answer" ? { region: answer.region, totals: answer.body } : { region: answer.region },
@@ -83,7 +83,7 @@ export function mountObservation(on: Mount): void {
     // Advice comes from other visitors' misses, and says nothing about a request that reaches no cache.
     if (explanation.edgeAnswer !== undefined) return Response.json(explanation);
     const [meters, { advice, tops }] = await Promise.all([
-      askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
+      callAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
       advisedTops(ports, token, explanation.url),
     ]);
     const counted = answersIn(meters).bodies.map(({ totals }) => totals);
@@ -110,7 +110,7 @@ const fieldsIn = (text: string): (readonly [string, string])[] =>
 async function healthOf(ports: ControlPorts): Promise<Health> {
   const region = ports.ownRegion;
   const base = { region, mode: ports.localMode ? ("local" as const) : ("production" as const) };
-  const answer = await ask<HubState>(ports, { node: ports.hub(region), region }, { path: "/state" });
+  const answer = await callRegion<HubState>(ports, { node: ports.hub(region), region }, { path: "/state" });
   if (answer.kind === "answer" && answer.body.joined) return { status: "ok", ...base };
   const detail = answer.kind === "unreachable" ? `the hub ${answer.detail}` : "the hub does not accept purges yet";
   return { status: "degraded", ...base, detail };
@@ -119,7 +119,7 @@ async function healthOf(ports: ControlPorts): Promise<Health> {
 async function gather(ports: ControlPorts): Promise<readonly RegionMetrics[]> {
   const [states, totals, purges] = await Promise.all([
     hubStates(ports),
-    askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
+    callAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
     latestPurges(ports),
   ]);
   const zeroes = zeroSeries(Object.keys(ports.config.origins));
@@ -144,7 +144,7 @@ async function latestPurges(
   ports: ControlPorts,
 ): Promise<{ readonly region: RegionId; readonly scraped: ScrapedMetrics } | undefined> {
   const path = `/purges?limit=${LIMITS.receiptsPage}&scopes=none`;
-  const answer = await askHubs<ReceiptPage>(ports, ports.ownRegion, { path });
+  const answer = await callHubs<ReceiptPage>(ports, ports.ownRegion, { path });
   if (answer.kind !== "answer") return undefined;
   return { region: answer.region, scraped: purgeMetrics(answer.body, ports.now()) };
 }

@@ -6,7 +6,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { limitsOf } from "../../access/token-limits.ts";
 import { answerLines } from "../json-lines.worker.ts";
-import { ask } from "../nodes.worker.ts";
+import { callRegion } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { type Mount, mount, problemResponse } from "../route.worker.ts";
@@ -40,7 +40,7 @@ export function mountTail(on: Mount): void {
 const meters = (ports: ControlPorts): Omit<FollowPorts, "send"> => ({
   async read(region, command) {
     const node = { node: ports.meter(region), region };
-    const answer = await ask<TailAnswer>(ports, node, { path: "/tail", command }, millis(TAIL_TIMEOUT_MILLIS));
+    const answer = await callRegion<TailAnswer>(ports, node, { path: "/tail", command }, millis(TAIL_TIMEOUT_MILLIS));
     return answer.kind === "answer" ? answer.body : undefined;
   },
   pause: (time) => ports.pause(time),

@@ -6,7 +6,7 @@ import type { TracedResponse } from "../../../config/runtime/metrics/traced-resp
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { mayRead } from "../../access/token-limits.ts";
-import { ask } from "../nodes.worker.ts";
+import { callRegion } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
@@ -43,7 +43,7 @@ async function find(ports: ControlPorts, requestId: string): Promise<FoundRespon
   const meters = regionsOf(ports.config).map((region) => ({ region, node: ports.meter(region) }));
   const answers = await Promise.all(
     [...shards.flat(), ...meters].map((node) =>
-      ask<TracedResponse[]>(ports, node, { path: "/trace", command: requestId }, timeout),
+      callRegion<TracedResponse[]>(ports, node, { path: "/trace", command: requestId }, timeout),
     ),
   );
   return answers.flatMap((answer) =>

@@ -5,7 +5,7 @@ import type { TokenRecord } from "../../access/access.ts";
 import { isLimited, readableHosts } from "../../access/token-limits.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import { sumTraffic, type Traffic } from "../../meter/history.ts";
-import { answersIn, askAll, askHubs, throwIfAllStopped } from "../nodes.worker.ts";
+import { answersIn, callAll, callHubs, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { spansOf, type TrafficInfo } from "./traffic.ts";
 
@@ -13,8 +13,8 @@ import { spansOf, type TrafficInfo } from "./traffic.ts";
 export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours: number): Promise<TrafficInfo> {
   const only = isLimited(token) ? `&hosts=${encodeURIComponent(readableHosts(token).join())}` : "";
   const [meters, rollout] = await Promise.all([
-    askAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}${only}` }),
-    isLimited(token) ? undefined : askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
+    callAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}${only}` }),
+    isLimited(token) ? undefined : callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
   ]);
   throwIfAllStopped(meters);
   const { bodies, missing } = answersIn(meters);
@@ -24,7 +24,7 @@ export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours
   if (rollout?.kind !== "answer") return { ...info, purges: [], activations: [] };
   const { from, spanMillis } = spansOf(traffic, ports.now());
   const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;
-  const purges = await askHubs<EpochMillis[]>(ports, rollout.region, { path });
+  const purges = await callHubs<EpochMillis[]>(ports, rollout.region, { path });
   return { ...info, purges: purges.kind === "answer" ? purges.body : [], activations: rollout.body.activations };
 }
 

@@ -9,7 +9,7 @@ import type { TagsAnswer } from "../../meter/ledger.ts";
 import type { Scope } from "../../purge/event.ts";
 import { hostOfPagesTag } from "../../purge/purge-target.ts";
 import { API_LIMITS } from "../limits.ts";
-import { ask } from "../nodes.worker.ts";
+import { callRegion } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import type { UnsignedReceipt } from "./receipts.ts";
 
@@ -59,7 +59,7 @@ export class TagWarning {
 
   async #saysNone(region: RegionId): Promise<boolean> {
     const meter = { node: this.#ports.meter(region), region };
-    const answer = await ask<TagsAnswer>(this.#ports, meter, { path: "/tags" });
+    const answer = await callRegion<TagsAnswer>(this.#ports, meter, { path: "/tags" });
     if (answer.kind !== "answer") return false;
     if (answer.body.tags !== "none") this.#mayHaveTags = true;
     return answer.body.tags === "none";

@@ -6,7 +6,7 @@ import type { OwedChange, OwedResponse } from "../../purge/wire.ts";
 import { ACCESS_ROUTES, webhookAnswerSchema } from "../access/access-routes.ts";
 import { admit } from "../access/admission.worker.ts";
 import { discardBody } from "../body.worker.ts";
-import { askHubs, problemOf } from "../nodes.worker.ts";
+import { callHubs, problemOf } from "../nodes.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { onSites } from "./purge-body.ts";
@@ -28,7 +28,7 @@ export function mountWebhooks(on: Mount): void {
     // A host may have become an alias since the webhook was created.
     const scopes = scopesOfLimits(token).flatMap((scope) => onSites(ports.config.aliases, scope));
     const command: OwedChange = { v: 1, scopes, by: token.name, ...OF_WEBHOOK };
-    const answer = await askHubs<OwedResponse>(ports, ports.ownRegion, { path: "/purges", command });
+    const answer = await callHubs<OwedResponse>(ports, ports.ownRegion, { path: "/purges", command });
     if (answer.kind !== "answer") return problemResponse(problemOf(answer));
     // Some CMSs take only 200 for success.
     return jsonResponse(webhookAnswerSchema, { state: answer.body.state === "accepted" ? "accepted" : "queued" });

@@ -12,7 +12,7 @@ import type { Warmed, WarmOrder, WarmQuery } from "../../../config/runtime/warmi
 import { authorize, type TokenRecord } from "../../access/access.ts";
 import { isLimited, mayRead } from "../../access/token-limits.ts";
 import type { Receipt } from "../../hub/commands.ts";
-import { ask, askAll, type NodeFailure } from "../nodes.worker.ts";
+import { callAll, callRegion, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import type { PrefetchResult } from "../prefetch/lines.ts";
 import { matchingUrls, type RefillVisit } from "./choice.ts";
@@ -46,7 +46,7 @@ export async function refill(
   // A deployment's counts take too long to wait for, because visitors would miss the cache meanwhile.
   const uncountedSeconds = ports.localMode ? 0 : Math.ceil(uncounted / 1000);
   if (ports.localMode && uncounted > 0) await ports.pause(millis(uncounted));
-  const answers = await askAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
+  const answers = await callAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
   const matching = matchingUrls(
     answers.flatMap((one) => (one.kind === "answer" ? [{ region: one.region, popular: one.body }] : [])),
     { purges, purgedUrls: ports.purgedUrls },
@@ -97,8 +97,8 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
     .filter((query) => lineFor(query).kind === "skipped")
     .map(({ from, ...query }) => gone({ ...query, country: from }));
   if (command.length > 0) {
-    // If this fails, `ask` logs it, and the next refill skips the same URLs.
-    await ask(ports, { node: ports.meter(region), region }, { path: "/popular/forget", command });
+    // If this fails, `callRegion` logs it, and the next refill skips the same URLs.
+    await callRegion(ports, { node: ports.meter(region), region }, { path: "/popular/forget", command });
   }
   return visits.map((visit) => visit.queries.map(lineFor).reduce(joined));
 }
@@ -127,7 +127,7 @@ async function warmRegion(
     };
     const node = { node: ports.warmer(region, warmer), region };
     const timeout = millis(withinMillis + LIMITS.gatherTimeoutMillis);
-    const answer = await ask<(Warmed | null)[]>(ports, node, { path: "/warm", command }, timeout);
+    const answer = await callRegion<(Warmed | null)[]>(ports, node, { path: "/warm", command }, timeout);
     for (const [index, query] of command.queries.entries()) {
       const warmed: Warmed | null | undefined =
         answer.kind === "answer" ? answer.body[index] : { kind: "failed", detail: `${region} ${failureText(answer)}` };

@@ -28,8 +28,8 @@ import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import {
   answersIn,
-  askAll,
-  askHubs,
+  callAll,
+  callHubs,
   type NodeAnswer,
   problemOf,
   reasonOf,
@@ -62,7 +62,7 @@ export const API_SETTINGS_BODY_BYTES = 8 * MiB;
 /** Mounts the routes. */
 export function mountRollout(on: Mount): void {
   const { ports } = on;
-  mount(on, ROUTES.config, async () => stateAnswer(ports, await askAll(ports, ports.hub, { path: "/rollout" })));
+  mount(on, ROUTES.config, async () => stateAnswer(ports, await callAll(ports, ports.hub, { path: "/rollout" })));
   mount(on, ROUTES.version, async ({ context }) => {
     const id = context.req.param("id") ?? "";
     const found = await contentOf(ports, id);
@@ -83,7 +83,7 @@ async function acceptedAnswer(
   accepted: NodeAnswer<RolloutState>,
   written?: VersionId,
 ): Promise<Response> {
-  const answers = await askAll<RolloutState>(ports, ports.hub, { path: "/rollout" });
+  const answers = await callAll<RolloutState>(ports, ports.hub, { path: "/rollout" });
   const latest = answers.map((one) => (one.kind !== "answer" && one.region === accepted.region ? accepted : one));
   return stateAnswer(ports, latest, 202, written);
 }
@@ -143,14 +143,14 @@ const settingsAfter = ({ settings }: VersionText, sent: { readonly actions?: unk
 async function rollback(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
   const body = await readAs(rollbackBodySchema, context.req.raw);
   if (body.kind === "problem") return problemResponse(body.problem);
-  let state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
+  let state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
   if (state.kind !== "answer") return problemResponse(problemOf(state));
   const { to, comment } = body.value;
   const { trial: canary } = state.body;
   if (canary !== undefined) {
     const reason = comment ?? `rolled back by ${token.name}`;
     const command = { v: 1, ...requesterOf(ports, context), reason } satisfies EndCanaryCommand;
-    state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout/end", command });
+    state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout/end", command });
     if (state.kind !== "answer") return problemResponse(problemOf(state));
     // If it has passed meanwhile, all regions use its version, and that is still to be undone.
     const hasPassed = state.body.settled === canary.version;
@@ -191,9 +191,9 @@ async function previewVersion(ports: ControlPorts, { context, token }: Call<unkn
   const settings = settingsAfter(present.value, body.value);
   const next = commandForNew(ports, { settings, replaces: present.value, ...requesterOf(ports, context) });
   if (next.kind === "problem") return problemResponse(next.problem);
-  const asked = urls ?? (await topUrls(ports, token));
-  const changed = await changesOf(ports, asked, { before: present.value, next: { id: NEXT, ...next.value } });
-  return jsonResponse(previewSchema, { checked: asked.length, changed });
+  const checkedUrls = urls ?? (await topUrls(ports, token));
+  const changed = await changesOf(ports, checkedUrls, { before: present.value, next: { id: NEXT, ...next.value } });
+  return jsonResponse(previewSchema, { checked: checkedUrls.length, changed });
 }
 
 /** Stands for the id of a version that is not written yet. */
@@ -255,7 +255,7 @@ const pointed = ({ path, detail }: ConfigError) => ({
 
 /** The region with the fewest requests of late that still has enough to evaluate a version; the busiest if none has. */
 async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
-  const answers = await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
+  const answers = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
   const busy = answers.map((answer) => ({
     region: answer.region,
     requests: answer.kind === "answer" ? answer.body.samples.reduce((sum, { requests }) => sum + requests, 0) : 0,
@@ -271,7 +271,7 @@ async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
  */
 async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Promise<ApiProblem | undefined> {
   if (settings.length <= EARLIER_VERSION_CHARACTERS) return undefined;
-  const { bodies } = answersIn(await askAll<RolloutState>(ports, ports.hub, { path: "/rollout" }));
+  const { bodies } = answersIn(await callAll<RolloutState>(ports, ports.hub, { path: "/rollout" }));
   const earlier = bodies.filter(({ versionBytes }) => versionBytes === undefined).map(({ region }) => region);
   if (earlier.length === 0) return undefined;
   const detail = `is too large for the earlier release in ${earlier.join(", ")}: try again when the deployment is over`;
@@ -281,7 +281,7 @@ async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Prom
 async function send(ports: ControlPorts, command: VersionCommand): Promise<Response> {
   const refusal = await refusalOfEarlierHubs(ports, command.settings);
   if (refusal !== undefined) return problemResponse(refusal);
-  const answer = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
+  const answer = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
   if (answer.kind !== "answer") return problemResponse(problemOf(answer));
   // A hub takes a version only if the one that it was made from is in use, so the newest one made from that is this
   // request's.

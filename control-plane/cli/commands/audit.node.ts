@@ -54,7 +54,7 @@ async function audit(command: Command, terminal: Terminal): Promise<void> {
   do {
     const limit = String(Math.min(options.limit - entries.length, AUDIT_LIMITS.auditPage));
     const query = { limit, cursor, by, action, outcome, via, since: date?.toISOString() };
-    const answer = await client.ask(ROUTES.audit, { query });
+    const answer = await client.call(ROUTES.audit, { query });
     if (answer.kind === "failed") {
       await client.close();
       return fail(answer.failure, options, terminal);

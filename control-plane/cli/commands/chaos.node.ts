@@ -91,12 +91,12 @@ async function chaos(
   let targets: Targets;
   try {
     local = localRun(findStateFolder(terminal.folder));
-    const { links } = await local.ask("GET", "/regions");
+    const { links } = await local.call("GET", "/regions");
     targets = { regions: Object.keys(local.run.regions), links };
   } catch (error) {
     return giveUp(terminal, (error as Error).message);
   }
-  const { run, ask } = local;
+  const { run, call } = local;
   const faults: LocalFault[] = [];
   const chosen = names.length === 0 ? defaultFaults(targets) : names;
   if (chosen.length === 0)
@@ -141,7 +141,7 @@ async function chaos(
       faults,
       faultFor: seconds(options.for),
       restFor: seconds(options.rest),
-      call: async (path) => void (await ask("POST", path)),
+      call: async (path) => void (await call("POST", path)),
       onPhase: watch.begin,
       signal: interrupted.signal,
     });

@@ -104,7 +104,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     "  npx meridian config history\n  npx meridian config history --json",
   ).action((_options: unknown, command: Command) =>
     run(command, terminal, async ({ client }) => {
-      const state = await client.ask(ROUTES.config, {});
+      const state = await client.call(ROUTES.config, {});
       return state.kind === "failed" ? state : done(state.value, historyText(state.value, terminal));
     }),
   );
@@ -119,7 +119,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .action((to: string | undefined, _options: unknown, command: Command) =>
       run(command, terminal, async (call) => {
         const { comment } = command.optsWithGlobals<ApplyOptions>();
-        const answer = await call.client.ask(ROUTES.rollback, { body: { to, comment } });
+        const answer = await call.client.call(ROUTES.rollback, { body: { to, comment } });
         return answer.kind === "failed" ? answer : follow(call, answer.value);
       }),
     );
@@ -188,10 +188,10 @@ function withUnapplied(
 async function diff(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
   const read = await readFileOf(call, file);
   const { settings } = read;
-  const state = await call.client.ask(ROUTES.config, {});
+  const state = await call.client.call(ROUTES.config, {});
   if (state.kind === "failed") return state;
   const { version: id } = state.value;
-  const present = await call.client.ask(ROUTES.version, { parameters: { id } });
+  const present = await call.client.call(ROUTES.version, { parameters: { id } });
   if (present.kind === "failed") return present;
   const found = differences(present.value, { actions: present.value.actions, ...settings });
   const shown = done({ version: id, differences: found }, differencesText(id, found, call.terminal));
@@ -213,20 +213,20 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
     const use = { command, terminal, api: client.api };
     const listed = urls === undefined ? undefined : fieldsOf(await readListFile(urls, readUrls, use)).urls;
     if (listed?.length === 0) return usage(`${urls} lists no URLs`);
-    const answer = await client.ask(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
+    const answer = await client.call(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
     if (answer.kind === "failed") return answer;
     const shown = done(answer.value, previewText(answer.value, terminal));
     if (Object.keys(fixed).length === 0) return shown;
-    const state = await client.ask(ROUTES.config, {});
+    const state = await client.call(ROUTES.config, {});
     return state.kind === "failed" ? state : withUnapplied(shown, read, state.value);
   }
   const isChosen = region !== undefined || command.getOptionValueSource("watch") !== "default";
   const reason = isChosen ? undefined : await whyNoCanary(client, settings);
   if (reason !== undefined) terminal.err(`No canary: ${reason}.`);
   const body = { ...settings, trialSeconds: watch, comment, canary: reason === undefined ? region : ("none" as const) };
-  let answer = await client.ask(ROUTES.applyVersion, { body });
+  let answer = await client.call(ROUTES.applyVersion, { body });
   if (answer.kind === "failed" && (await isOvertakenBySave(client, answer)))
-    answer = await client.ask(ROUTES.applyVersion, { body });
+    answer = await client.call(ROUTES.applyVersion, { body });
   return answer.kind === "failed"
     ? answer
     : withUnapplied(await follow(call, answer.value, settings), read, answer.value);

@@ -124,14 +124,14 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const origins =
     configuration.kind === "loaded" ? await originInfo(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
-  const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
+  const answer = await client.call(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
   const trial = answer.kind === "answer" ? answer.value.trial : undefined;
-  const counted = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
+  const counted = answer.kind === "answer" ? await client.call(ROUTES.top, {}) : undefined;
   const tops = counted?.kind === "answer" ? counted.value : undefined;
-  const regions = answer.kind === "answer" ? await client.ask(ROUTES.regions, {}) : undefined;
+  const regions = answer.kind === "answer" ? await client.call(ROUTES.regions, {}) : undefined;
   const expiring = regions?.kind === "answer" ? checkExpiry(regions.value) : [];
   const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...expiring];
-  const stats = answer.kind === "answer" ? await client.ask(ROUTES.stats, {}) : undefined;
+  const stats = answer.kind === "answer" ? await client.call(ROUTES.stats, {}) : undefined;
   const images = stats?.kind === "answer" ? checkImages({ originalImages: stats.value.originalImages }) : [];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
@@ -211,7 +211,7 @@ async function shieldResults(
 ): Promise<CheckResult[]> {
   if (new Set(nodes.map(({ region }) => region)).size < 2) return [];
   begin("the way from each region to the origins");
-  return checkShields(await client.ask(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis }));
+  return checkShields(await client.call(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis }));
 }
 
 /** The pairs of `--cookie` or its variable. The usage error does not repeat the text, which may be a secret. */

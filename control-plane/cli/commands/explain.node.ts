@@ -3,7 +3,7 @@
 // how that request was served. It calls the API, which contacts no origin and stores nothing for it.
 
 import type { Command } from "commander";
-import { ASK_THE_ADVISOR } from "../../../config/runtime/explain/causes.ts";
+import { SEE_THE_ADVISOR } from "../../../config/runtime/explain/causes.ts";
 import { NAVIGATION_LINES } from "../../../config/runtime/http/browser-fields.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { TracedRequest } from "../../api/observe/traced.ts";
@@ -74,7 +74,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   if (/^[0-9a-f]{32}$/i.test(url)) {
     const unused = FOR_URLS.find((name) => command.getOptionValueSource(name) === "cli");
     if (unused !== undefined) command.error(`error: --${unused} is for a URL, not for a request's id`);
-    const found = await client.ask(ROUTES.request, { parameters: { id: url.toLowerCase() } });
+    const found = await client.call(ROUTES.request, { parameters: { id: url.toLowerCase() } });
     await client.close();
     if (found.kind === "failed") return fail(found.failure, options, terminal);
     terminal.out(options.json ? JSON.stringify(found.value) : tracedText(found.value, terminal));
@@ -92,13 +92,13 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const { method, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
   const fields = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content };
-  let answer = await client.ask(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
+  let answer = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
   // A limited token may see the route of its host's alias, but not what is stored for it.
   const isForbidden =
     answer.kind === "failed" && "problem" in answer.failure && answer.failure.problem.code === "host-not-allowed";
-  if (isForbidden && !options.live) answer = await client.ask(ROUTES.explain, { query });
+  if (isForbidden && !options.live) answer = await client.call(ROUTES.explain, { query });
   // Lost regions and cut links explain why a region is not the first. The explanation is useful without them.
-  const regions = answer.kind === "failed" || options.json ? undefined : await client.ask(ROUTES.regions, {});
+  const regions = answer.kind === "failed" || options.json ? undefined : await client.call(ROUTES.regions, {});
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   const isIgnored = options.live && answer.value.live === undefined;
@@ -131,7 +131,7 @@ function tracedText({ method, url, route, responses, advice }: TracedRequest, te
     cause ?? "-",
   ]);
   const remedies = new Set(responses.flatMap((response) => response.advice ?? []));
-  remedies.delete(ASK_THE_ADVISOR);
+  remedies.delete(SEE_THE_ADVISOR);
   const status = responses[0]?.cacheStatus ?? [];
   return [
     `${method} ${colours.bold(url)}`,

@@ -54,7 +54,7 @@ export function addShards(region: Command, terminal: Terminal): void {
       if (shards !== undefined && !shardsSchema.safeParse(shards).success)
         command.error(`error: ${SHARDS_RANGE}: not ${written}`, { code: "invalid-body" });
       return callApi(command, terminal, async (client) => {
-        const read = await client.ask(ROUTES.region, { parameters: { id } });
+        const read = await client.call(ROUTES.region, { parameters: { id } });
         if (read.kind === "failed") return read;
         if (shards === undefined)
           return withShares(read.value, ringText(read.value), read.value.ring?.before, terminal);
@@ -80,13 +80,13 @@ async function change(
   const begunAt = performance.now();
   const wanted = weightsOf(shards).join();
   const isDone = ({ ring }: AnsweredRegion): boolean => ring?.weights.join() === wanted && ring.next === undefined;
-  let answer = await client.ask(ROUTES.shards, { parameters: { id }, body: { shards } });
+  let answer = await client.call(ROUTES.shards, { parameters: { id }, body: { shards } });
   if (answer.kind === "failed") return answer;
   if (!isDone(answer.value))
     terminal.err(`${id} changes from ${namedShards(weightsIn(before))} to ${namedShards(weightsOf(shards))} ...`);
   while (!isDone(answer.value) && performance.now() - begunAt < RING_MILLIS) {
     await setTimeout(RING_PAUSE_MILLIS);
-    answer = await client.ask(ROUTES.region, { parameters: { id } });
+    answer = await client.call(ROUTES.region, { parameters: { id } });
     if (answer.kind === "failed") return answer;
   }
   const region = answer.value;

@@ -89,7 +89,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option("--state <folder>", "the run's state folder (default: the nearest .meridian)")
       .option("--json", "print the regions as JSON");
   command("list", "show the regions and their processes").action((options: RegionCommandOptions) =>
-    ask("GET", "/regions", { ...options, terminal }),
+    callLocalRun("GET", "/regions", { ...options, terminal }),
   );
   for (const [action, description] of Object.entries(LOCAL_CHANGES)) {
     command(action, description)
@@ -144,7 +144,7 @@ ${verbatim(`  regions: ${written}`, terminal)}
 /** A cut link is silent, like a lost one: requests over it wait until they time out. */
 async function separate(from: string, to: string, action: "cut" | "heal", options: LocalCommand): Promise<void> {
   if (isRegionId(from) && (isRegionId(to) || to.startsWith("origin:"))) {
-    return ask("POST", `/links/${from}/${encodeURIComponent(to)}/${action}`, options);
+    return callLocalRun("POST", `/links/${from}/${encodeURIComponent(to)}/${action}`, options);
   }
   options.terminal.err(`a link goes from a region to a region or origin:NAME; regions are ${REGION_IDS.join(" ")}`);
   options.terminal.exit(EXIT.usage);
@@ -153,7 +153,7 @@ async function separate(from: string, to: string, action: "cut" | "heal", option
 async function drain(id: string, action: "drain" | "undrain", command: Command, terminal: Terminal): Promise<void> {
   if (!isRegionId(id)) return command.error(`error: unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`);
   return callApi(command, terminal, async (client) => {
-    const answer = await client.ask(ROUTES[action], { parameters: { id } });
+    const answer = await client.call(ROUTES[action], { parameters: { id } });
     if (answer.kind === "failed") return answer;
     if (answer.value.drained !== (action === "drain")) {
       const state = answer.value.drained ? "still drained" : "not drained";
@@ -175,13 +175,17 @@ Warning: clients of ${unservedRoutes.join(", ")} get errors, because no other re
 }
 
 async function change(id: string, action: string, options: LocalCommand): Promise<void> {
-  if (isRegionId(id)) return ask("POST", `/regions/${id}/${action}`, options);
+  if (isRegionId(id)) return callLocalRun("POST", `/regions/${id}/${action}`, options);
   giveUp(options.terminal, `unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`, EXIT.usage);
 }
 
-async function ask(method: "GET" | "POST", path: string, { state, json, terminal }: LocalCommand): Promise<void> {
+async function callLocalRun(
+  method: "GET" | "POST",
+  path: string,
+  { state, json, terminal }: LocalCommand,
+): Promise<void> {
   try {
-    const answer = await localRun(state ?? findStateFolder(terminal.folder)).ask(method, path);
+    const answer = await localRun(state ?? findStateFolder(terminal.folder)).call(method, path);
     terminal.out(json === true ? JSON.stringify(answer) : regionsText(answer.regions, terminal));
     terminal.exit(EXIT.done);
   } catch (error) {

@@ -95,7 +95,7 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   // A new address must be pasted by hand, so a webhook lasts as long as a token can.
   const isLasting = isWebhook({ scopes }) && command.getOptionValueSource("expires") === "default";
   const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: isLasting ? TOKEN_SECONDS_MAX : expires };
-  const answer = await client.ask(ROUTES.createToken, { body });
+  const answer = await client.call(ROUTES.createToken, { body });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   const sha256 = createHash("sha256").update(answer.value.secret).digest("hex");
@@ -108,7 +108,7 @@ async function rotate(name: string, command: Command, terminal: Terminal): Promi
   const options = command.opts<RotateOptions>();
   const client = connect(command, options, terminal);
   const body = { overlapSeconds: options.overlap, expiresInSeconds: options.expires };
-  const answer = await client.ask(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
+  const answer = await client.call(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   show(answer.value, client.api, command, terminal);
@@ -163,7 +163,7 @@ function printRecord(command: Command, terminal: Terminal): void {
 
 const list = (command: Command, terminal: Terminal): Promise<void> =>
   callApi(command, terminal, async (client) => {
-    const answer = await client.ask(ROUTES.tokens, { query: { digests: "true" } });
+    const answer = await client.call(ROUTES.tokens, { query: { digests: "true" } });
     if (answer.kind === "failed") return answer;
     const { tokens } = answer.value;
     const rows = tokens.map((token) => [
@@ -180,7 +180,7 @@ async function revoke(name: string, command: Command, terminal: Terminal): Promi
   const options = command.opts<CommonOptions & { readonly withCreated?: true }>();
   const client = connect(command, options, terminal);
   const query = { withCreated: options.withCreated ? "true" : "false" } as const;
-  const answer = await client.ask(ROUTES.revokeToken, { parameters: { name: segmentOfName(name) }, query });
+  const answer = await client.call(ROUTES.revokeToken, { parameters: { name: segmentOfName(name) }, query });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   const { refusedEverywhereBy, missing, created } = answer.value;

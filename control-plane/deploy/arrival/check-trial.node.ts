@@ -11,11 +11,12 @@ export async function checkTrialHosts(
   version: string,
   output: Output,
 ): Promise<string[]> {
-  const [{ ask, now, pause }, visit] = [arrivalPorts(), hostVisitor()];
-  if (ask === undefined || visit === undefined) return ["Cloudflare's API is on this machine, so no host was asked."];
+  const [{ fetchHost, now, pause }, visit] = [arrivalPorts(), hostVisitor()];
+  if (fetchHost === undefined || visit === undefined)
+    return ["Cloudflare's API is on this machine, so no host was asked."];
   const [site, control] = [`https://${hosts.site}`, `https://${hosts.control}`];
   output.err("Checking the trial. Cloudflare may need five minutes to spread a new Worker.");
-  const result = await awaitTrial({ site, control, version }, { ask, visit, now, pause, progress: output.err });
+  const result = await awaitTrial({ site, control, version }, { fetchHost, visit, now, pause, progress: output.err });
   switch (result.kind) {
     case "ready":
       for (const url of [site, control]) output.out(`${url} reaches this deployment.`);

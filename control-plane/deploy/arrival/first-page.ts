@@ -16,7 +16,7 @@ export type HostAnswer =
   | { readonly code: string; readonly error: ConnectionError };
 
 /** Sends a GET with these headers. */
-export type AskHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>;
+export type FetchHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>;
 
 /** Where the redirects of a first page end. */
 export interface FirstPage {
@@ -28,13 +28,13 @@ export interface FirstPage {
 }
 
 /** Requests `start` with `query`, and follows its redirects to URLs below it. Others may be outside the route. */
-export async function firstPage(start: string, query: string, ask: AskHost): Promise<FirstPage> {
+export async function firstPage(start: string, query: string, fetchHost: FetchHost): Promise<FirstPage> {
   const { href } = new URL(start);
   const requested = new Set<string>();
   let [isMeridians, hasCookie] = [true, false];
   for (let url = href + query; ; ) {
     requested.add(url);
-    const answer = await ask(url, {});
+    const answer = await fetchHost(url, {});
     if ("error" in answer) return { answer, isLoop: false, isMeridians: false };
     const { status, fields } = answer;
     isMeridians &&= isFromMeridian(answer);

@@ -70,7 +70,7 @@ async function purge(client: ApiClient, routes: readonly PublicRoute[]): Promise
   const scope = hosts.some((host) => /^\*(?!\.)/.test(host)) ? { everything: true } : { hosts };
   const { purgeWaitSeconds: timeoutSeconds, answerMillis } = OPERATION_LIMITS;
   const body = { ...scope, wait: "complete", timeoutSeconds, reason: "deploy takes these hosts" } as const;
-  const answer = await client.ask(
+  const answer = await client.call(
     ROUTES.purge,
     { query: {}, body },
     { timeoutMillis: timeoutSeconds * 1000 + answerMillis },

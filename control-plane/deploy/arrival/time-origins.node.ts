@@ -45,7 +45,7 @@ export async function reportShields(
     );
   err("Timing the origins from every region. A slow origin may take a minute.");
   const client = new ApiClient(api, token, undefined, connect());
-  const answer = await client.ask(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
+  const answer = await client.call(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
   await client.close();
   for (const { severity, check, detail, advice } of checkShields(answer)) {
     if (severity === "ok") out(`The ${check}: ${detail}.`);

@@ -10,7 +10,7 @@ import { isChallenge, WORKERS_DEV_CHALLENGE_ADVICE } from "../../client/cloudfla
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { isAccessLogin, limitIn } from "./arrival.ts";
 import { type HitPorts, reportHit } from "./first-hit.ts";
-import { type AskHost, firstPage, type HostAnswer, whyBroken, whyDoubtful } from "./first-page.ts";
+import { type FetchHost, firstPage, type HostAnswer, whyBroken, whyDoubtful } from "./first-page.ts";
 
 /** How long a trial gets to start working. Cloudflare's own starter, create-cloudflare, waits as long. */
 const TIMEOUT_MILLIS = 300_000;
@@ -29,7 +29,7 @@ export interface ExpectedTrial {
 
 /** Requests, time, and the user's terminal. */
 export interface TrialPorts extends HitPorts {
-  readonly ask: AskHost;
+  readonly fetchHost: FetchHost;
   readonly now: () => number;
   readonly progress: (line: string) => void;
 }
@@ -62,11 +62,11 @@ export async function awaitTrial(trial: ExpectedTrial, ports: TrialPorts): Promi
 
 /** The result on which `STEADY_ROUNDS` rounds agree. Otherwise the trial is still pending. */
 async function steadyFinding(trial: ExpectedTrial, ports: TrialPorts): Promise<Finding | undefined> {
-  const first = await checkOnce(trial, ports.ask);
+  const first = await checkOnce(trial, ports.fetchHost);
   if (first?.kind === "pending") return first;
   for (let round = 1; round < STEADY_ROUNDS; round += 1) {
     await ports.pause(PAUSE_MILLIS);
-    const next = await checkOnce(trial, ports.ask);
+    const next = await checkOnce(trial, ports.fetchHost);
     const differing = next?.cause === first?.cause ? undefined : (next ?? first);
     if (differing !== undefined) return { kind: "pending", cause: differing.cause };
   }
@@ -74,13 +74,16 @@ async function steadyFinding(trial: ExpectedTrial, ports: TrialPorts): Promise<F
 }
 
 /** One round: queries both hosts for their version, and then requests the site's first page. */
-async function checkOnce({ site, control, version }: ExpectedTrial, ask: AskHost): Promise<Finding | undefined> {
+async function checkOnce(
+  { site, control, version }: ExpectedTrial,
+  fetchHost: FetchHost,
+): Promise<Finding | undefined> {
   for (const url of [site, control]) {
-    const response = await ask(`${url}/`, { [DEPLOYMENT_FIELD]: version });
+    const response = await fetchHost(`${url}/`, { [DEPLOYMENT_FIELD]: version });
     const match = "fields" in response ? (response.fields[DEPLOYMENT_FIELD] as DeploymentMatch | undefined) : undefined;
     if (match !== "same") return findingIn(url, response, match);
   }
-  const page = await firstPage(site, "", ask);
+  const page = await firstPage(site, "", fetchHost);
   if (!page.isMeridians) return findingIn(site, page.answer);
   const cause = whyBroken(page, undefined) ?? whyDoubtful(page, undefined);
   return cause === undefined ? undefined : { kind: "broken", cause: `${site}: ${cause}` };

@@ -147,7 +147,7 @@ async function obstaclesTo(
     const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${error}.`;
     const earlier = routesIn(before.variables[ROUTES_VARIABLE] ?? "").map(hostPattern);
     if (error === undefined) output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
-    else if (ports.ask === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
+    else if (ports.fetchHost === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
       output.err(`warning: ${unpurged}`);
     else {
       const command = `npx meridian wrangler triggers deploy${environmentOption(settings)}`;

@@ -4,7 +4,7 @@
 
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { presentedName } from "../../../config/schema/presented-name.ts";
-import { type AskServer, loginHostOf, refusesLoginsFrom } from "../../site/login-library.ts";
+import { type FetchFromServer, loginHostOf, refusesLoginsFrom } from "../../site/login-library.ts";
 import { generatorOf, hasLogin, postTargetsIn } from "../../site/page-info.ts";
 import { hostsIn, htmlOf, type SeenResponse } from "../../site/response.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
@@ -20,14 +20,14 @@ export async function checkForms(urls: readonly ObservedUrl[], get: VisitPorts["
   for (const group of Map.groupBy(reached, ({ plan }) => plan.route.origin).values()) {
     const first = group[0] as ObservedUrl;
     const { origin, originFields } = first.plan;
-    const ask: AskServer = async (path, host) => {
+    const fetchFromServer: FetchFromServer = async (path, host) => {
       const fields = { "user-agent": "meridian-doctor", ...originFields, host };
       const response = await get({ server: origin.url, path, fields });
       return "status" in response ? response : undefined;
     };
-    const hasLibrary = (await loginHostOf(ask, hostAtOrigin(first))) !== undefined;
+    const hasLibrary = (await loginHostOf(fetchFromServer, hostAtOrigin(first))) !== undefined;
     const responses = group.flatMap(({ direct }) => direct.flat());
-    results.push(...(hasLibrary ? await askLibrary(first, ask) : checkResponses(first, responses)));
+    results.push(...(hasLibrary ? await checkLibrary(first, fetchFromServer) : checkResponses(first, responses)));
   }
   return results;
 }
@@ -44,12 +44,12 @@ function sentOrigin({ url, plan }: ObservedUrl): string {
 const keepPublicName = ({ plan }: ObservedUrl): string =>
   `Set origins.${plan.route.origin}.originHeader to "site". If the origin also compares Origin with Host, set its host to "client"`;
 
-async function askLibrary(page: ObservedUrl, ask: AskServer): Promise<CheckResult[]> {
+async function checkLibrary(page: ObservedUrl, fetchFromServer: FetchFromServer): Promise<CheckResult[]> {
   const [sent, site, host] = [sentOrigin(page), page.url.origin, hostAtOrigin(page)];
-  if (!(await refusesLoginsFrom(ask, host, sent))) return [];
+  if (!(await refusesLoginsFrom(fetchFromServer, host, sent))) return [];
   const detail = `nobody can log in: forms reach the origin with Origin: ${sent}, which better-auth refuses`;
   if (sent === site) return [problem(CHECK, detail, `Set its baseURL to ${site}`)];
-  const first = (await refusesLoginsFrom(ask, host, site)) ? `Set its baseURL to ${site}. ` : "";
+  const first = (await refusesLoginsFrom(fetchFromServer, host, site)) ? `Set its baseURL to ${site}. ` : "";
   return [problem(CHECK, detail, first + keepPublicName(page))];
 }
 

@@ -101,7 +101,7 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
     door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
   const login = cookies && (await loginInfo(cookies, urls, isKnown, ports));
   const forms = await checkForms(urls, ports.get);
-  const purges = await sources.client.ask(ROUTES.purges, { query: { limit: "1" } });
+  const purges = await sources.client.call(ROUTES.purges, { query: { limit: "1" } });
   const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
   const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
   const routes = settings.routes.map(withFramework);
@@ -175,9 +175,9 @@ export function whyNoCookie(
 }
 
 async function runningSettings(client: ApiClient): Promise<RunningSettings | undefined> {
-  const state = await client.ask(ROUTES.config, {});
+  const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return undefined;
-  const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
+  const version = await client.call(ROUTES.version, { parameters: { id: state.value.version } });
   if (version.kind === "failed") return undefined;
   const { data } = runningSchema.safeParse(version.value);
   return data && withSiteActions(data);
@@ -198,7 +198,7 @@ async function localDoor({ client, run }: SiteSources): Promise<string | undefin
   // A CDN that was started with another state folder has its front door at the port after the API's. The port is really
   // its own if the CDN treats `localhost` and `127.0.0.1` there as the same site.
   const door = `http://127.0.0.1:${Number(port) + 1}`;
-  const answer = await client.ask(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
+  const answer = await client.call(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
   return answer.kind === "answer" && answer.value.url === `${door}/` ? door : undefined;
 }
 
@@ -226,7 +226,7 @@ async function planOf(
   sources: SiteSources,
 ): Promise<UrlPlan | undefined> {
   const { country } = sources;
-  const answer = await sources.client.ask(ROUTES.explain, { query: { url: url.href, from: country } });
+  const answer = await sources.client.call(ROUTES.explain, { query: { url: url.href, from: country } });
   if (answer.kind === "failed") return undefined;
   const {
     edgeAnswer,

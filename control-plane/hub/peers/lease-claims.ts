@@ -37,7 +37,7 @@ export class LeaseClaims {
   readonly #parts: LeaseClaimsParts;
   /** The claims in each region's last response. */
   readonly #returned = new Map<RegionId, { readonly hub: HubId; readonly claims: Vector }>();
-  #askedAt: EpochMillis | undefined;
+  #requestedAt: EpochMillis | undefined;
 
   constructor(parts: LeaseClaimsParts) {
     this.#parts = parts;
@@ -89,8 +89,8 @@ export class LeaseClaims {
   /** The regions to which the claim is sent now: those that may lack it, at most once in `CLAIM_RETRY_MILLIS`. */
   due(): readonly RegionId[] {
     const now = this.#parts.ports.now();
-    if (this.#askedAt !== undefined && Math.abs(now - this.#askedAt) < CLAIM_RETRY_MILLIS) return [];
-    this.#askedAt = now;
+    if (this.#requestedAt !== undefined && Math.abs(now - this.#requestedAt) < CLAIM_RETRY_MILLIS) return [];
+    this.#requestedAt = now;
     return this.#lacking();
   }
 

@@ -61,18 +61,18 @@ export class LeasePermission {
     this.#logged = new LoggedHearing(log, this.#regions);
   }
 
-  /** A hub responded to a query sent at `askedAt`, and this hub has all events that the response named. */
-  heard(response: ExchangeResponse, askedAt: EpochMillis): void {
+  /** A hub responded to a query sent at `requestedAt`, and this hub has all events that the response named. */
+  heard(response: ExchangeResponse, requestedAt: EpochMillis): void {
     // mutant: other-regions-are-heard
     if (response.regions !== this.#regions) return;
     this.#joining.answered(response);
     // mutant: new-logs-are-heard
     if (response.joining !== undefined) return;
     // mutant: hearing-from-the-answer, with this.#hearing.heard(response.region, this.#exchange.now());
-    this.#hearing.heard(response.region, askedAt);
+    this.#hearing.heard(response.region, requestedAt);
     const since = this.#hearing.since(this.#needed);
     // Until enough responses to this round of queries have arrived, `since` belongs to an earlier round.
-    if (since !== undefined && askedAt - since < HEARING / 2) this.#logged.note(since);
+    if (since !== undefined && requestedAt - since < HEARING / 2) this.#logged.note(since);
   }
 
   /** The log was abandoned, and its hearings with it. */
@@ -125,9 +125,9 @@ export class LeasePermission {
    * `until`, which bounds the wait.
    */
   async hearMajority(until: (holds: () => boolean) => Promise<unknown>): Promise<boolean> {
-    const askedAt = this.#exchange.now();
+    const requestedAt = this.#exchange.now();
     this.query();
-    const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(askedAt, this.#exchange.now()));
+    const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(requestedAt, this.#exchange.now()));
     const isMajority = (): boolean => 1 + this.#others.filter(isHeard).length >= majorityOf(this.#others.length + 1);
     await until(isMajority);
     return isMajority();
@@ -140,12 +140,12 @@ export class LeasePermission {
 
   /** Renews the logged hearing with the fewest queries. It tries `regions` in order, one more for each that fails. */
   async hearFrom(regions: readonly RegionId[]): Promise<void> {
-    const askedAt = this.#exchange.now();
-    const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(askedAt, this.#exchange.now()));
-    const unasked = [...regions];
+    const requestedAt = this.#exchange.now();
+    const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(requestedAt, this.#exchange.now()));
+    const remaining = [...regions];
     this.#logged.want();
-    for (let lacking = this.#needed; lacking > 0 && unasked.length > 0; ) {
-      await Promise.all(unasked.splice(0, lacking).map((region) => this.#exchange.exchangeWith(region)));
+    for (let lacking = this.#needed; lacking > 0 && remaining.length > 0; ) {
+      await Promise.all(remaining.splice(0, lacking).map((region) => this.#exchange.exchangeWith(region)));
       lacking = this.#needed - regions.filter(isHeard).length;
     }
   }
@@ -212,34 +212,34 @@ export class LeasePermission {
 // proves nothing, since it may be old.
 
 class Hearing {
-  readonly #askedAt = new Map<RegionId, EpochMillis>();
+  readonly #requestedAt = new Map<RegionId, EpochMillis>();
 
-  /** `region`'s hub responded to a query sent at `askedAt`, and this hub has all events that the response named. */
-  heard(region: RegionId, askedAt: EpochMillis): void {
-    const before = this.#askedAt.get(region);
-    if (before === undefined || askedAt > before) this.#askedAt.set(region, askedAt);
+  /** `region`'s hub responded to a query sent at `requestedAt`, and this hub has all events that the response named. */
+  heard(region: RegionId, requestedAt: EpochMillis): void {
+    const before = this.#requestedAt.get(region);
+    if (before === undefined || requestedAt > before) this.#requestedAt.set(region, requestedAt);
   }
 
   /** The log was abandoned, and its hearings with it. */
   forget(): void {
-    this.#askedAt.clear();
+    this.#requestedAt.clear();
   }
 
   /** Whether a region's hub was heard by a query sent at most `within` before `now`. */
   isHeard(region: RegionId, now: EpochMillis, within: Millis): boolean {
-    return isWithin(this.#askedAt.get(region), now, within);
+    return isWithin(this.#requestedAt.get(region), now, within);
   }
 
   /** The latest instant since which `count` hubs were heard; undefined if fewer were, or if none is needed. */
   since(count: number): EpochMillis | undefined {
-    return [...this.#askedAt.values()].sort((one, other) => other - one)[count - 1];
+    return [...this.#requestedAt.values()].sort((one, other) => other - one)[count - 1];
   }
 }
 
-function isWithin(askedAt: EpochMillis | undefined, now: EpochMillis, within: Millis): boolean {
+function isWithin(requestedAt: EpochMillis | undefined, now: EpochMillis, within: Millis): boolean {
   // A clock that was set back voids the hearing instead of extending it.
   // mutant: hearing-for-ever
-  return askedAt !== undefined && now >= askedAt && now - askedAt <= within;
+  return requestedAt !== undefined && now >= requestedAt && now - requestedAt <= within;
 }
 
 // Records in the log when enough hubs were last heard, because Cloudflare evicts a hub from memory after ten idle

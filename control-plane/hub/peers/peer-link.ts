@@ -42,11 +42,11 @@ export function noteAnswer(link: PeerLink, now: EpochMillis): void {
   link.answeredAt = now;
 }
 
-/** A query sent at `askedAt` failed at `now`. */
-export function noteFailure(link: PeerLink, askedAt: EpochMillis, now: EpochMillis): void {
+/** A query sent at `requestedAt` failed at `now`. */
+export function noteFailure(link: PeerLink, requestedAt: EpochMillis, now: EpochMillis): void {
   link.failedAt = now;
   link.lastFailedAt = now;
-  link.unansweredSince ??= askedAt;
+  link.unansweredSince ??= requestedAt;
 }
 
 /**

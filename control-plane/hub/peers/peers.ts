@@ -124,15 +124,15 @@ export class Peers {
     // Events logged meanwhile are pushed separately; otherwise the exchange would last as long as purges arrive.
     const atStart = vectorToSend(this.#ledger, this.others, "all");
     link.inFlight++;
-    let askedAt = this.#ports.now();
+    let requestedAt = this.#ports.now();
     try {
       for (let round = 0; round < GOSSIP_ROUNDS; round++) {
-        askedAt = this.#ports.now();
+        requestedAt = this.#ports.now();
         const request = this.#request(link, scope);
         const response = await this.#ports.peers.exchange(region, request);
         this.#processAnswer(response, link);
         // A response to a query from before an abandoned log proves nothing about the new one.
-        if (this.#ledger.hub === hub) this.#hear(response, askedAt);
+        if (this.#ledger.hub === hub) this.#hear(response, requestedAt);
         this.#events.changed();
         // An abandoned log needs no more messages; the new one has its own links.
         if (this.#ledger.hub !== hub) this.push();
@@ -146,7 +146,7 @@ export class Peers {
       return true;
     } catch {
       // Expected whenever a region is cut off. The alarm retries.
-      noteFailure(link, askedAt, this.#ports.now());
+      noteFailure(link, requestedAt, this.#ports.now());
       link.sent = this.#held.get(region)?.vector ?? EMPTY_VECTOR;
       return false;
     } finally {
@@ -220,7 +220,7 @@ export class Peers {
   async #repair(): Promise<void> {
     if (this.joining.isPending) await this.consult(this.others);
     if (this.#isPending()) {
-      await this.#askUpToDateHub();
+      await this.#queryUpToDateHub();
       const behind = this.#held.behind(this.others, this.#ledger.vector);
       await this.consult(chooseTargets(behind, this.#ports.random));
     }
@@ -242,11 +242,11 @@ export class Peers {
     });
   }
 
-  /** A hub responded to a query sent at `askedAt`. */
-  #hear(response: ExchangeResponse, askedAt: EpochMillis): void {
+  /** A hub responded to a query sent at `requestedAt`. */
+  #hear(response: ExchangeResponse, requestedAt: EpochMillis): void {
     const before = this.#ledger.vector;
     if (!coversAll(before, response.vector)) return;
-    this.leasePermission.heard(response, askedAt);
+    this.leasePermission.heard(response, requestedAt);
     // Other hubs need the purge of everything with which this hub may have joined.
     if (this.#ledger.vector !== before) this.push();
   }
@@ -255,7 +255,7 @@ export class Peers {
    * Usually the accepting hub has sent a purge to all others and knows that they have it. Querying that hub alone then
    * suffices; if each hub queried every other, the cost would be quadratic.
    */
-  async #askUpToDateHub(): Promise<void> {
+  async #queryUpToDateHub(): Promise<void> {
     const behind = this.#held.behind(this.others, this.#ledger.vector);
     const upToDate = this.others.filter((region) => !behind.includes(region) && !this.isSilent(region));
     if (behind.length > 1 && areFew(this.others.length)) await this.consult(sample(upToDate, 1, this.#ports.random));

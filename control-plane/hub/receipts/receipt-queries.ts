@@ -30,7 +30,7 @@ interface Queue {
   readonly region: RegionId;
   readonly kind: "held" | "at-once";
   next: QueryBatch | undefined;
-  isAsking: boolean;
+  isQuerying: boolean;
 }
 
 export class ReceiptQueries {
@@ -51,7 +51,7 @@ export class ReceiptQueries {
    * Queries a region for these purges. The region responds once they are applied there, or when `within` is over.
    * Resolves after `onAnswer` was called for all, with whether the region responded.
    */
-  ask(region: RegionId, dots: readonly Dot[], within: Millis): Promise<boolean> {
+  query(region: RegionId, dots: readonly Dot[], within: Millis): Promise<boolean> {
     const queue = this.#queueOf(region, within > 0 ? "held" : "at-once");
     queue.next ??= newBatch();
     const batch = queue.next;
@@ -64,7 +64,7 @@ export class ReceiptQueries {
   #start(): void {
     for (const [name, queue] of [...this.#queues]) {
       const { next } = queue;
-      if (next === undefined || queue.isAsking) continue;
+      if (next === undefined || queue.isQuerying) continue;
       if (queue.kind === "held" && this.#held >= AWAIT_CONCURRENCY) continue;
       this.#queues.delete(name);
       this.#queues.set(name, queue);
@@ -74,10 +74,10 @@ export class ReceiptQueries {
 
   async #send(queue: Queue, batch: QueryBatch): Promise<void> {
     queue.next = undefined;
-    queue.isAsking = true;
+    queue.isQuerying = true;
     if (queue.kind === "held") this.#held++;
     const answered = await this.#request(queue.region, batch);
-    queue.isAsking = false;
+    queue.isQuerying = false;
     if (queue.kind === "held") this.#held--;
     batch.settle(answered);
     this.#start();
@@ -101,7 +101,7 @@ export class ReceiptQueries {
 
   #queueOf(region: RegionId, kind: Queue["kind"]): Queue {
     const name = `${region} ${kind}`;
-    return remembered(this.#queues, name, () => ({ region, kind, next: undefined, isAsking: false }));
+    return remembered(this.#queues, name, () => ({ region, kind, next: undefined, isQuerying: false }));
   }
 }
 

@@ -2,7 +2,7 @@
 // counts.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { askNode } from "../../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/rpc/nodes.worker.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -39,8 +39,8 @@ export const countsLateIn = (env: Environment): Millis =>
 export async function readCounts(env: Environment, after: After): Promise<CountsByRegion> {
   const read = async (region: RegionId): Promise<readonly (readonly [RegionId, RequestCounts])[]> => {
     try {
-      const asked = { path: "/totals", timeoutMillis: LIMITS.gatherTimeoutMillis, after };
-      const { totals } = await askNode<MeterTotals>(nodesOf(env).meter(region), asked);
+      const request = { path: "/totals", timeoutMillis: LIMITS.gatherTimeoutMillis, after };
+      const { totals } = await callNode<MeterTotals>(nodesOf(env).meter(region), request);
       return [[region, countsIn(totals.counters)]];
     } catch {
       // A region that cannot be reached is an expected state.

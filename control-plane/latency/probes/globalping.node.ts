@@ -162,7 +162,7 @@ class GlobalpingClient {
 
   /** Creates a measurement and returns its id. */
   async create(body: object): Promise<string> {
-    return (await this.#ask("POST", "/v1/measurements", createdMeasurement, body)).id;
+    return (await this.#call("POST", "/v1/measurements", createdMeasurement, body)).id;
   }
 
   /** Waits for the results. The API requires half a second between a response and the next request. */
@@ -171,7 +171,7 @@ class GlobalpingClient {
     const giveUpAt = clock.now() + GLOBALPING_MILLIS;
     while (clock.now() < giveUpAt) {
       await clock.until(millis(clock.now() + GLOBALPING_PAUSE_MILLIS));
-      const found = await this.#ask("GET", `/v1/measurements/${id}`, measurement);
+      const found = await this.#call("GET", `/v1/measurements/${id}`, measurement);
       if (found.status !== "in-progress") return found;
     }
     throw new GlobalpingRefusal(`Globalping has not finished measurement ${id} in time. Try again later.`);
@@ -179,7 +179,7 @@ class GlobalpingClient {
 
   close = (): Promise<void> => this.#dispatcher.close();
 
-  async #ask<Schema extends z.ZodType>(
+  async #call<Schema extends z.ZodType>(
     method: "GET" | "POST",
     path: string,
     schema: Schema,

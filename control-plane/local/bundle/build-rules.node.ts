@@ -61,9 +61,9 @@ const assets = (rules: NonNullable<BuildSettings["rules"]>, wasm: WasmModules): 
     for (const { type, globs } of rules.filter((rule) => DEFAULT_RULES.some(({ type }) => type === rule.type))) {
       // As in wrangler, a star also matches slashes.
       const filter = new RegExp(`^(?:${globs.map((glob) => glob.split(/\*+/).map(escaped).join(".*")).join("|")})$`);
-      build.onResolve({ filter }, async ({ path: asked, kind, resolveDir, pluginData, with: attributes }) => {
+      build.onResolve({ filter }, async ({ path: specifier, kind, resolveDir, pluginData, with: attributes }) => {
         if (pluginData === RESOLVED || attributes.type !== undefined) return undefined;
-        const found = await build.resolve(asked.replace(/\?.*/, ""), { kind, resolveDir, pluginData: RESOLVED });
+        const found = await build.resolve(specifier.replace(/\?.*/, ""), { kind, resolveDir, pluginData: RESOLVED });
         if (found.errors.length > 0) return found;
         if (type !== "CompiledWasm") return { path: found.path, pluginData: type };
         const bytes = readBytes(found.path);

@@ -55,14 +55,14 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
   const nothing = { ...NO_BINDINGS, stamps, unread };
   if (files.length === 0) return nothing;
   const [misread] = used.flatMap((each) => whyWranglerMisreads(each) ?? []);
-  const declared = misread === undefined ? await askWrangler(hasFile ? file : "", folder) : undefined;
+  const declared = misread === undefined ? await queryWrangler(hasFile ? file : "", folder) : undefined;
   if (typeof declared === "object") return { ...nothing, ...declared };
   const place = declared ?? shown(files[0] as string);
   return { ...nothing, error: misread ?? `wrangler cannot read ${place} (npx meridian deploy --dry-run says why)` };
 }
 
 /** A text is the place of a mistake in wrangler's file. */
-function askWrangler(file: string, folder: string): Promise<DeclaredBindings | string | undefined> {
+function queryWrangler(file: string, folder: string): Promise<DeclaredBindings | string | undefined> {
   const child = fork(moduleFile("control-plane/deploy/wrangler/bindings-main.node.ts"), [file, folder], {
     env: { ...ENVIRONMENT, WRANGLER_WRITE_LOGS: "false" },
     // An error's text may quote a value.

@@ -6,7 +6,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { askLauncher } from "../ask-launcher.node.ts";
+import { callLauncher } from "../call-launcher.node.ts";
 import type { RunRecord } from "../state/state-files.ts";
 
 export interface Process {
@@ -88,7 +88,7 @@ export async function isRunning(run: RunRecord, token: string | undefined): Prom
   const { admin } = run;
   return (
     admin !== undefined &&
-    askLauncher({ admin, token }, "GET", "/regions").then(
+    callLauncher({ admin, token }, "GET", "/regions").then(
       () => true,
       () => false,
     )

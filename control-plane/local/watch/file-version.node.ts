@@ -56,21 +56,21 @@ async function withClient<Value>(cluster: Cluster, use: (client: ApiClient) => P
 }
 
 async function differing(client: ApiClient, id: string, settings: WrittenSettings): Promise<string[]> {
-  return differences(answered(await client.ask(ROUTES.version, { parameters: { id } }, NO_TIMEOUT)), settings).map(
+  return differences(answered(await client.call(ROUTES.version, { parameters: { id } }, NO_TIMEOUT)), settings).map(
     ({ path }) => path,
   );
 }
 
 /** Ends a canary that began before the file was saved. */
 async function withoutOlderCanary(client: ApiClient, savedAt: number): Promise<ConfigState> {
-  const state = answered(await client.ask(ROUTES.config, {}, NO_TIMEOUT));
+  const state = answered(await client.call(ROUTES.config, {}, NO_TIMEOUT));
   if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;
   const body = { to: state.version, comment: "the file was saved" };
-  return { ...answered(await client.ask(ROUTES.rollback, { body }, NO_TIMEOUT)), trial: undefined };
+  return { ...answered(await client.call(ROUTES.rollback, { body }, NO_TIMEOUT)), trial: undefined };
 }
 
 const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnswer<ConfigState>> =>
-  client.ask(
+  client.call(
     ROUTES.applyVersion,
     { body: { ...settings, actions: settings.actions ?? {}, canary: "none", comment: SAVED_COMMENT } },
     NO_TIMEOUT,
@@ -108,7 +108,7 @@ export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: Last
     } else if (paths.length > 0 && holding !== undefined) {
       const body = { to: holding.id, comment: `${holding.id}, which is newer than the file` };
       if (holding.id !== state.version)
-        await takeOver(cluster, answered(await client.ask(ROUTES.rollback, { body }, NO_TIMEOUT)).version);
+        await takeOver(cluster, answered(await client.call(ROUTES.rollback, { body }, NO_TIMEOUT)).version);
       notices.push(staysText(holding, paths));
     }
     await writeLastStart(cluster.stateFolder, start);

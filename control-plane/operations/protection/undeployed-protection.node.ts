@@ -23,7 +23,7 @@ const NAMED_ROUTES = 10;
 export async function findUndeployed(client: ApiClient, version: VersionId): Promise<UndeployedProtection | undefined> {
   if (version === COMPILED) return undefined;
   const answers = await Promise.all(
-    [version, COMPILED].map((id) => client.ask(ROUTES.version, { parameters: { id } })),
+    [version, COMPILED].map((id) => client.call(ROUTES.version, { parameters: { id } })),
   );
   // The file of a local run is what a deployment would have.
   if (answers[0]?.kind === "answer" && answers[0].value.comment === SAVED_COMMENT) return undefined;

@@ -11,7 +11,7 @@ import { keyOfAdmitted } from "../../request/cache-key.ts";
 import { contextOf } from "../../request/context.ts";
 import type { UpstreamRequest } from "../../tier/tier.ts";
 import { edgeReader } from "../../upstream/edge-reader.ts";
-import { askNearest, type Doubt, type Reader } from "../../upstream/replicas.ts";
+import { type Doubt, fetchFromNearest, type Reader } from "../../upstream/replicas.ts";
 
 const BECAUSE: Readonly<Record<PrimaryReason, string>> = {
   nearest: "it is the nearest server",
@@ -45,7 +45,7 @@ export async function chooseServers(
   const { place, doubt } = shard ? { ...shard, doubt: async () => shard.doubt } : edgeReader(request, admitted);
   const reader: Reader = { place, doubt: async (answer) => (answer ? undefined : doubt()) };
   let names: readonly string[] = [];
-  const result = await askNearest(
+  const result = await fetchFromNearest(
     request,
     admitted,
     () => reader,

@@ -3,7 +3,7 @@
 // have anything.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { NODE_URL } from "../../../config/rpc/ask-node.worker.ts";
+import { NODE_URL } from "../../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
 import type { LiveRegion } from "../../../config/runtime/explain/explanation.ts";
@@ -72,8 +72,11 @@ async function inspect(
   { region, shard }: ShardId,
 ): Promise<InspectedRegion> {
   const timeout = millis(LIMITS.gatherTimeoutMillis);
-  const asked = contextOf(serving, knownNodes.rings.of(serving.admitted.config, region).version, timeout);
-  const context = { ...asked, client: { ...asked.client, address: asked.client.address ?? SOME_ADDRESS } };
+  const baseContext = contextOf(serving, knownNodes.rings.of(serving.admitted.config, region).version, timeout);
+  const context = {
+    ...baseContext,
+    client: { ...baseContext.client, address: baseContext.client.address ?? SOME_ADDRESS },
+  };
   const { method, fields, content } = serving;
   const init = toNodeInit({ method, fields, context, content });
   try {

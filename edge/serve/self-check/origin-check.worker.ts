@@ -11,8 +11,8 @@ import { keyedUrl } from "../../observe/record.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { newRequestId } from "../../request/request-id.worker.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import { askAsMeridian } from "../ask-regions.ts";
 import type { EdgePorts } from "../edge-ports.ts";
+import { fetchAsMeridian } from "../fetch-from-regions.ts";
 import type { WorkerEdge } from "../isolate.worker.ts";
 import { type ComparedResponse, compareVersions, confirming, isComparable } from "./origin-check.ts";
 
@@ -41,7 +41,7 @@ async function compare(
 ): Promise<void> {
   // With the client's id, `meridian explain` would report this request instead of the client's.
   const own = { ...confirming(serving), requestId: newRequestId(), arrivedAt: now() };
-  const present = await askAsMeridian(edge, ports, own, region);
+  const present = await fetchAsMeridian(edge, ports, own, region);
   const counters = edgeCounters(region);
   if (present.kind === "refused") return counters.count("meridian_origin_checks_total", { compared: "failed" });
   const { status, fields, meta, body } = present.answer;

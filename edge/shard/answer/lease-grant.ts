@@ -8,11 +8,11 @@ import type { Config } from "../../../config/schema/schema.ts";
 import { includesChanges } from "../../../control-plane/purge/changes.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
-import type { LeaseAsked, LeaseGrant, RequestContext } from "../../tier/wire.ts";
+import type { LeaseGrant, LeaseRequest, RequestContext } from "../../tier/wire.ts";
 import { ANY_LEASE, type PurgeState } from "../purges/purge-state.ts";
 
 /** Whether a request comes directly from an edge that keeps copies, and was not forwarded to a shield or old owner. */
-export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseAsked } =>
+export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseRequest } =>
   context.lease !== undefined && context.tier === "shard" && context.askedAs !== "earlier-owner";
 
 interface LeasePorts {
@@ -24,7 +24,7 @@ interface LeasePorts {
 /** The lease for a request that arrived at `arrivedAt`. Without one of its own, the shard grants none. */
 export function grantLease(
   { config, purgeState, now }: LeasePorts,
-  { known }: LeaseAsked,
+  { known }: LeaseRequest,
   arrivedAt: EpochMillis,
 ): LeaseGrant | undefined {
   const { vector, changes } = purgeState.isolate;

@@ -40,10 +40,10 @@ export class OversizedResponses {
   }
 
   /** Records whether a response is too large. If its length is unknown, `wasTooLarge` reports on the previous one. */
-  watch(request: UpstreamRequest, answer: UpstreamAnswer, asked: "plain" | "as-given"): UpstreamAnswer {
+  watch(request: UpstreamRequest, answer: UpstreamAnswer, requestedAs: "plain" | "as-given"): UpstreamAnswer {
     const { status, fields, body, madeOf } = answer;
     if (request.method !== "GET" || status !== 200 || madeOf === "stored") return answer;
-    const mayHavePlainFile = asked === "as-given" && isCodedFile(fields);
+    const mayHavePlainFile = requestedAs === "as-given" && isCodedFile(fields);
     // A client's own response may differ from the shared one. So it can cause a fill with `identity`, but nothing else.
     if (request.isOwn && !mayHavePlainFile) return answer;
     const id = hash32(request.keyed.key);

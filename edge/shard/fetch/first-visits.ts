@@ -17,42 +17,49 @@ import { cacheable, evidenceOf, isFromOrigin, shareabilityOfAnswer } from "./obs
 type Ports = Pick<FetchPorts, "predictor" | "store" | "purgeState" | "now">;
 
 /** HEADs have a record of their own. Its URL has no query, so that it does not affect the path's (sharing/paths.ts). */
-const ofHeads = (asked: ShardRequest): Predicted => ({
-  ...asked,
-  key: `HEAD ${asked.key}`,
-  url: asked.url.replace(/\?.*/s, ""),
+const ofHeads = (shardRequest: ShardRequest): Predicted => ({
+  ...shardRequest,
+  key: `HEAD ${shardRequest.key}`,
+  url: shardRequest.url.replace(/\?.*/s, ""),
 });
 
 /** Saves a scout's result to disk. Only the tier that contacts the origin does that, because all scouts pass it. */
-export function noteScout(ports: Ports, asked: Predicted, answer: UpstreamAnswer): void {
-  const note = isFromOrigin(answer) ? ports.predictor.noteOf(asked, presentOf(ports)) : undefined;
+export function noteScout(ports: Ports, request: Predicted, answer: UpstreamAnswer): void {
+  const note = isFromOrigin(answer) ? ports.predictor.noteOf(request, presentOf(ports)) : undefined;
   // mutant: scouts-in-memory
-  if (note !== undefined) ports.store.keepNote(asked.key, note);
+  if (note !== undefined) ports.store.keepNote(request.key, note);
 }
 
 /** Remembers if a HEAD has found a small cacheable response at an unknown URL. */
-export function noteHead(ports: Ports, asked: ShardRequest, result: FetchResult): void {
+export function noteHead(ports: Ports, shardRequest: ShardRequest, result: FetchResult): void {
   const present = presentOf(ports);
-  if (result.kind !== "unstored" || ports.predictor.knows(asked, present)) return;
+  if (result.kind !== "unstored" || ports.predictor.knows(shardRequest, present)) return;
   const { answer, seen } = result;
-  if (shareabilityOfAnswer(asked, answer).kind !== "shareable" || !isSmallByHeader(answer)) return;
-  if (!isFreshWithoutRoute({ ...answer, bornAt: answer.responseAt }, asked.policy, asked.url)) return;
+  if (shareabilityOfAnswer(shardRequest, answer).kind !== "shareable" || !isSmallByHeader(answer)) return;
+  if (!isFreshWithoutRoute({ ...answer, bornAt: answer.responseAt }, shardRequest.policy, shardRequest.url)) return;
   // Some servers compute the entity tag from the body, which a HEAD lacks.
-  const outline = { ...outlineOf(answer, asked.visitor.parameters), etag: undefined };
-  ports.predictor.observe(ofHeads(asked), cacheable(asked.visitor, outline), present, evidenceOf(seen, answer));
-  noteScout(ports, ofHeads(asked), answer);
+  const outline = { ...outlineOf(answer, shardRequest.visitor.parameters), etag: undefined };
+  ports.predictor.observe(
+    ofHeads(shardRequest),
+    cacheable(shardRequest.visitor, outline),
+    present,
+    evidenceOf(seen, answer),
+  );
+  noteScout(ports, ofHeads(shardRequest), answer);
 }
 
 /** Restores the result of an earlier scout or HEAD, if the predictor knows nothing of the URL. */
-export function restoreFirstVisit(ports: Ports, asked: ShardRequest): void {
+export function restoreFirstVisit(ports: Ports, shardRequest: ShardRequest): void {
   const { predictor, store } = ports;
   const present = presentOf(ports);
-  if (predictor.knows(asked, present)) return;
-  const note = store.findNote(asked.key) ?? (asked.request.method === "HEAD" ? noteOfHeads(ports, asked) : undefined);
-  if (note !== undefined) predictor.restore(asked, note, present);
+  if (predictor.knows(shardRequest, present)) return;
+  const note =
+    store.findNote(shardRequest.key) ??
+    (shardRequest.request.method === "HEAD" ? noteOfHeads(ports, shardRequest) : undefined);
+  if (note !== undefined) predictor.restore(shardRequest, note, present);
 }
 
-function noteOfHeads(ports: Ports, asked: ShardRequest): ScoutNote | undefined {
-  const heads = ofHeads(asked);
+function noteOfHeads(ports: Ports, shardRequest: ShardRequest): ScoutNote | undefined {
+  const heads = ofHeads(shardRequest);
   return ports.predictor.noteOf(heads, presentOf(ports)) ?? ports.store.findNote(heads.key);
 }

@@ -32,14 +32,17 @@ export const isSmallEntry = ({ body, segments, part }: Entry): boolean =>
   segments === undefined && part === undefined && (body?.byteLength ?? 0) <= HEAD_FILL_BYTES;
 
 /** Whether a request is a HEAD whose shared fill is a GET. */
-export function fillsAsGet(ports: ReusePorts, asked: ShardRequest, found: Found): boolean {
+export function fillsAsGet(ports: ReusePorts, shardRequest: ShardRequest, found: Found): boolean {
   // mutant: head-as-head
-  if (asked.request.method !== "HEAD") return false;
+  if (shardRequest.request.method !== "HEAD") return false;
   // Only a transformation shows the length of a rendition, and its result must not be thrown away.
-  if (renditionIn(asked.request.fields, asked.route) !== undefined) return true;
+  if (renditionIn(shardRequest.request.fields, shardRequest.route) !== undefined) return true;
   if (found.kind === "entry") return isSmallEntry(found.entry);
   const present = presentOf(ports);
-  return ports.predictor.knows(asked, present) && isExpectedSmall(ports.predictor.knownOf(asked, present).known);
+  return (
+    ports.predictor.knows(shardRequest, present) &&
+    isExpectedSmall(ports.predictor.knownOf(shardRequest, present).known)
+  );
 }
 
 function isExpectedSmall(known: Known): boolean {

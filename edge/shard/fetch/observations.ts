@@ -31,7 +31,7 @@ const BAD_REQUEST_STATUSES: ReadonlySet<number> = new Set([400, 414, 431]);
 /** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
 
-type Asked = Pick<ShardRequest, "visitor" | "policy">;
+type VisitorRequest = Pick<ShardRequest, "visitor" | "policy">;
 
 const dated = (answer: UpstreamAnswer): StoreResponse => ({
   ...answer,
@@ -40,7 +40,7 @@ const dated = (answer: UpstreamAnswer): StoreResponse => ({
 });
 
 /** What an answer shows about sharing its URL with visitors like that of the request. */
-export const shareabilityOfAnswer = ({ visitor, policy }: Asked, answer: UpstreamAnswer): Shareability =>
+export const shareabilityOfAnswer = ({ visitor, policy }: VisitorRequest, answer: UpstreamAnswer): Shareability =>
   answer.meta?.answered.by === "none" ? { kind: "nothing" } : shareabilityOf(dated(answer), visitor, policy);
 
 export const isLongPoll = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
@@ -123,12 +123,12 @@ export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer
 function privateResponse(
   { reason, unless }: Shareability & { readonly kind: "private" },
   answer: UpstreamAnswer,
-  askedAt: EpochMillis,
+  beganAt: EpochMillis,
 ): PrivateResponse {
   // Only a shard can see that a page has lost its token, so its requests stay scouts unless it is popular.
-  if (reason === "form-token") return { reason, weight: "form", askedAt };
+  if (reason === "form-token") return { reason, weight: "form", beganAt };
   const isSuccess = answer.status < 300 || answer.status === 304;
   const weight = isSuccess && isLongPoll(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
   const isMissing = weight === "status" && [404, 410].includes(answer.status);
-  return { reason, unless, weight, isMissing, askedAt };
+  return { reason, unless, weight, isMissing, beganAt };
 }

@@ -43,7 +43,7 @@ import {
   sourceOf,
 } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
-import { type PartWanted, partToAsk } from "./part-wanted.ts";
+import { type PartWanted, partToFetch } from "./part-wanted.ts";
 
 /**
  * How long a file without a lifetime stays stored while the origin answers its revalidations with 206 instead of 304.
@@ -52,7 +52,7 @@ import { type PartWanted, partToAsk } from "./part-wanted.ts";
 export const UNCONFIRMED_MILLIS = 600_000;
 
 /** The part cannot be used: the fill is repeated, for this part or for everything. */
-export interface AskAgain {
+export interface Refetch {
   readonly kind: "again";
   readonly part: PartWanted | undefined;
 }
@@ -68,7 +68,7 @@ export async function concludePart(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
   fetched: FetchedPart,
-): Promise<FetchResult | AskAgain> {
+): Promise<FetchResult | Refetch> {
   const { part, request } = fetch;
   const { answer, seen, bornAt } = fetched;
   const where = answer.status === 206 ? readContentRange(answer.fields.get("content-range")) : undefined;
@@ -79,9 +79,9 @@ export async function concludePart(
     return { kind: "unstored", answer, seen, shared: false, reason: "part" };
   }
   // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
-  const isAsAsked = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
-  const passedOn = (reason: string): Promise<FetchResult> | AskAgain =>
-    isAsAsked || isDropped(fetch, answer)
+  const isAsRequested = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
+  const passedOn = (reason: string): Promise<FetchResult> | Refetch =>
+    isAsRequested || isDropped(fetch, answer)
       ? passOn(ports, fetch, fetched, { reason, isShareable: false })
       : fetchAgain(fetch, answer, "verbatim");
   if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return passedOn("status");
@@ -119,7 +119,7 @@ function concludeRefusal(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
   { answer, seen }: Fetched,
-): FetchResult | AskAgain {
+): FetchResult | Refetch {
   const isFinal = refusesOwnRange(fetch, answer);
   if (!isFinal && (!fetch.flight.shared || isResumption(fetch.request.fields)))
     return fetchAgain(fetch, answer, "verbatim");
@@ -169,9 +169,9 @@ function fetchAgain(
   fetch: Fetch & { readonly part: PartWanted },
   answer: UpstreamAnswer,
   want: "verbatim" | "whole",
-): AskAgain {
+): Refetch {
   discard(answer.body);
-  const part = want === "verbatim" && fetch.part.kind !== "rest" ? partToAsk(fetch.request, "all") : undefined;
+  const part = want === "verbatim" && fetch.part.kind !== "rest" ? partToFetch(fetch.request, "all") : undefined;
   return { kind: "again", part };
 }
 
@@ -209,7 +209,7 @@ async function combine(
   fetch: Fetch & { readonly part: PartWanted },
   { answer, seen, bornAt }: FetchedPart,
   { where, held }: { readonly where: Where; readonly held: Entry },
-): Promise<FetchResult | AskAgain> {
+): Promise<FetchResult | Refetch> {
   const { part, body: own, response: stored } = held;
   const isSame = equalsStrongly(stored.fields.get("etag") ?? "", answer.fields.get("etag") ?? "");
   const isPurged = ports.purgeState.purges.verdict(held.target, held.seen) === "hard";

@@ -45,15 +45,15 @@ export function howToFetch(
 ): HowToFetch {
   if (found.kind === "entry" && flightKind !== "own-request") {
     const { entry, reuse } = found;
-    if (reuse.kind !== "revalidate") return { part: restToAsk(entry) };
+    if (reuse.kind !== "revalidate") return { part: restToFetch(entry) };
     return answersFromPart(request, entry) ? { part: partIfChanged(request, entry) } : {};
   }
-  const part = partToAsk(request, flightKind === "shared-fill" ? route.forward : "all");
+  const part = partToFetch(request, flightKind === "shared-fill" ? route.forward : "all");
   return replaced > 1 ? { part, unsegmented: true } : { part };
 }
 
 /** The range for an unstored object: a segment, or with "all" the client's own. Undefined for the whole object. */
-export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
+export function partToFetch({ method, fields }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
   const range = fields.get("range");
   // mutant: whole-files-for-ranges
   if (method !== "GET" || range === undefined) return undefined;
@@ -67,15 +67,15 @@ export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all
  * lifetime is revalidated for each request, so it gets the client's own range instead of a segment.
  */
 function partIfChanged(request: TierRequest, { response, segments, part, body }: Entry): PartWanted | undefined {
-  if (hasLifetime(response.freshness)) return segments && partToAsk(request, "key");
-  const own = partToAsk(request, "all");
+  if (hasLifetime(response.freshness)) return segments && partToFetch(request, "key");
+  const own = partToFetch(request, "all");
   if (own === undefined || !PLAIN_RANGE.test(own.range)) return undefined;
   const total = (segments ?? part)?.total ?? body?.byteLength ?? 0;
   return selectRange(own.range, own.ifRange, response, total).kind === "whole" ? undefined : own;
 }
 
 /** The bytes that a partial entry lacks; undefined if fetching them would take two requests. */
-function restToAsk(held: Entry): PartWanted | undefined {
+function restToFetch(held: Entry): PartWanted | undefined {
   if (held.part === undefined || held.body === undefined) return undefined;
   const { first, total } = held.part;
   const end = first + held.body.byteLength;

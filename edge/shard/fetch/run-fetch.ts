@@ -45,10 +45,22 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
   const stored = confirm?.response.fields;
   const context = request.context.tier === "shard" ? { ...request.context, ...TAKES_OVERTAKEN } : request.context;
-  const asked = { ...request, context, keyed, fields, vector, selecting, isOwn, stored, isAlone: fetch.isAlone };
-  const result = await ports.upstream(asked);
+  const upstreamRequest = {
+    ...request,
+    context,
+    keyed,
+    fields,
+    vector,
+    selecting,
+    isOwn,
+    stored,
+    isAlone: fetch.isAlone,
+  };
+  const result = await ports.upstream(upstreamRequest);
   if (result.kind === "failure") return { kind: "failed", failure: result };
-  const conditional = hidesCondition(fetch, result) ? await answerByConditions(ports, fetch, asked) : undefined;
+  const conditional = hidesCondition(fetch, result)
+    ? await answerByConditions(ports, fetch, upstreamRequest)
+    : undefined;
   if (conditional !== undefined) {
     discard(result.body);
     ports.finished(fetch.flight);

@@ -23,7 +23,7 @@ import type { ResponseMeta } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import type { StoredResult, UnstoredResult } from "./flight.ts";
-import { type PartWanted, partToAsk } from "./part-wanted.ts";
+import { type PartWanted, partToFetch } from "./part-wanted.ts";
 
 /** Which fields of a request are sent to the origin. */
 export interface SentFor {
@@ -91,7 +91,7 @@ export function withWithheld<
   if (unlisted.length === 0 && !isAgain) {
     return { ...fetch, confirm: undefined, selecting: [...selecting, ...learned], isAgain: true };
   }
-  return { ...fetch, confirm: undefined, own: "vary", part: partToAsk(request, "all") };
+  return { ...fetch, confirm: undefined, own: "vary", part: partToFetch(request, "all") };
 }
 
 /** The fields that a response varies by and that shared fills do not send, if its request had any of them. */

@@ -22,16 +22,16 @@ const CONFIRMED_WITHIN_MILLIS = 60_000;
 const FAILING_KEYS = 1_024;
 
 type Ports = Pick<ReusePorts, "store" | "purgeState" | "now">;
-type Asked = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?: Entry | undefined };
+type StoreQuery = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?: Entry | undefined };
 
 /**
  * Whether storing an error would evict a good response. Any variant counts, because another `Vary` evicts them all.
  * Only a status in `ttl.byStatus` may do that, and only once the response is too stale to be served.
  */
-export function wouldReplaceByError(ports: Ports, asked: Asked, status: number): boolean {
+export function wouldReplaceByError(ports: Ports, query: StoreQuery, status: number): boolean {
   if (!isOriginError(status)) return false;
-  return goodEntries(ports, asked, ports.store.variantsOf(asked)).some(
-    (entry) => !isListedError(status, asked.policy) || canAnswer(entry, ports.now()),
+  return goodEntries(ports, query, ports.store.variantsOf(query)).some(
+    (entry) => !isListedError(status, query.policy) || canAnswer(entry, ports.now()),
   );
 }
 
@@ -41,11 +41,11 @@ export function wouldReplaceByError(ports: Ports, asked: Asked, status: number):
  */
 export function hasUsablePage(
   ports: Ports,
-  asked: Asked & Pick<ShardRequest, "request">,
+  query: StoreQuery & Pick<ShardRequest, "request">,
   staleFor = millis(Infinity),
 ): boolean {
-  const variants = ports.store.variantsOf(asked).filter((held) => hasSameContent(held, asked.request.fields));
-  return goodEntries(ports, asked, variants).some(
+  const variants = ports.store.variantsOf(query).filter((held) => hasSameContent(held, query.request.fields));
+  return goodEntries(ports, query, variants).some(
     (entry) =>
       entry.response.status === 200 &&
       isHtml(entry.response.fields.get("content-type")) &&
@@ -61,8 +61,8 @@ function hasSameContent({ vary, variant }: HeldVariant, request: Fields): boolea
 }
 
 /** The entries of `variants` and the one being revalidated, unless they are errors or purged. */
-const goodEntries = ({ purgeState }: Ports, asked: Asked, variants: readonly HeldVariant[]): Entry[] =>
-  [asked.confirm ?? [], variants.map(({ entry }) => entry)]
+const goodEntries = ({ purgeState }: Ports, query: StoreQuery, variants: readonly HeldVariant[]): Entry[] =>
+  [query.confirm ?? [], variants.map(({ entry }) => entry)]
     .flat()
     .filter(
       ({ response, target, seen }) =>
@@ -70,8 +70,8 @@ const goodEntries = ({ purgeState }: Ports, asked: Asked, variants: readonly Hel
     );
 
 /** Whether a status shows only that the origin is in trouble, and nothing about the URL. */
-export const isTransientError = (ports: Ports, asked: Asked, status: number): boolean =>
-  isOriginError(status) && (!isListedError(status, asked.policy) || wouldReplaceByError(ports, asked, status));
+export const isTransientError = (ports: Ports, query: StoreQuery, status: number): boolean =>
+  isOriginError(status) && (!isListedError(status, query.policy) || wouldReplaceByError(ports, query, status));
 
 /** Whether a visitor's own error shows nothing about its URL, because other requests have got a page. */
 export function isUnlikeOthers(known: Known, status: number): boolean {

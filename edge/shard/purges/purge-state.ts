@@ -42,7 +42,7 @@ export type LeaseState =
   | { readonly kind: "behind" };
 
 /** Asks the hub for what lies beyond `vector`; `want` is a vector that the hub should first get from its peers. */
-export type AskHub = (
+export type CallHub = (
   vector: Vector,
   want: Vector | undefined,
   when: Pick<SyncRequest, "atOnce">,
@@ -56,18 +56,18 @@ export const ANY_LEASE: LeaseUse = { whenCutOff: "serve" };
 
 export class PurgeState {
   readonly isolate: IsolatePurgeState;
-  #asking: Promise<void> | undefined;
+  #syncing: Promise<void> | undefined;
   /** The background request for a lease that is pending. */
   #pending: Promise<void> | undefined;
   /** The purges that the next request to the hub asks for. */
   #wanted: Vector = EMPTY_VECTOR;
   /** When this shard last confirmed a change before its shields. An earlier instance may have, just before this one. */
   #changedAt: EpochMillis;
-  readonly #ask: AskHub;
+  readonly #callHub: CallHub;
   readonly #now: () => EpochMillis;
 
-  constructor(ask: AskHub, now: () => EpochMillis, isolate: IsolatePurgeState) {
-    this.#ask = ask;
+  constructor(callHub: CallHub, now: () => EpochMillis, isolate: IsolatePurgeState) {
+    this.#callHub = callHub;
     this.#now = now;
     this.#changedAt = now();
     this.isolate = isolate;
@@ -230,33 +230,33 @@ export class PurgeState {
     if (want !== undefined && Object.keys(this.#wanted).length < WANTED_HUBS) {
       this.#wanted = join(this.#wanted, want);
     }
-    if (this.#asking !== undefined) {
-      await this.#asking;
+    if (this.#syncing !== undefined) {
+      await this.#syncing;
       if (want === undefined || coversAll(this.vector, want)) return;
     }
-    this.#asking ??= this.#askAtOnce().finally(() => {
-      this.#asking = undefined;
+    this.#syncing ??= this.#syncAtOnce().finally(() => {
+      this.#syncing = undefined;
     });
-    return this.#asking;
+    return this.#syncing;
   }
 
-  #askAtOnce(): Promise<void> {
+  #syncAtOnce(): Promise<void> {
     const want = Object.keys(this.#wanted).length === 0 ? undefined : this.#wanted;
     this.#wanted = EMPTY_VECTOR;
-    return this.#askHub(want, { atOnce: true });
+    return this.#sync(want, { atOnce: true });
   }
 
-  async #askHub(want: Vector | undefined, when: Pick<SyncRequest, "atOnce">, asked = 1): Promise<void> {
+  async #sync(want: Vector | undefined, when: Pick<SyncRequest, "atOnce">, attempt = 1): Promise<void> {
     let requestedAt = this.#now();
     const { heard } = this.purges;
     let lease: Millis | undefined;
     try {
-      let response = await this.#ask(this.vector, want, when);
+      let response = await this.#callHub(this.vector, want, when);
       // The hub leaves out what another shard of this isolate is still receiving (control-plane/hub/large-answers.ts).
       for (let waited = 0; waited < SHARD_LIMITS.syncTimeoutMillis; waited += PURGE_LIMITS.gapPauseMillis) {
         if (coversAll(this.vector, response.since ?? EMPTY_VECTOR)) break;
         requestedAt = this.#now();
-        response = await this.#ask(this.vector, want, when);
+        response = await this.#callHub(this.vector, want, when);
       }
       this.isolate.describe(response, requestedAt, this.#now());
       // An answer that skips purges which this shard lacks is applied, but grants no lease.
@@ -276,13 +276,13 @@ export class PurgeState {
     else this.isolate.granted(requestedAt, lease, this.#now());
     // Only a local run waits so long for its hub. The hub was slow then, and the shard is not cut off.
     const hasExpired = lease !== undefined && between(requestedAt, this.#now()) >= lease;
-    if (hasExpired && asked < EXPIRED_LEASES) await this.#askHub(undefined, when, asked + 1);
+    if (hasExpired && attempt < EXPIRED_LEASES) await this.#sync(undefined, when, attempt + 1);
   }
 
   /** Requests the real lease even under a provisional one. Only a real one allows a minute of serving while cut off. */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
     if (provisionalMillis !== undefined) this.isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
-    this.#pending ??= this.#askHub(undefined, {}).finally(() => {
+    this.#pending ??= this.#sync(undefined, {}).finally(() => {
       this.#pending = undefined;
     });
   }

@@ -29,7 +29,7 @@ export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed">
 /** Adds `ttl` if just stored, `key` if the route shows it, and `detail` if there is no lease (RFC 9211 section 2). */
 export function withDetails(
   outcome: Outcome,
-  asked: Pick<ShardRequest, "key" | "route" | "leaseState">,
+  shardRequest: Pick<ShardRequest, "key" | "route" | "leaseState">,
   ttl?: Millis,
 ): Outcome {
   if (outcome.kind === "failed") return outcome;
@@ -37,7 +37,7 @@ export function withDetails(
   const isFromStore = outcome.detail === MADE_OF.stored || outcome.detail === MADE_OF.dropped;
   const isJustStored = (outcome.kind === "forwarded" && outcome.stored) || isFromStore;
   const lasts = isJustStored && ttl !== undefined ? { ttl } : {};
-  const { key, detail } = detailsOf(asked);
+  const { key, detail } = detailsOf(shardRequest);
   return { ...outcome, ...lasts, ...(isCached && detail !== undefined && { detail }), key };
 }
 

@@ -94,7 +94,9 @@ export const plainGet = (request: TierRequest): TierRequest => ({
 });
 
 /** The request as a background refresh sends it: without credentials, directives and cookies outside the key. */
-export function impersonal<Of extends Pick<ShardRequest, "personal" | "route" | "request" | "visitor">>(asked: Of): Of {
-  const request = plainGet(reduced(asked));
-  return { ...asked, personal: false, request, whole: request, visitor: asFill(asked.visitor) };
+export function impersonal<Of extends Pick<ShardRequest, "personal" | "route" | "request" | "visitor">>(
+  shardRequest: Of,
+): Of {
+  const request = plainGet(reduced(shardRequest));
+  return { ...shardRequest, personal: false, request, whole: request, visitor: asFill(shardRequest.visitor) };
 }

@@ -10,7 +10,7 @@ import { WHOLE_BYTES } from "../../segments/segments.ts";
 import { type Entry, type Manifest, segmentsOfManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { ManifestMeta, SegmentAsked } from "../../tier/wire.ts";
+import type { ManifestMeta, SegmentRequest } from "../../tier/wire.ts";
 import { detailsOf } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ReuseCheck } from "../reuse-check.ts";
@@ -68,11 +68,11 @@ export class LargeObjects {
   }
 
   /** What an edge or shard needs to fetch a manifest's segments. `ttl`: the manifest's remaining freshness. */
-  metaOf(asked: ShardRequest, manifest: Manifest, ttl: Millis): ManifestMeta {
+  metaOf(shardRequest: ShardRequest, manifest: Manifest, ttl: Millis): ManifestMeta {
     const segments = segmentsOfManifest(manifest);
-    this.unsteady.noteReleased(asked.url, segments);
-    const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));
-    return { segments, arrivingUpTo, details: { ttl, ...detailsOf(asked) } };
+    this.unsteady.noteReleased(shardRequest.url, segments);
+    const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(shardRequest, { ...segments, index: 0 }));
+    return { segments, arrivingUpTo, details: { ttl, ...detailsOf(shardRequest) } };
   }
 
   /** Whether a shield ignores a range of a large unsegmented object. A 206 would suggest that the origin has ranges. */
@@ -81,22 +81,22 @@ export class LargeObjects {
   }
 
   /** Answers a request for a segment. */
-  async answer(asked: ShardRequest, { headSeen, ...segment }: SegmentAsked): Promise<SegmentAnswer> {
-    const wanted = wantedOf(asked, segment);
+  async answer(shardRequest: ShardRequest, { headSeen, ...segment }: SegmentRequest): Promise<SegmentAnswer> {
+    const wanted = wantedOf(shardRequest, segment);
     const answer = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).answer(wanted);
     if (headSeen === undefined || answer.kind !== "segment") return answer;
     // 1. The manifest is released under a lease, and its first segment is requested.
     // 2. The lease expires, or a purge of this object arrives.
     // 3. The bytes arrive, but the response may no longer begin.
-    const isRefused = this.#reuseCheck.trust(await this.#reuseCheck.withLease(asked)) === "refuse";
+    const isRefused = this.#reuseCheck.trust(await this.#reuseCheck.withLease(shardRequest)) === "refuse";
     if (!isRefused && this.#ports.purgeState.purges.verdict(wanted.target, headSeen) !== "hard") return answer;
     discard(answer.body);
     return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "replaced" };
   }
 
   /** Which of these segments of an object are stored here; `segment` is any of them. */
-  storedAmong(asked: ObjectRequest, segment: SegmentAsked, indexes: readonly number[]): readonly number[] {
-    const any = wantedOf(asked, segment);
+  storedAmong(request: ObjectRequest, segment: SegmentRequest, indexes: readonly number[]): readonly number[] {
+    const any = wantedOf(request, segment);
     return indexes.filter((index) => this.#store.has(withIndex(any, index)));
   }
 }

@@ -23,7 +23,7 @@ import {
   segmentOriginFailed,
 } from "../../tier/failures.ts";
 import type { KeyedRequest, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
-import type { SegmentAsked, ShardChange } from "../../tier/wire.ts";
+import type { SegmentRequest, ShardChange } from "../../tier/wire.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { forwarded } from "../request/lookup-result.ts";
 import { type NoSegment, type SegmentAnswer, segmentEntry } from "./segment-answer.ts";
@@ -33,7 +33,7 @@ import { mayBeStored, type SegmentPorts, type WantedSegment } from "./wanted-seg
 export interface OwnerPorts extends SegmentPorts {
   readonly invalidate: (change: ShardChange) => Promise<unknown>;
   /** Sends a request to the shard of this region that owns the object's manifest. Undefined if it does not answer. */
-  readonly askManifest: (request: KeyedRequest) => Promise<UpstreamAnswer | undefined>;
+  readonly fetchFromManifestShard: (request: KeyedRequest) => Promise<UpstreamAnswer | undefined>;
 }
 
 interface ComingSegment {
@@ -111,7 +111,7 @@ export class SegmentOwner {
     finished: () => void,
   ): Promise<ComingSegment | NoSegment> {
     const { segment, route, url } = wanted;
-    const answer = await this.#ask(wanted, vector);
+    const answer = await this.#fetchUpstream(wanted, vector);
     if (answer.kind === "failure" || answer.body.kind !== "stream" || !isUsable(wanted, answer)) {
       const refusal = refusalOf(answer);
       // The next request then starts with the current version.
@@ -133,9 +133,9 @@ export class SegmentOwner {
   }
 
   /** The answer that should contain the segment. */
-  async #ask(wanted: WantedSegment, vector: Vector): Promise<UpstreamResult> {
+  async #fetchUpstream(wanted: WantedSegment, vector: Vector): Promise<UpstreamResult> {
     const { request, segment } = wanted;
-    const arriving = await this.#askManifest(wanted, vector, "arriving");
+    const arriving = await this.#fetchFromManifestShard(wanted, vector, "arriving");
     if (arriving !== undefined) return arriving;
     const { first, last } = rangeOf(segment, segment.index);
     const fields = Fields.from(request.fields);
@@ -149,20 +149,20 @@ export class SegmentOwner {
     if (answer.kind === "failure" || isSegment(answer, segment)) return answer;
     if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return answer;
     discard(answer.body);
-    return (await this.#askManifest(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
+    return (await this.#fetchFromManifestShard(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
   }
 
   /** The answer of the shard with the manifest; undefined if it has no body with this segment. */
-  async #askManifest(
+  async #fetchFromManifestShard(
     wanted: WantedSegment,
     vector: Vector,
-    fromWhole: SegmentAsked["fromWhole"],
+    fromWhole: SegmentRequest["fromWhole"],
   ): Promise<UpstreamAnswer | undefined> {
     const { request } = wanted;
     // Shards of earlier releases know only `onlyStored`.
     const segment = { ...wanted.segment, fromWhole, onlyStored: true } as const;
     const context = { ...request.context, vector, segment, askedAs: "owner" } as const;
-    const answer = await this.#ports.askManifest({ ...request, keyed: wanted, context });
+    const answer = await this.#ports.fetchFromManifestShard({ ...request, keyed: wanted, context });
     if (answer?.meta === undefined) return undefined;
     if (answer.status === SEGMENT_ABSENT) return void discard(answer.body);
     // The manifest's shard is in the same tier, so it appears in neither `Cache-Status` nor `Server-Timing`.

@@ -114,14 +114,14 @@ export class StreamingBodies {
     for (;;) {
       const known = this.#store.hit(wanted) ?? this.#fromNearest(wanted);
       if (known !== undefined || !this.#isUnranged(wanted)) return known ?? ABSENT;
-      const asked = this.#requested.get(wanted.setId);
-      if (asked === undefined) break;
+      const pending = this.#requested.get(wanted.setId);
+      if (pending === undefined) break;
       // The body that another reader requested may include this segment too.
-      await asked;
+      await pending;
     }
-    const asking = this.#request(wanted).finally(() => this.#requested.delete(wanted.setId));
-    this.#requested.set(wanted.setId, asking);
-    return asking;
+    const fetching = this.#request(wanted).finally(() => this.#requested.delete(wanted.setId));
+    this.#requested.set(wanted.setId, fetching);
+    return fetching;
   }
 
   #isUnranged({ setId }: WantedSegment): boolean {

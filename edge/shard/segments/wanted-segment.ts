@@ -13,7 +13,7 @@ import { segmentKey } from "../../segments/segments.ts";
 import { mayAnswerOthers } from "../../sharing/recipient.ts";
 import type { VisitorInfo } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
-import type { SegmentAsked } from "../../tier/wire.ts";
+import type { SegmentRequest } from "../../tier/wire.ts";
 import type { PurgeState } from "../purges/purge-state.ts";
 import { impersonal, type ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
@@ -37,7 +37,7 @@ export interface WantedSegment extends CacheKey {
   readonly request: TierRequest;
   readonly route: Route;
   readonly visitor: VisitorInfo;
-  readonly segment: SegmentAsked;
+  readonly segment: SegmentRequest;
   /** The segment's key. */
   readonly id: string;
   /** The key that all segments of this version share. */
@@ -45,7 +45,7 @@ export interface WantedSegment extends CacheKey {
   readonly target: PurgeTarget;
 }
 
-export function wantedOf(object: ObjectRequest, segment: SegmentAsked): WantedSegment {
+export function wantedOf(object: ObjectRequest, segment: SegmentRequest): WantedSegment {
   const { key, url, forwardPath, route } = object;
   const { request, visitor } = impersonal(object);
   const { fields, context } = request;

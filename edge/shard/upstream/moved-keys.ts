@@ -14,14 +14,14 @@ import type { ShardRequest } from "../request/shard-request.ts";
  * Forwards a request to its key's owner. Undefined if this shard must answer: it is the owner, or the owner is lost. It
  * does not stand in for an overloaded owner, since that would pass the load on to the origin.
  */
-export async function askOwner(
-  { ring, ask }: OtherShards,
+export async function fetchFromOwner(
+  { ring, fetchFrom }: OtherShards,
   { whole: request, key }: Pick<ShardRequest, "whole" | "key">,
   signal: CancelSignal | undefined,
 ): Promise<TierResponse | "overloaded" | undefined> {
   const owner = ring.otherOwner(key);
   if (owner === undefined) return undefined;
-  const reply = await ask(owner, { ...request, context: { ...request.context, askedAs: "owner" } }, signal);
+  const reply = await fetchFrom(owner, { ...request, context: { ...request.context, askedAs: "owner" } }, signal);
   if (reply.kind === "overloaded") return reply.kind;
   const meta = reply.kind === "answer" ? reply.answer.meta : undefined;
   return reply.kind === "answer" && meta ? { ...reply.answer, meta } : undefined;
@@ -31,10 +31,10 @@ export async function askOwner(
 export const behindEarlierOwners =
   (others: OtherShards, upstream: Upstream): Upstream =>
   async (request) =>
-    (await askEarlierOwner(others, request)) ?? upstream(request);
+    (await fetchFromEarlierOwner(others, request)) ?? upstream(request);
 
-async function askEarlierOwner(
-  { ring, ask }: OtherShards,
+async function fetchFromEarlierOwner(
+  { ring, fetchFrom }: OtherShards,
   request: UpstreamRequest,
 ): Promise<UpstreamAnswer | undefined> {
   const { method, fields, content, keyed, vector } = request;
@@ -42,12 +42,12 @@ async function askEarlierOwner(
   const isConfirmation = fields.has("if-none-match") || fields.has("if-modified-since");
   if (context.passes || method !== "GET" || isConfirmation) return undefined;
   const key = ownedKey(keyed.key, context.segment);
-  // mutant: earlier-owners-unasked
+  // mutant: earlier-owners-skipped
   const owner = context.askedAs === "replica" ? ring.otherOwner(key) : ring.earlierOwner(key);
   if (owner === undefined) return undefined;
   const role = { askedAs: "earlier-owner", takesHead: "earlier-owner" } as const;
-  const asked = { method, fields, content, context: { ...context, vector, ...role } };
-  const reply = await ask(owner, asked, request.signal);
+  const ownerRequest = { method, fields, content, context: { ...context, vector, ...role } };
+  const reply = await fetchFrom(owner, ownerRequest, request.signal);
   if (reply.kind !== "answer") return undefined;
   const { answer } = reply;
   if (answer.meta !== undefined && answer.meta.answered.by !== "none") return answer;

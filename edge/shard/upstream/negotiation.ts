@@ -113,7 +113,7 @@ export class Negotiation {
   }
 
   /** The origin's response in the encoding that the request prefers, or in none if only that can be stored. */
-  async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+  async fetch(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     if (request.context.passes) return this.#ports.origin(request, route);
     const needsPlain = this.#oversized.needsPlain(request);
     const result = await this.#negotiate(
@@ -167,7 +167,7 @@ export class Negotiation {
 
   /** Asks the origin for this request alone. */
   async #alone(wanted: EncodingRequest): Promise<UpstreamResult> {
-    const answer = await this.#ask(wanted);
+    const answer = await this.#fetch(wanted);
     return answer.kind === "plain" ? this.#inEncoding(wanted, answer) : answer;
   }
 
@@ -192,7 +192,7 @@ export class Negotiation {
       this.#inFlight.end(inFlight);
     };
     const urgency = urgencyWith(request, inFlight.followers);
-    const answer = await this.#ask({ ...wanted, request: { ...request, urgency } }).catch((cause: unknown) => {
+    const answer = await this.#fetch({ ...wanted, request: { ...request, urgency } }).catch((cause: unknown) => {
       end();
       throw cause;
     });
@@ -251,7 +251,7 @@ export class Negotiation {
       return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
     // mutant: encodings-share-any-variant
-    const verdict = mayAnswer(shared.answer, visitor, { asked: request.fields, madeFor: shared.madeFor });
+    const verdict = mayAnswer(shared.answer, visitor, { requestHeaders: request.fields, madeFor: shared.madeFor });
     if (verdict !== "yes") {
       const more = shared.madeFor.vary.filter((name) => !learned.includes(name));
       return more.length > 0 ? this.#share(wanted, [...learned, ...more]) : this.#alone(wanted);
@@ -278,7 +278,7 @@ export class Negotiation {
   }
 
   /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */
-  async #ask(wanted: EncodingRequest): Promise<UpstreamResult | Plain> {
+  async #fetch(wanted: EncodingRequest): Promise<UpstreamResult | Plain> {
     const { request, route } = wanted;
     const confirm = this.#confirmedBy(wanted);
     const result = await this.#ports.origin(confirm === undefined ? request : withOriginTag(request, confirm), route);

@@ -31,7 +31,7 @@ export interface Waits {
 /** Begins at `time.now`, and ends `SETTLE_MILLIS` after the last step began, even if alarms are still set. */
 export async function browse(steps: readonly Step[], time: VirtualTime, server: Server): Promise<Waits> {
   const [ofRequest, ofStep] = [new Map<Logged, number>(), new Map<Step, number>()];
-  const ask = async (request: Logged, colo: string, handshakes: number): Promise<void> => {
+  const send = async (request: Logged, colo: string, handshakes: number): Promise<void> => {
     const [beganAt, trip] = [time.now, LAST_MILE_MILLIS + server.tripFrom(colo)];
     await waited(time, handshakes * trip + trip / 2);
     await server.serve(request, colo);
@@ -40,9 +40,9 @@ export async function browse(steps: readonly Step[], time: VirtualTime, server: 
   };
   const take = async (step: Step): Promise<void> => {
     const beganAt = time.now;
-    await ask(step.request, step.colo, step.isFirst ? 2 : 0);
+    await send(step.request, step.colo, step.isFirst ? 2 : 0);
     if (step.files.length > 0) await waited(time, PARSE_MILLIS);
-    await Promise.all(step.files.map((file) => ask(file, step.colo, 0)));
+    await Promise.all(step.files.map((file) => send(file, step.colo, 0)));
     ofStep.set(step, time.now - beganAt);
   };
   const startAt = time.now;

@@ -3,7 +3,7 @@
 
 import { waited } from "../../cost/platform.node.ts";
 import type { Scheduler } from "../../sim/scheduler.ts";
-import { type Asked, isPage, isRead } from "./logged-site.ts";
+import { isPage, isRead, type RequestLine } from "./logged-site.ts";
 import { tripBetween } from "./places.ts";
 
 /** An origin's time for a file, unless its pages take less. */
@@ -20,15 +20,15 @@ export interface Origin {
 }
 
 /** The origin's own time for a request. */
-export const millisFor = ({ pageMillis }: Origin, asked: Asked): number =>
-  isPage(asked) || !isRead(asked) ? pageMillis : Math.min(pageMillis, FILE_MILLIS);
+export const millisFor = ({ pageMillis }: Origin, request: RequestLine): number =>
+  isPage(request) || !isRead(request) ? pageMillis : Math.min(pageMillis, FILE_MILLIS);
 
 /** Returns a function that resolves when the origin's response arrives at `from`. */
-export function reaching(origin: Origin, time: Scheduler): (from: string, asked: Asked) => Promise<void> {
+export function reaching(origin: Origin, time: Scheduler): (from: string, request: RequestLine) => Promise<void> {
   const closesAt = new Map<string, number>();
-  return async (from, asked) => {
+  return async (from, request) => {
     const trips = time.now < (closesAt.get(from) ?? 0) ? 1 : 3;
-    await waited(time, trips * tripBetween(from, origin.at) + millisFor(origin, asked));
+    await waited(time, trips * tripBetween(from, origin.at) + millisFor(origin, request));
     closesAt.set(from, time.now + KEEP_ALIVE_MILLIS);
   };
 }

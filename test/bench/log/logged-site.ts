@@ -36,7 +36,7 @@ function kindOf(target: string): keyof typeof MEDIA_TYPES {
 }
 
 /** Whether a URL looks like a page's, and not like a file's. */
-export const isPage = ({ target }: Asked): boolean => kindOf(target) === "page";
+export const isPage = ({ target }: RequestLine): boolean => kindOf(target) === "page";
 
 const isRobot = ({ agent }: Logged): boolean => /bot|crawl|spider|slurp/i.test(agent ?? "");
 
@@ -58,15 +58,15 @@ export function fieldsOf(request: Logged): BrowserFields {
 }
 
 /** The part of a request that selects its response. */
-export type Asked = Pick<Logged, "method" | "target">;
+export type RequestLine = Pick<Logged, "method" | "target">;
 
-export const isRead = ({ method }: Asked): boolean => method === "GET" || method === "HEAD";
+export const isRead = ({ method }: RequestLine): boolean => method === "GET" || method === "HEAD";
 
 /** Equal for requests that get the same response. Campaign parameters change none. */
-export function resourceOf(asked: Asked): string {
-  const [path, query = ""] = asked.target.split(/\?(.*)/);
+export function resourceOf(request: RequestLine): string {
+  const [path, query = ""] = request.target.split(/\?(.*)/);
   const parameters = [...new URLSearchParams(query)].filter(([name]) => !isCampaign(name));
-  return `${isRead(asked) ? "GET" : asked.method} ${path}?${new URLSearchParams(parameters)}`;
+  return `${isRead(request) ? "GET" : request.method} ${path}?${new URLSearchParams(parameters)}`;
 }
 
 interface Resource {
@@ -122,38 +122,40 @@ export class LoggedSite {
   }
 
   /** The seconds for which a cache may keep the response; undefined if it may not store it. */
-  lifetimeOf(asked: Asked): number | undefined {
-    const { status } = this.#resources.get(resourceOf(asked)) ?? MISSING;
-    if (!isRead(asked) || asked.target === PRIVATE_PAGE || (status !== 200 && status !== 301)) return undefined;
-    return status === 200 && !isPage(asked) ? this.#fileTtlSeconds : this.#ttlSeconds;
+  lifetimeOf(request: RequestLine): number | undefined {
+    const { status } = this.#resources.get(resourceOf(request)) ?? MISSING;
+    if (!isRead(request) || request.target === PRIVATE_PAGE || (status !== 200 && status !== 301)) return undefined;
+    return status === 200 && !isPage(request) ? this.#fileTtlSeconds : this.#ttlSeconds;
   }
 
   /** Whether the lifetime of a response is `pageSeconds`. */
-  hasRuledLifetime(asked: Asked): boolean {
-    return this.pageSeconds !== undefined && isPage(asked) && this.#resources.get(resourceOf(asked))?.status === 200;
+  hasRuledLifetime(request: RequestLine): boolean {
+    return (
+      this.pageSeconds !== undefined && isPage(request) && this.#resources.get(resourceOf(request))?.status === 200
+    );
   }
 
   /** The origin's response. Its body repeats its URL, so that a response for another one is noticed. */
-  answer(asked: Asked, fields: BrowserFields): Answer {
-    const name = resourceOf(asked);
+  answer(request: RequestLine, fields: BrowserFields): Answer {
+    const name = resourceOf(request);
     const { status, bytes, hasValidators } = this.#resources.get(name) ?? MISSING;
-    const kind = status === 200 ? kindOf(asked.target) : "page";
-    const lifetime = this.hasRuledLifetime(asked) ? undefined : this.lifetimeOf(asked);
+    const kind = status === 200 ? kindOf(request.target) : "page";
+    const lifetime = this.hasRuledLifetime(request) ? undefined : this.lifetimeOf(request);
     const headers: Record<string, string> = {
       "content-type": MEDIA_TYPES[kind],
       ...(status >= 300 && status < 400 && { location: "/moved" }),
       ...(lifetime !== undefined && { "cache-control": `max-age=${lifetime}` }),
-      ...(asked.target === PRIVATE_PAGE && { "cache-control": "private, no-store" }),
+      ...(request.target === PRIVATE_PAGE && { "cache-control": "private, no-store" }),
       ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
     };
     if (hasValidators && fields["if-none-match"]?.includes(VALIDATORS.etag)) return { status: 304, headers, body: "" };
     const whole = "".padEnd(Math.min(bytes, MAX_BODY_BYTES), kind === "page" ? `<p>${name}` : name);
-    const range = asked.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(fields.range ?? "") : null;
+    const range = request.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(fields.range ?? "") : null;
     const part = range && whole.slice(Number(range[1]), range[2] ? Number(range[2]) + 1 : undefined);
     const body = part || whole;
     headers["content-length"] = `${body.length}`;
     if (part) headers["content-range"] = `bytes ${range[1]}-${Number(range[1]) + part.length - 1}/${whole.length}`;
-    return { status: part ? 206 : status, headers, body: asked.method === "HEAD" ? "" : body };
+    return { status: part ? 206 : status, headers, body: request.method === "HEAD" ? "" : body };
   }
 
   /**

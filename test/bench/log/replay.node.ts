@@ -25,7 +25,7 @@ export async function behindMeridian(
     await time.run(SETTLE_MILLIS + request.at);
     const client = clients.get(request.client) ?? clients.size;
     clients.set(request.client, client);
-    void deployment.ask(request, DATA_CENTRES[client % DATA_CENTRES.length] as string);
+    void deployment.send(request, DATA_CENTRES[client % DATA_CENTRES.length] as string);
   }
   await time.run(time.now + SETTLE_MILLIS);
   return deployment;

@@ -16,7 +16,7 @@ import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { START } from "../../cost/isolate.node.ts";
 import type { BrowserFields } from "../../fixtures/browser-fields.ts";
-import { type Answer, type Asked, LoggedSite } from "../log/logged-site.ts";
+import { type Answer, LoggedSite, type RequestLine } from "../log/logged-site.ts";
 import { answerOf, type SiteKind } from "./site-kinds.ts";
 
 /** The site that `init` looks at, and its flags. */
@@ -70,22 +70,22 @@ class ConfiguredSite extends LoggedSite {
     this.#config = config;
   }
 
-  override answer(asked: Asked, fields: BrowserFields): Answer {
-    return answerOf(this.#kind, asked, fields["if-none-match"]);
+  override answer(request: RequestLine, fields: BrowserFields): Answer {
+    return answerOf(this.#kind, request, fields["if-none-match"]);
   }
 
-  override lifetimeOf(asked: Asked): number | undefined {
-    return this.#lifetime(asked).freshFor / 1_000 || undefined;
+  override lifetimeOf(request: RequestLine): number | undefined {
+    return this.#lifetime(request).freshFor / 1_000 || undefined;
   }
 
-  override hasRuledLifetime(asked: Asked): boolean {
-    return this.#lifetime(asked).source === "page";
+  override hasRuledLifetime(request: RequestLine): boolean {
+    return this.#lifetime(request).source === "page";
   }
 
-  #lifetime(asked: Asked): Lifetime {
-    const url = `https://site.test${asked.target}`;
+  #lifetime(request: RequestLine): Lifetime {
+    const url = `https://site.test${request.target}`;
     const policy = policyOf(routeOf(this.#config.routes, url) as Route, this.#config.maxRetentionSeconds);
-    const { status, headers } = this.answer(asked, {});
+    const { status, headers } = this.answer(request, {});
     const fields = Fields.from(Object.entries(headers));
     const head = { status, fields, bornAt: epochMillis(START) };
     return lifetimeOf(head, selectDirectives(fields, policy.targets), policy, url);

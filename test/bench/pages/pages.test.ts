@@ -66,9 +66,9 @@ test.each([
   ["wordpress-longer", [300, 3_600, 86_400]],
 ])("in the row %s, the rivals get init's TTLs for pages, scripts and pictures: %j", async (name, seconds) => {
   const { site, staleSeconds } = await afterInit(siteOf(name).init as InitRun);
-  const asked = ["/posts/1", "/a.js", "/a.png"].map((target) => ({ method: "GET", target }));
-  expect(asked.map((one) => site.lifetimeOf(one))).toEqual(seconds);
-  expect(asked.map((one) => (site.hasRuledLifetime(one) ? staleSeconds : 0))).toEqual([3_600, 0, 0]);
+  const requests = ["/posts/1", "/a.js", "/a.png"].map((target) => ({ method: "GET", target }));
+  expect(requests.map((one) => site.lifetimeOf(one))).toEqual(seconds);
+  expect(requests.map((one) => (site.hasRuledLifetime(one) ? staleSeconds : 0))).toEqual([3_600, 0, 0]);
 });
 
 test("with the routes of init, Meridian gives the origin's responses", async () => {

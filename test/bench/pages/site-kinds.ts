@@ -1,7 +1,7 @@
 // Three common kinds of site, with the headers of nginx's defaults and of WordPress. None of them gives a TTL, so all
 // lifetimes come from the configuration. Every file is two years old, and nothing changes.
 
-import { type Answer, type Asked, isPage } from "../log/logged-site.ts";
+import { type Answer, isPage, type RequestLine } from "../log/logged-site.ts";
 import { type Layout, listOf, PAGES } from "./generated-site.ts";
 
 /** A site's URLs, and what its pages are like. */
@@ -61,12 +61,12 @@ function pageAt({ sharedFiles, filesOf, isSinglePage }: SiteKind, target: string
 }
 
 /** The origin's response to a request whose `If-None-Match` is `condition`. */
-export function answerOf(kind: SiteKind, asked: Asked, condition = ""): Answer {
-  const body = isPage(asked) ? pageAt(kind, asked.target) : asked.target;
-  const type = { "content-type": TYPES[endingOf(asked.target)] ?? "text/html" };
+export function answerOf(kind: SiteKind, request: RequestLine, condition = ""): Answer {
+  const body = isPage(request) ? pageAt(kind, request.target) : request.target;
+  const type = { "content-type": TYPES[endingOf(request.target)] ?? "text/html" };
   if (body === undefined) return { status: 404, headers: type, body: "" };
-  const headers = { server: "nginx", ...type, ...(isPage(asked) ? kind.pageHeaders : ON_DISK) };
+  const headers = { server: "nginx", ...type, ...(isPage(request) ? kind.pageHeaders : ON_DISK) };
   if ("etag" in headers && condition.includes(ON_DISK.etag)) return { status: 304, headers, body: "" };
   const length = { "content-length": `${body.length}` };
-  return { status: 200, headers: { ...headers, ...length }, body: asked.method === "HEAD" ? "" : body };
+  return { status: 200, headers: { ...headers, ...length }, body: request.method === "HEAD" ? "" : body };
 }

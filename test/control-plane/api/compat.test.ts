@@ -51,11 +51,11 @@ async function fastly(
   return { status: response.status, answer: (await response.json()) as Record<string, string>, response };
 }
 
-const asked = (world: Deployment): { scopes: readonly Scope[]; severity: string } | undefined => {
+const sentPurge = (world: Deployment): { scopes: readonly Scope[]; severity: string } | undefined => {
   const command = world.hub("weur").commands[0];
   return command && { scopes: command.scopes, severity: command.severity };
 };
-const nobodyAsked = (world: Deployment): boolean => [...world.hubs.values()].every((hub) => hub.commands.length === 0);
+const noPurgeSent = (world: Deployment): boolean => [...world.hubs.values()].every((hub) => hub.commands.length === 0);
 
 describe("Cloudflare's purge_cache", () => {
   const url = (text: string): Scope => ({ kind: "url", url: text });
@@ -102,7 +102,7 @@ describe("Cloudflare's purge_cache", () => {
       { success: true, errors: [], messages: [], result: { id: "weur.abcd12.1", state: "accepted" } },
     ]);
     expect(response.headers.get("location")).toBe("/v1/purges/weur.abcd12.1");
-    const { scopes: got, severity } = asked(world) ?? {};
+    const { scopes: got, severity } = sentPurge(world) ?? {};
     expect([severity, new Set(got)]).toEqual(["hard", new Set(scopes)]);
   });
 
@@ -116,7 +116,7 @@ describe("Cloudflare's purge_cache", () => {
   test("is soft as invalidate_cache", async () => {
     const world = await Deployment.start();
     await cloudflare(world, { tags: ["a"] }, { call: "invalidate_cache" });
-    expect(asked(world)?.severity).toBe("soft");
+    expect(sentPurge(world)?.severity).toBe("soft");
   });
 
   test.each<[string, unknown, number, number, object | undefined]>([
@@ -145,7 +145,7 @@ describe("Cloudflare's purge_cache", () => {
     expect(first?.code).toBe(code);
     expect(first?.message).not.toBe("");
     if (code !== 1012) expect(first?.source).toEqual(source);
-    expect(nobodyAsked(world)).toBe(true);
+    expect(noPurgeSent(world)).toBe(true);
   });
 
   test.each<[string, As | undefined, Record<string, string>, number, number, RegExp]>([
@@ -167,7 +167,7 @@ describe("Cloudflare's purge_cache", () => {
     const answer = (await response.json()) as Envelope;
     expect([response.status, answer.success, answer.errors[0]?.code]).toEqual([status, false, code]);
     expect(answer.errors[0]?.message).toMatch(message);
-    expect(nobodyAsked(world)).toBe(true);
+    expect(noPurgeSent(world)).toBe(true);
   });
 
   test("refuses a body beyond the control API's limit", async () => {
@@ -261,7 +261,7 @@ describe("Fastly's calls", () => {
     const got = await fastly(world, path, options);
     expect([got.status, got.answer]).toEqual([200, answer]);
     expect(got.response.headers.get("location")).toBe("/v1/purges/weur.abcd12.1");
-    expect(asked(world)).toEqual({ scopes, severity: "hard" });
+    expect(sentPurge(world)).toEqual({ scopes, severity: "hard" });
   });
 
   test("are soft with Fastly-Soft-Purge, except a purge of everything", async () => {
@@ -272,7 +272,7 @@ describe("Fastly's calls", () => {
     ] as const) {
       const world = await Deployment.start();
       await fastly(world, path, { fields: { "fastly-soft-purge": "1" } });
-      expect([path, asked(world)?.severity]).toEqual([path, severity]);
+      expect([path, sentPurge(world)?.severity]).toEqual([path, severity]);
     }
   });
 
@@ -324,7 +324,7 @@ describe("Fastly's calls", () => {
     expect([got.status, got.answer.code]).toEqual([status, code]);
     expect(got.answer.msg).not.toBe("");
     expect(got.answer.detail).toMatch(detail);
-    expect(nobodyAsked(world)).toBe(true);
+    expect(noPurgeSent(world)).toBe(true);
   });
 
   test("wait on request, and are not ok before", async () => {
@@ -356,7 +356,7 @@ describe("the calls of a WordPress plugin, in its order:", () => {
       "content-type": "application/x-www-form-urlencoded",
     };
     expect((await fastly(world, "/service/s1/purge", { fields, body: "" })).status).toBe(200);
-    expect(asked(world)).toEqual({ scopes: [{ kind: "tag", tag: "p-1" }], severity: "soft" });
+    expect(sentPurge(world)).toEqual({ scopes: [{ kind: "tag", tag: "p-1" }], severity: "soft" });
   });
 
   test("Cloudflare's looks up the zone by its name, and then sends DELETE", async () => {
@@ -374,7 +374,7 @@ describe("the calls of a WordPress plugin, in its order:", () => {
       body: '{"files":["https:\\/\\/shop.example\\/"]}',
     });
     expect([zone?.id, response.status]).toEqual([expect.stringMatching(/^[0-9a-f]{32}$/), 200]);
-    expect(asked(world)?.scopes).toEqual([{ kind: "url", url: "https://shop.example/" }]);
+    expect(sentPurge(world)?.scopes).toEqual([{ kind: "url", url: "https://shop.example/" }]);
   });
 
   test.each(["/service/s1", "/client/v4/zones?name=a"])("%s fails for a token that cannot purge", async (path) => {
@@ -395,7 +395,7 @@ describe("a token that is limited to a prefix with a scheme", () => {
   test("purges that scheme with Cloudflare's prefixes", async () => {
     const world = await start();
     expect((await cloudflare(world, { prefixes: ["a.example/news/2026"] })).status).toBe(200);
-    expect(asked(world)?.scopes).toEqual([{ kind: "prefix", prefix: "https://a.example/news/2026" }]);
+    expect(sentPurge(world)?.scopes).toEqual([{ kind: "prefix", prefix: "https://a.example/news/2026" }]);
   });
 
   test.each([
@@ -405,7 +405,7 @@ describe("a token that is limited to a prefix with a scheme", () => {
   ])("%s purges %s with Fastly's URL", async (prefix, url) => {
     const world = await start(prefix);
     expect((await fastly(world, "/purge/a.example/news/1")).status).toBe(200);
-    expect(asked(world)?.scopes).toEqual([{ kind: "url", url }]);
+    expect(sentPurge(world)?.scopes).toEqual([{ kind: "url", url }]);
   });
 
   test("gains nothing outside it, nor the other scheme, nor anything in Meridian's own call", async () => {
@@ -417,6 +417,6 @@ describe("a token that is limited to a prefix with a scheme", () => {
       await world.purge({ urls: ["//a.example/news/1"] }),
     ];
     expect(refused.map(({ status }) => status)).toEqual([403, 403, 403, 403]);
-    expect(nobodyAsked(world)).toBe(true);
+    expect(noPurgeSent(world)).toBe(true);
   });
 });

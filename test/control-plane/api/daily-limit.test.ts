@@ -32,7 +32,7 @@ test("a URL is explained without the meters' advice", async () => {
 });
 
 test("a version is accepted without the meters, although a limit stops the hubs just afterwards", async () => {
-  const isWritten = (): boolean => world.hubs.get("weur")?.asked.includes("POST /versions") === true;
+  const isWritten = (): boolean => world.hubs.get("weur")?.requests.includes("POST /versions") === true;
   const world: Deployment = await Deployment.start({
     hub: (region) => (isWritten() ? stopped() : (world.hubs.get(region) ?? expect.unreachable())),
     meter: stopped,

@@ -42,7 +42,7 @@ describe.each(GUARDED)("%s %s", (method, path, scopes) => {
       expect(response.headers.get("www-authenticate")).toBe('Bearer realm="meridian"');
       expect((await problemOf(response)).code).toBe("token-missing");
     }
-    expect([...world.hubs.values()].flatMap(({ asked }) => asked)).toEqual([]);
+    expect([...world.hubs.values()].flatMap(({ requests }) => requests)).toEqual([]);
   });
 
   test("with an unknown token is 401", async () => {
@@ -93,7 +93,7 @@ test("a token limited to hosts can purge there, and gets 403 elsewhere with ever
     expect((await world.purge(body, "shop")).status).toBe(403);
   }
   expect(world.hub("weur").commands).toHaveLength(1);
-  expect(world.hub("weur").asked.filter((path) => path !== "POST /requests")).toHaveLength(1);
+  expect(world.hub("weur").requests.filter((path) => path !== "POST /requests")).toHaveLength(1);
 });
 
 describe("bodies", () => {

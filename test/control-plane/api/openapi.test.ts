@@ -38,25 +38,25 @@ interface Case {
   readonly method: "get" | "post";
   /** The path as documented, and as requested. */
   readonly path: string;
-  readonly ask: string;
+  readonly target: string;
   readonly status: number;
   readonly as?: keyof typeof TOKENS;
   readonly body?: unknown;
   readonly before?: (world: Deployment) => unknown;
 }
 
-const purge = { method: "post", path: "/v1/purges", ask: "/v1/purges", as: "purge" } as const;
-const prefetch = { method: "post", path: "/v1/prefetch", ask: "/v1/prefetch", as: "prefetch" } as const;
-const refill = { method: "post", path: "/v1/refills", ask: "/v1/refills", as: "purge" } as const;
-const probes = { method: "post", path: "/v1/diagnosis/probes", ask: "/v1/diagnosis/probes" } as const;
-const originTimes = { method: "post", path: "/v1/diagnosis/origins", ask: "/v1/diagnosis/origins" } as const;
+const purge = { method: "post", path: "/v1/purges", target: "/v1/purges", as: "purge" } as const;
+const prefetch = { method: "post", path: "/v1/prefetch", target: "/v1/prefetch", as: "prefetch" } as const;
+const refill = { method: "post", path: "/v1/refills", target: "/v1/refills", as: "purge" } as const;
+const probes = { method: "post", path: "/v1/diagnosis/probes", target: "/v1/diagnosis/probes" } as const;
+const originTimes = { method: "post", path: "/v1/diagnosis/origins", target: "/v1/diagnosis/origins" } as const;
 const shards = {
   method: "post",
   path: "/v1/regions/{id}/shards",
-  ask: "/v1/regions/weur/shards",
+  target: "/v1/regions/weur/shards",
   as: "regions",
 } as const;
-const tokens = { method: "post", path: "/v1/tokens", ask: "/v1/tokens", as: "admin" } as const;
+const tokens = { method: "post", path: "/v1/tokens", target: "/v1/tokens", as: "admin" } as const;
 const newToken = { name: "ci", scopes: ["purge"] };
 const hasToken = (world: Deployment) =>
   world.request("/v1/tokens", {
@@ -66,12 +66,17 @@ const hasToken = (world: Deployment) =>
     headers: { "content-type": "application/json" },
   });
 const ofToken = (action: string) =>
-  ({ method: "post", path: `/v1/tokens/{name}/${action}`, ask: `/v1/tokens/ci/${action}`, as: "admin" }) as const;
+  ({ method: "post", path: `/v1/tokens/{name}/${action}`, target: `/v1/tokens/ci/${action}`, as: "admin" }) as const;
 const changeOfConfig = { method: "post", as: "config" } as const;
-const apply = { ...changeOfConfig, path: "/v1/config/versions", ask: "/v1/config/versions" } as const;
-const preview = { ...changeOfConfig, path: "/v1/config/preview", ask: "/v1/config/preview" } as const;
-const rollback = { ...changeOfConfig, path: "/v1/config/rollback", ask: "/v1/config/rollback" } as const;
-const explain = { method: "get", path: "/v1/explain", ask: "/v1/explain?url=https://a.example/", as: "read" } as const;
+const apply = { ...changeOfConfig, path: "/v1/config/versions", target: "/v1/config/versions" } as const;
+const preview = { ...changeOfConfig, path: "/v1/config/preview", target: "/v1/config/preview" } as const;
+const rollback = { ...changeOfConfig, path: "/v1/config/rollback", target: "/v1/config/rollback" } as const;
+const explain = {
+  method: "get",
+  path: "/v1/explain",
+  target: "/v1/explain?url=https://a.example/",
+  as: "read",
+} as const;
 const noHub = (world: Deployment) => [...world.hubs.values()].map((hub) => (hub.mood = "down"));
 const explanation = {
   url: "https://a.example/",
@@ -102,8 +107,8 @@ const TRACED: TracedResponse = {
 
 const CASES: readonly Case[] = [
   { ...purge, status: 200, body: { tags: ["a"], reason: "r" } },
-  { method: "post", path: "/v1/webhooks/{secret}", ask: `/v1/webhooks/${TOKENS.webhook}`, status: 200 },
-  { method: "post", path: "/v1/webhooks/{secret}", ask: "/v1/webhooks/guessed", status: 401 },
+  { method: "post", path: "/v1/webhooks/{secret}", target: `/v1/webhooks/${TOKENS.webhook}`, status: 200 },
+  { method: "post", path: "/v1/webhooks/{secret}", target: "/v1/webhooks/guessed", status: 401 },
   {
     ...purge,
     status: 200,
@@ -117,7 +122,7 @@ const CASES: readonly Case[] = [
     body: { tags: ["a"], wait: "complete" },
     before: (world) => (world.hub("weur").state = "applied"),
   },
-  { ...purge, status: 400, ask: "/v1/purges?via=x", body: {} },
+  { ...purge, status: 400, target: "/v1/purges?via=x", body: {} },
   { ...purge, status: 401, as: undefined, body: {} },
   { ...purge, status: 403, as: "read", body: {} },
   { ...purge, status: 409, body: { tags: ["a"] }, before: (world) => (world.hub("weur").mood = "conflict") },
@@ -140,43 +145,50 @@ const CASES: readonly Case[] = [
   {
     method: "get",
     path: "/v1/purges",
-    ask: "/v1/purges",
+    target: "/v1/purges",
     as: "read",
     status: 200,
     before: (world) => world.purge({ tags: ["a"] }),
   },
-  { method: "get", path: "/v1/purges", ask: "/v1/purges?limit=x", as: "read", status: 400 },
-  { method: "get", path: "/v1/purges", ask: "/v1/purges", as: "read", status: 503, before: noHub },
+  { method: "get", path: "/v1/purges", target: "/v1/purges?limit=x", as: "read", status: 400 },
+  { method: "get", path: "/v1/purges", target: "/v1/purges", as: "read", status: 503, before: noHub },
   {
     method: "get",
     path: "/v1/purges/{id}",
-    ask: "/v1/purges/weur.abcd12.1",
+    target: "/v1/purges/weur.abcd12.1",
     as: "read",
     status: 200,
     before: (world) => world.purge({ urls: ["https://a.example/"] }),
   },
-  { method: "get", path: "/v1/purges/{id}", ask: "/v1/purges/x", as: "read", status: 404 },
-  { method: "get", path: "/v1/purges/{id}", ask: "/v1/purges/weur.abcd12.1", as: "read", status: 503, before: noHub },
+  { method: "get", path: "/v1/purges/{id}", target: "/v1/purges/x", as: "read", status: 404 },
+  {
+    method: "get",
+    path: "/v1/purges/{id}",
+    target: "/v1/purges/weur.abcd12.1",
+    as: "read",
+    status: 503,
+    before: noHub,
+  },
   {
     method: "get",
     path: "/v1/regions",
-    ask: "/v1/regions",
+    target: "/v1/regions",
     as: "read",
     status: 200,
     before: (world) => (world.hub("apac").mood = "down"),
   },
-  { method: "get", path: "/v1/regions/{id}", ask: "/v1/regions/weur", as: "read", status: 200 },
-  { method: "get", path: "/v1/regions/{id}", ask: "/v1/regions/me", as: "read", status: 404 },
-  { method: "post", path: "/v1/regions/{id}/drain", ask: "/v1/regions/weur/drain", as: "regions", status: 200 },
+  { method: "get", path: "/v1/regions/{id}", target: "/v1/regions/weur", as: "read", status: 200 },
+  { method: "get", path: "/v1/regions/{id}", target: "/v1/regions/me", as: "read", status: 404 },
+  { method: "post", path: "/v1/regions/{id}/drain", target: "/v1/regions/weur/drain", as: "regions", status: 200 },
   {
     method: "post",
     path: "/v1/regions/{id}/drain",
-    ask: "/v1/regions/weur/drain",
+    target: "/v1/regions/weur/drain",
     as: "regions",
     status: 503,
     before: noHub,
   },
-  { method: "post", path: "/v1/regions/{id}/undrain", ask: "/v1/regions/weur/undrain", as: "admin", status: 200 },
+  { method: "post", path: "/v1/regions/{id}/undrain", target: "/v1/regions/weur/undrain", as: "admin", status: 200 },
   { ...shards, status: 200, body: { shards: [1, 2] } },
   { ...shards, status: 415 },
   { ...shards, status: 422, body: { shards: 0 } },
@@ -189,13 +201,13 @@ const CASES: readonly Case[] = [
   { ...ofToken("rotate"), status: 404, body: {} },
   { ...ofToken("revoke"), status: 200, before: hasToken },
   { ...ofToken("revoke"), status: 404 },
-  { method: "get", path: "/v1/audit", ask: "/v1/audit", as: "audit", status: 200, before: hasToken },
-  { method: "get", path: "/v1/audit", ask: "/v1/audit?since=now", as: "audit", status: 400 },
-  { method: "get", path: "/v1/audit", ask: "/v1/audit", as: "read", status: 403 },
+  { method: "get", path: "/v1/audit", target: "/v1/audit", as: "audit", status: 200, before: hasToken },
+  { method: "get", path: "/v1/audit", target: "/v1/audit?since=now", as: "audit", status: 400 },
+  { method: "get", path: "/v1/audit", target: "/v1/audit", as: "read", status: 403 },
   {
     method: "get",
     path: "/v1/stats",
-    ask: "/v1/stats",
+    target: "/v1/stats",
     as: "read",
     status: 200,
     before: (world) => (world.meter("apac").reachable = false),
@@ -203,28 +215,28 @@ const CASES: readonly Case[] = [
   { ...explain, status: 200, before: (world) => (world.explained = { kind: "explained", explanation }) },
   { ...explain, status: 400 },
   { ...explain, status: 500, before: (world) => (world.explained = new Error("no")) },
-  { method: "get", path: "/v1/keys", ask: "/v1/keys", status: 200 },
-  { method: "get", path: "/v1/health", ask: "/v1/health", status: 200 },
+  { method: "get", path: "/v1/keys", target: "/v1/keys", status: 200 },
+  { method: "get", path: "/v1/health", target: "/v1/health", status: 200 },
   {
     method: "get",
     path: "/v1/diagnosis",
-    ask: "/v1/diagnosis",
+    target: "/v1/diagnosis",
     as: "admin",
     status: 200,
     before: (world) => (world.hub("apac").mood = "down"),
   },
-  { method: "get", path: "/v1/diagnosis", ask: "/v1/diagnosis", as: "read", status: 403 },
-  { method: "get", path: "/v1/diagnosis/clock", ask: "/v1/diagnosis/clock", as: "admin", status: 200 },
+  { method: "get", path: "/v1/diagnosis", target: "/v1/diagnosis", as: "read", status: 403 },
+  { method: "get", path: "/v1/diagnosis/clock", target: "/v1/diagnosis/clock", as: "admin", status: 200 },
   { ...originTimes, as: "admin", status: 200 },
   { ...originTimes, as: "read", status: 403 },
   { ...probes, as: "admin", body: { urls: [] }, status: 200 },
   { ...probes, as: "read", body: { urls: [] }, status: 403 },
-  { method: "get", path: "/v1/traffic", ask: "/v1/traffic?hours=1", as: "read", status: 200 },
-  { method: "get", path: "/v1/traffic", ask: "/v1/traffic?hours=2", as: "read", status: 400 },
+  { method: "get", path: "/v1/traffic", target: "/v1/traffic?hours=1", as: "read", status: 200 },
+  { method: "get", path: "/v1/traffic", target: "/v1/traffic?hours=2", as: "read", status: 400 },
   {
     method: "get",
     path: "/v1/top",
-    ask: "/v1/top",
+    target: "/v1/top",
     as: "read",
     status: 200,
     before: (world) =>
@@ -233,27 +245,27 @@ const CASES: readonly Case[] = [
   {
     method: "get",
     path: "/v1/requests/{id}",
-    ask: "/v1/requests/one",
+    target: "/v1/requests/one",
     as: "read",
     status: 200,
     before: (world) => (world.meter("apac").traced = [TRACED]),
   },
-  { method: "get", path: "/v1/requests/{id}", ask: "/v1/requests/two", as: "read", status: 404 },
-  { method: "get", path: "/v1/tail", ask: "/v1/tail", as: "read", status: 200 },
-  { method: "get", path: "/v1/tail", ask: "/v1/tail?status=6xx", as: "read", status: 400 },
-  { method: "get", path: "/metrics", ask: "/metrics", as: "read", status: 200 },
-  { method: "get", path: "/v1/openapi.json", ask: "/v1/openapi.json", status: 200 },
-  { method: "get", path: "/reference", ask: "/reference", status: 200 },
-  { method: "get", path: "/", ask: "/", status: 200 },
+  { method: "get", path: "/v1/requests/{id}", target: "/v1/requests/two", as: "read", status: 404 },
+  { method: "get", path: "/v1/tail", target: "/v1/tail", as: "read", status: 200 },
+  { method: "get", path: "/v1/tail", target: "/v1/tail?status=6xx", as: "read", status: 400 },
+  { method: "get", path: "/metrics", target: "/metrics", as: "read", status: 200 },
+  { method: "get", path: "/v1/openapi.json", target: "/v1/openapi.json", status: 200 },
+  { method: "get", path: "/reference", target: "/reference", status: 200 },
+  { method: "get", path: "/", target: "/", status: 200 },
 ];
 
 const SETTINGS = { origins: { shop: { url: "https://b.example" } }, routes: [{ name: "all", origin: "shop" }] };
-const applied = (world: Deployment) => world.request(apply.ask, request({ ...apply, body: SETTINGS, status: 202 }));
+const applied = (world: Deployment) => world.request(apply.target, request({ ...apply, body: SETTINGS, status: 202 }));
 const ROLLOUT_CASES: readonly Case[] = [
-  { method: "get", path: "/v1/config", ask: "/v1/config", as: "read", status: 200 },
-  { method: "get", path: "/v1/config", ask: "/v1/config", as: "purge", status: 403 },
-  { method: "get", path: "/v1/config/versions/{id}", ask: "/v1/config/versions/0", as: "read", status: 200 },
-  { method: "get", path: "/v1/config/versions/{id}", ask: "/v1/config/versions/x", as: "read", status: 404 },
+  { method: "get", path: "/v1/config", target: "/v1/config", as: "read", status: 200 },
+  { method: "get", path: "/v1/config", target: "/v1/config", as: "purge", status: 403 },
+  { method: "get", path: "/v1/config/versions/{id}", target: "/v1/config/versions/0", as: "read", status: 200 },
+  { method: "get", path: "/v1/config/versions/{id}", target: "/v1/config/versions/x", as: "read", status: 404 },
   { ...apply, status: 202, body: { ...SETTINGS, canary: "weur" } },
   { ...apply, status: 403, as: "read", body: SETTINGS },
   { ...apply, status: 409, body: SETTINGS, before: applied },
@@ -270,10 +282,10 @@ const request = ({ method, as, body }: Case): RequestInit & { as?: keyof typeof 
   ...(body === undefined ? {} : { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
 });
 
-test.each([...CASES, ...ROLLOUT_CASES])("$method $ask as $as gives $status as documented", async (one) => {
+test.each([...CASES, ...ROLLOUT_CASES])("$method $target as $as gives $status as documented", async (one) => {
   const world = await Deployment.start();
   await one.before?.(world);
-  const response = await world.request(one.ask, request(one));
+  const response = await world.request(one.target, request(one));
   expect(response.status).toBe(one.status);
   const documented = document.paths[one.path]?.[one.method]?.responses[one.status];
   const type = (response.headers.get("content-type") ?? "").split(";")[0] as string;

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { type PrefetchLine, prefetchLineSchema } from "../../../control-plane/api/prefetch/lines.ts";
 import { Deployment, type TOKENS } from "./deployment.ts";
 
-const ask = (world: Deployment, body: unknown, as: keyof typeof TOKENS = "prefetch"): Promise<Response> =>
+const postPrefetch = (world: Deployment, body: unknown, as: keyof typeof TOKENS = "prefetch"): Promise<Response> =>
   world.request("/v1/prefetch", {
     as,
     method: "POST",
@@ -25,13 +25,13 @@ async function* byteByByte(bytes: Uint8Array) {
 
 test("URLs are warmed in all regions of the deployment, unless some are named", async () => {
   const world = await Deployment.start();
-  const response = await ask(world, { urls: ["https://shop.example/a", "https://SHOP.example:443/a"] });
+  const response = await postPrefetch(world, { urls: ["https://shop.example/a", "https://SHOP.example:443/a"] });
   expect([response.status, response.headers.get("content-type")]).toEqual([200, "application/jsonl"]);
   const lines = await linesOf(response);
   expect(lines[0]).toEqual({ kind: "began", urls: 1, regions: 3, visits: 3 });
   expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 3, left: [] });
   expect(world.warmed.map(({ region }) => region)).toEqual(["enam", "weur", "apac"]);
-  await linesOf(await ask(world, { urls: ["https://shop.example/a"], regions: ["apac"] }));
+  await linesOf(await postPrefetch(world, { urls: ["https://shop.example/a"], regions: ["apac"] }));
   expect(world.warmed.at(-1)).toEqual({ url: "https://shop.example/a", region: "apac" });
 });
 
@@ -49,7 +49,9 @@ test.each<[string, (text: string) => Buffer]>([
       ? answer
       : { ...answer, content: byteByByte(encode(sitemap)) };
   };
-  const lines = await linesOf(await ask(world, { sitemap: "https://shop.example/sitemap.xml.gz", regions: ["weur"] }));
+  const lines = await linesOf(
+    await postPrefetch(world, { sitemap: "https://shop.example/sitemap.xml.gz", regions: ["weur"] }),
+  );
   expect(lines.map(({ kind }) => kind)).toEqual(["sitemap", "began", "visited", "ended"]);
   expect(world.warmed.at(-1)?.url).toBe("https://shop.example/b");
 });
@@ -64,7 +66,7 @@ test.each<[string, Uint8Array]>([
   const answered = world.warming;
   world.warming = (query) => ({ ...answered(query), content: byteByByte(content) }) as ReturnType<typeof answered>;
   const lines = await linesOf(
-    await ask(world, { sitemap: "https://shop.example/s.xml", urls: ["https://shop.example/"] }),
+    await postPrefetch(world, { sitemap: "https://shop.example/s.xml", urls: ["https://shop.example/"] }),
   );
   expect(lines[0]).toMatchObject({ kind: "no-sitemap", detail: expect.stringContaining("not text") });
   expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 3 });
@@ -79,12 +81,14 @@ test.each([
   const comments = `<!--${" ".repeat(1_017)}-->`.repeat(size * 1_024);
   const packed = gzipSync(`<urlset>${comments}<url><loc>https://shop.example/b</loc></url></urlset>`, { level: 1 });
   world.warming = (query) => ({ ...answered(query), content: new Blob([packed]).stream() });
-  expect((await linesOf(await ask(world, { sitemap: "https://shop.example/s.xml.gz" })))[0]).toMatchObject(line);
+  expect((await linesOf(await postPrefetch(world, { sitemap: "https://shop.example/s.xml.gz" })))[0]).toMatchObject(
+    line,
+  );
 });
 
 test("a prefetch ends by itself after its client disconnects", async () => {
   const world = await Deployment.start();
-  const response = await ask(world, { urls: ["https://shop.example/a", "https://shop.example/b"] });
+  const response = await postPrefetch(world, { urls: ["https://shop.example/a", "https://shop.example/b"] });
   await response.body?.cancel();
   await Promise.all(world.background);
   expect(world.warmed).toHaveLength(6);
@@ -94,13 +98,13 @@ test("a prefetch ends by itself after its client disconnects", async () => {
 describe("a token that is limited to hosts", () => {
   test("warms URLs there", async () => {
     const world = await Deployment.start();
-    expect((await ask(world, { urls: ["https://shop.example/"] }, "shop")).status).toBe(200);
+    expect((await postPrefetch(world, { urls: ["https://shop.example/"] }, "shop")).status).toBe(200);
   });
 
   test("warms nothing elsewhere, and gets the list of URLs outside its hosts", async () => {
     const world = await Deployment.start();
     const body = { urls: ["https://shop.example/", "https://a.example/"], sitemap: "https://b.example/s.xml" };
-    const response = await ask(world, body, "shop");
+    const response = await postPrefetch(world, body, "shop");
     expect(response.status).toBe(403);
     expect(await response.json()).toMatchObject({
       code: "host-not-allowed",
@@ -122,7 +126,7 @@ test.each<[string, unknown, string]>([
   ["too many URLs", { urls: new Array(5001).fill("https://a.example/") }, "/urls"],
 ])("a body with %s is refused with the location", async (_what, body, pointer) => {
   const world = await Deployment.start();
-  const response = await ask(world, body);
+  const response = await postPrefetch(world, body);
   expect(response.status).toBe(422);
   expect(await response.json()).toMatchObject({ code: "invalid-body", errors: [{ pointer }] });
   expect(world.warmed).toEqual([]);

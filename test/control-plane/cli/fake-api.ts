@@ -16,7 +16,7 @@ import {
   type statsSchema,
 } from "../../../control-plane/api/schemas.ts";
 
-export interface Asked {
+export interface ApiRequest {
   readonly method: string;
   readonly url: string;
   readonly token: string | undefined;
@@ -30,10 +30,10 @@ export interface Reply {
   readonly fields?: Readonly<Record<string, string>>;
 }
 /** The response. `hang up` closes the connection without one. */
-export type Answering = (asked: Asked, count: number) => Reply | "hang up";
+export type Answering = (request: ApiRequest, count: number) => Reply | "hang up";
 
 export class FakeApi {
-  readonly asked: Asked[] = [];
+  readonly requests: ApiRequest[] = [];
   /** The `User-Agent` of each request. */
   readonly agents: (string | undefined)[] = [];
   #server: Server | undefined;
@@ -61,16 +61,16 @@ export class FakeApi {
   async #answer(request: IncomingMessage): Promise<Reply | "hang up"> {
     const body = await text(request);
     const { "cf-access-client-id": id, "cf-access-client-secret": secret } = request.headers;
-    const asked: Asked = {
+    const received: ApiRequest = {
       method: request.method ?? "",
       url: request.url ?? "",
       token: request.headers.authorization,
       serviceToken: id && `${id} ${secret}`,
       body: body === "" ? undefined : JSON.parse(body),
     };
-    this.asked.push(asked);
+    this.requests.push(received);
     this.agents.push(request.headers["user-agent"]);
-    return this.#answering(asked, this.asked.length);
+    return this.#answering(received, this.requests.length);
   }
 }
 

@@ -29,7 +29,7 @@ async function run(words: readonly string[], answering: Answering): Promise<Comm
   const { register } = await import(`../../../control-plane/cli/commands/${words[0]}.node.ts`);
   const shown = await runCommand(register, [...words, "--api", await api.start(answering), "--token", "secret"]);
   api.stop();
-  return { ...shown, calls: api.asked.length };
+  return { ...shown, calls: api.requests.length };
 }
 
 const commandsIn = (hint: string): string[] => [...hint.matchAll(/npx meridian (.*)/g)].map(([, rest = ""]) => rest);

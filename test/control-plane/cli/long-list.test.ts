@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { API_BODY_BYTES } from "../../../control-plane/api/body.worker.ts";
 import { REASON_CHARACTERS } from "../../../control-plane/api/purges/purge-body.ts";
 import { register } from "../../../control-plane/cli/commands/purge.node.ts";
-import { type Answering, type Asked, FakeApi, problemReply, RECEIPT } from "./fake-api.ts";
+import { type Answering, type ApiRequest, FakeApi, problemReply, RECEIPT } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
 let api: FakeApi;
@@ -22,21 +22,21 @@ async function purge(answering: Answering, input: string | Uint8Array, ...args: 
   return runCommand(register, words, { input });
 }
 
-const urlsOf = ({ body }: Asked): string[] => body?.urls as string[];
-const keysSent = () => api.asked.map(({ body }) => body?.idempotencyKey);
-const receipt = (asked: Asked, changes: object = {}, status = 200) => ({
+const urlsOf = ({ body }: ApiRequest): string[] => body?.urls as string[];
+const keysSent = () => api.requests.map(({ body }) => body?.idempotencyKey);
+const receipt = (request: ApiRequest, changes: object = {}, status = 200) => ({
   status,
   body: {
     ...RECEIPT,
-    id: `weur.k3f9x2.${api.asked.length}`,
-    scopes: { ...RECEIPT.scopes, urls: urlsOf(asked) },
+    id: `weur.k3f9x2.${api.requests.length}`,
+    scopes: { ...RECEIPT.scopes, urls: urlsOf(request) },
     ...changes,
   },
 });
 
 test("every URL is sent once, with progress and one summary", async () => {
-  const run = await purge((asked) => receipt(asked), URLS.join("\n"), "--idempotency-key", "k");
-  expect(api.asked.flatMap(urlsOf)).toEqual(URLS);
+  const run = await purge((request) => receipt(request), URLS.join("\n"), "--idempotency-key", "k");
+  expect(api.requests.flatMap(urlsOf)).toEqual(URLS);
   expect(keysSent()).toEqual(["k.1", "k.2", "k.3"]);
   expect(run).toMatchObject({ exit: 0, err: expect.stringContaining("Sent 5,000 of 6,000 scopes.") });
   expect(run.out).toMatch(
@@ -45,21 +45,27 @@ test("every URL is sent once, with progress and one summary", async () => {
 });
 
 test("a list that one purge can take is one purge, with the given key and a receipt as its result", async () => {
-  const run = await purge((asked) => receipt(asked), urlsUpTo(5_000).join("\n"), "--idempotency-key", "k", "--json");
+  const run = await purge(
+    (request) => receipt(request),
+    urlsUpTo(5_000).join("\n"),
+    "--idempotency-key",
+    "k",
+    "--json",
+  );
   expect([keysSent(), JSON.parse(run.out).id]).toEqual([["k"], "weur.k3f9x2.1"]);
 });
 
 test("long URLs are divided so that each request fits the API's body", async () => {
   const long = urlsUpTo(2_000, "x".repeat(1_000));
-  await purge((asked) => receipt(asked), long.join("\n"), "--reason", "é".repeat(REASON_CHARACTERS));
-  expect(api.asked.flatMap(urlsOf)).toEqual(long);
-  for (const { body } of api.asked) expect(Buffer.byteLength(JSON.stringify(body))).toBeLessThan(API_BODY_BYTES);
+  await purge((request) => receipt(request), long.join("\n"), "--reason", "é".repeat(REASON_CHARACTERS));
+  expect(api.requests.flatMap(urlsOf)).toEqual(long);
+  for (const { body } of api.requests) expect(Buffer.byteLength(JSON.stringify(body))).toBeLessThan(API_BODY_BYTES);
 });
 
 test("a batch beyond the API's rate is repeated after the time that the API names", async () => {
   const tooMany = { ...problemReply("too-many-requests", "later"), fields: { "retry-after": "0.01" } };
   const run = await purge(
-    (asked, count) => (count === 2 ? tooMany : receipt(asked)),
+    (request, count) => (count === 2 ? tooMany : receipt(request)),
     URLS.join("\n"),
     "--idempotency-key",
     "k",
@@ -69,7 +75,7 @@ test("a batch beyond the API's rate is repeated after the time that the API name
 
 test("a refused batch ends the command with its line, and with how to send the rest", async () => {
   const refusal = problemReply("host-not-allowed", "outside", [{ pointer: "/urls/1", detail: "the token is limited" }]);
-  const run = await purge((asked, count) => (count === 2 ? refusal : receipt(asked)), URLS.join("\n"));
+  const run = await purge((request, count) => (count === 2 ? refusal : receipt(request)), URLS.join("\n"));
   expect(run).toMatchObject({ exit: 1, out: "" });
   expect(run.err).toMatch(
     /line 2502 of the list: https:\/\/h\/page-2501\nOnly 1 of 3 batches .* --idempotency-key cli-/,
@@ -78,9 +84,9 @@ test("a refused batch ends the command with its line, and with how to send the r
 
 test("a batch that misses its state makes the summary say so, and the others do not wait", async () => {
   const behind = { state: "partial", missing: ["apac"], detail: "timed out" };
-  const answering: Answering = (asked, count) => (count === 2 ? receipt(asked, behind, 202) : receipt(asked));
+  const answering: Answering = (request, count) => (count === 2 ? receipt(request, behind, 202) : receipt(request));
   const run = await purge(answering, URLS.join("\n"), "--json");
-  expect(api.asked.map(({ body }) => body?.timeoutSeconds)).toEqual([30, 30, 0]);
+  expect(api.requests.map(({ body }) => body?.timeoutSeconds)).toEqual([30, 30, 0]);
   expect([run.exit, JSON.parse(run.out)]).toMatchObject([
     3,
     { state: "partial", missing: ["apac"], receipts: { length: 3 } },
@@ -89,14 +95,14 @@ test("a batch that misses its state makes the summary say so, and the others do 
 
 test("a warning that the purge was widened is shown once", async () => {
   const warnings = [{ code: "widened", detail: "widened to the whole host h" }];
-  const run = await purge((asked) => receipt(asked, { warnings }), URLS.join("\n"));
+  const run = await purge((request) => receipt(request, { warnings }), URLS.join("\n"));
   expect(run.err.match(/warning: widened to the whole host h/g)).toHaveLength(1);
 });
 
 test("a dry run adds up its batches", async () => {
   const counts = { entries: 2, bytes: 10 };
-  const counted: Answering = (asked) => {
-    const { scopes } = receipt(asked).body;
+  const counted: Answering = (request) => {
+    const { scopes } = receipt(request).body;
     const regions = [{ region: "weur", ...counts }];
     return { status: 200, body: { dryRun: true, soft: false, scopes, ...counts, regions, missing: [] } };
   };
@@ -109,21 +115,21 @@ test.each([
   ["it is not UTF-8", Buffer.from("https://h/a\r\nhttps://h/café", "latin1"), "standard input, line 2 "],
   ["it is empty", "URL\n\n", "the list is empty"],
 ])("nothing is sent if %s", async (_why, input, message) => {
-  const run = await purge((asked) => receipt(asked), input);
-  expect([run.exit, run.err, api.asked]).toEqual([2, expect.stringContaining(message), []]);
+  const run = await purge((request) => receipt(request), input);
+  expect([run.exit, run.err, api.requests]).toEqual([2, expect.stringContaining(message), []]);
 });
 
 /** An API whose token is only for the host `h`. */
-const limited = (asked: Asked) => {
-  const errors = urlsOf(asked).flatMap((url, index) =>
+const limited = (request: ApiRequest) => {
+  const errors = urlsOf(request).flatMap((url, index) =>
     url.startsWith("https://h/") ? [] : [{ pointer: `/urls/${index}`, detail: "the token is limited" }],
   );
-  return errors.length > 0 ? problemReply("host-not-allowed", "outside", errors) : receipt(asked);
+  return errors.length > 0 ? problemReply("host-not-allowed", "outside", errors) : receipt(request);
 };
 
 test("a limited token purges a table's own URLs, and the command names the other hosts that it left out", async () => {
   const run = await purge(limited, "url,referrer\nhttps://h/a,https://search.test/\nhttps://h/b,https://h/c", "--json");
-  expect(urlsOf(api.asked.at(-1) as Asked)).toEqual(["https://h/a", "https://h/b", "https://h/c"]);
+  expect(urlsOf(api.requests.at(-1) as ApiRequest)).toEqual(["https://h/a", "https://h/b", "https://h/c"]);
   const warning = expect.stringMatching(/line 2 \("https:..search.test."\): it is not purged/);
   expect([run.exit, run.err, JSON.parse(run.out).state]).toEqual([0, warning, RECEIPT.state]);
 });
@@ -132,12 +138,12 @@ test("referrers from many hosts in a later batch cost one repetition, under new 
   const rows = URLS.map((url, index) => `${url},${index < 3_000 ? "" : `https://site-${index}.test/`}`);
   const run = await purge(limited, `url,referrer\n${rows.join("\n")}`, "--idempotency-key", "k");
   expect([run.exit, keysSent()]).toEqual([0, ["k.1", "k.2", "k+.1", "k+.2", "k+.3"]]);
-  expect(api.asked.slice(2).flatMap(urlsOf)).toEqual(URLS);
+  expect(api.requests.slice(2).flatMap(urlsOf)).toEqual(URLS);
 });
 
 test("a table's own URL that the token may not purge fails the command", async () => {
   const run = await purge(limited, "url,referrer\nhttps://other.test/a,https://search.test/");
-  expect([run.exit, api.asked.length]).toEqual([1, 1]);
+  expect([run.exit, api.requests.length]).toEqual([1, 1]);
 });
 
 test("a list's warnings go to standard error, so the receipt stays as it was signed", async () => {

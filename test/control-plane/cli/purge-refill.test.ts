@@ -18,7 +18,7 @@ const gone = { url: "https://h/a", region: "weur", reason: "gone", detail: "it i
 const broken = { url: "https://h/a", detail: "weur answered with status 500" };
 
 async function purge(refilled: ReturnType<Answering>, ...args: string[]) {
-  const address = await api.start(() => (api.asked.length === 1 ? { status: 200, body: RECEIPT } : refilled));
+  const address = await api.start(() => (api.requests.length === 1 ? { status: 200, body: RECEIPT } : refilled));
   return runCommand(register, ["purge", "--everything", ...args, "--api", address, "--token", "secret"]);
 }
 
@@ -31,7 +31,7 @@ it.each([
   [problemReply("hub-unreachable", "no hub answers"), 3, "The purge holds, but the refill is incomplete"],
 ])("shows the receipt and the refill %#", async (refilled, code, text) => {
   const { out, err, exit } = await purge(refilled, "--refill", "200");
-  expect(api.asked[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });
+  expect(api.requests[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });
   expect(out).toContain(RECEIPT.id);
   expect(out + err).toContain(text);
   expect(exit).toBe(code);
@@ -45,5 +45,5 @@ it("prints one JSON object: the receipt with the refill's result", async () => {
 
 it.each(["0", "1001", "all"])("purges nothing with --refill %s", async (count) => {
   expect((await purge(result({}), "--refill", count)).err).toContain("--refill");
-  expect(api.asked).toEqual([]);
+  expect(api.requests).toEqual([]);
 });

@@ -95,7 +95,7 @@ it.each(["\ufeffabc", "abc\r\n", '"abc"', "'abc'"])(
     const address = await api.start(() => ({ status: 500, body: {} }));
     await runCommand(top, ["top", "--api", address], { environment: { MERIDIAN_TOKEN: value } });
     api.stop();
-    expect(api.asked[0]?.token).toBe("Bearer abc");
+    expect(api.requests[0]?.token).toBe("Bearer abc");
     const words = ["sign", "https://h.example/", "--key", "k", "--secret-name", "KEY", "--expires", "1h"];
     expect(await runCommand(sign, words, { environment: { KEY: value } })).toMatchObject({ exit: 2, out: "" });
   },

@@ -13,5 +13,5 @@ export const FORBIDDEN: Reply = { status: 403, body: "<html>", fields: { "cf-acc
 /** Lets requests with `SERVICE_TOKEN` through to `api`, and gives all others the `refusal`. */
 export const behindAccess =
   (api: Answering, refusal: Reply = LOGIN): Answering =>
-  (asked, count) =>
-    asked.serviceToken === `${SERVICE_TOKEN.clientId} ${SERVICE_TOKEN.clientSecret}` ? api(asked, count) : refusal;
+  (request, count) =>
+    request.serviceToken === `${SERVICE_TOKEN.clientId} ${SERVICE_TOKEN.clientSecret}` ? api(request, count) : refusal;

@@ -73,9 +73,10 @@ test.each([
   ["60", 1, 1],
 ])("a purge that waits for long leases, with the timeout %j, exits with %i", async (timeout, exit, requests) => {
   const waiting = { status: 202, body: { ...RECEIPT, state: "accepted", edgeLeasesUntil: "2026-11-20T10:16:12.000Z" } };
-  const answering = () => (api.asked.length > 1 ? { status: 200, body: { ...RECEIPT, state: "complete" } } : waiting);
+  const answering = () =>
+    api.requests.length > 1 ? { status: 200, body: { ...RECEIPT, state: "complete" } } : waiting;
   expect((await deploy(answering, { tags: "blog", "timeout-seconds": timeout })).exit).toBe(exit);
-  expect(api.asked.map(({ body }) => body)).toEqual(Array(requests).fill(api.asked[0]?.body));
+  expect(api.requests.map(({ body }) => body)).toEqual(Array(requests).fill(api.requests[0]?.body));
 });
 
 test("a deployment purges what changed, waits, and then warms what is newer", async () => {
@@ -88,7 +89,7 @@ test("a deployment purges what changed, waits, and then warms what is newer", as
   );
   expect(run).toMatchObject({ exit: 0, stderr: "", outputs: `receipt=${RECEIPT.id}\nstate=complete\nwarm=2\n` });
   expect(run.said).toContain("::warning::https://h/b was not warmed: no answer%0Afrom it\n");
-  expect(api.asked).toMatchObject([
+  expect(api.requests).toMatchObject([
     {
       url: "/v1/purges",
       token: "Bearer secret",
@@ -104,7 +105,7 @@ test("a list is read as people write it, and one with a bad line purges nothing"
   expect(refused).toMatchObject({ exit: 1, said: expect.stringContaining("::error::prefetch, line 2 ") });
   api.stop();
   await deploy(done, { urls: '\ufeff- "https://h/a"\r- "https://h/b"', tags: "blog, home" });
-  expect(api.asked).toMatchObject([{ body: { urls: ["https://h/a", "https://h/b"], tags: ["blog", "home"] } }]);
+  expect(api.requests).toMatchObject([{ body: { urls: ["https://h/a", "https://h/b"], tags: ["blog", "home"] } }]);
 });
 
 test("keep-immutable goes with prefixes, and anything else purges nothing", async () => {
@@ -116,19 +117,19 @@ test("keep-immutable goes with prefixes, and anything else purges nothing", asyn
     api.stop();
   }
   await deploy(done, sparing);
-  expect(api.asked).toMatchObject([{ body: { prefixes: ["https://h/"], keepImmutable: true } }]);
+  expect(api.requests).toMatchObject([{ body: { prefixes: ["https://h/"], keepImmutable: true } }]);
 });
 
 test("a table has the packages installed, without the token, and purges nothing if that fails", async () => {
   const done = () => ({ status: 200, body: RECEIPT });
   const urls = 'Title,URL\n"Host: h",https://h/a';
   expect(await deploy(done, { urls })).toMatchObject({ exit: 1, said: expect.stringMatching(/line 1 .*npm ci/) });
-  expect(api.asked).toEqual([]);
+  expect(api.requests).toEqual([]);
   api.stop();
   onTestFinished(() => rmSync(join(folder, "node_modules"), { recursive: true, force: true }));
   const npm = `[ -z "$INPUT_TOKEN" ] && mkdir node_modules && cp -R '${ROOT}node_modules/papaparse' node_modules/`;
   expect(await deploy(done, { urls }, npm)).toMatchObject({ exit: 0, stderr: "" });
-  expect(api.asked).toMatchObject([{ body: { urls: ["https://h/a"], hosts: [] } }]);
+  expect(api.requests).toMatchObject([{ body: { urls: ["https://h/a"], hosts: [] } }]);
 });
 
 test("a purge's warning becomes an annotation, and does not fail the step", async () => {
@@ -144,7 +145,7 @@ test("a deployment that changed nothing purges nothing, and still warms", async 
   });
   expect(run).toMatchObject({ exit: 0, stderr: "", outputs: "warm=2\n" });
   expect(run.said).toContain("::warning::Nothing was purged");
-  expect(api.asked).toMatchObject([{ url: "/v1/prefetch", body: { urls: ["https://h/a"] } }]);
+  expect(api.requests).toMatchObject([{ url: "/v1/prefetch", body: { urls: ["https://h/a"] } }]);
 });
 
 test("a purge that is not complete in time fails the step, and nothing is warmed", async () => {
@@ -156,7 +157,7 @@ test("a purge that is not complete in time fails the step, and nothing is warmed
   expect(run.said).toContain(
     `::error::After 60 s the purge ${RECEIPT.id} is partial, not complete (no confirmation from apac)`,
   );
-  expect(api.asked).toHaveLength(1);
+  expect(api.requests).toHaveLength(1);
 });
 
 test("a refused purge fails the step with the API's reason", async () => {
@@ -176,14 +177,14 @@ test("behind Cloudflare Access, the step passes with a service token, and else n
 
 test("a refill follows the purge, and its failures are warnings", async () => {
   const result = { urls: 2, warm: 4, failures: [{ url: "https://h/b", detail: "weur answered with status 404" }] };
-  const answering = () => ({ status: 200, body: api.asked.length > 1 ? result : RECEIPT });
+  const answering = () => ({ status: 200, body: api.requests.length > 1 ? result : RECEIPT });
   const { said, exit, outputs } = await deploy(answering, { prefixes: "https://h/", refill: "200" });
-  expect(api.asked[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });
+  expect(api.requests[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });
   expect(said).toContain("::warning::The purge holds, but the refill is incomplete: https://h/b");
   expect([exit, outputs]).toEqual([0, expect.stringContaining("warm=4\n")]);
 });
 
 test("a refill that is no number purges nothing", async () => {
   const { said, exit } = await deploy(() => ({ status: 200, body: RECEIPT }), { tags: "blog", refill: "true" });
-  expect([exit, api.asked, said]).toEqual([1, [], expect.stringContaining("refill must be a whole number")]);
+  expect([exit, api.requests, said]).toEqual([1, [], expect.stringContaining("refill must be a whole number")]);
 });

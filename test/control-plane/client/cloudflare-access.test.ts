@@ -53,7 +53,7 @@ describe.each<[string, Caller, string]>([
   test.each(["mine", undefined])("passes with a service token, and sends the bearer token %s", async (token) => {
     const access = { ...SERVICE_TOKEN, clientSecret: `${SERVICE_TOKEN.clientSecret}\n` };
     expect((await call(await start(), access, token)).code).toBeUndefined();
-    expect(api.asked.map((asked) => asked.token)).toEqual([token && `Bearer ${token}`]);
+    expect(api.requests.map((request) => request.token)).toEqual([token && `Bearer ${token}`]);
   });
 
   test.each<[string, Reply, string]>([
@@ -68,7 +68,7 @@ describe.each<[string, Caller, string]>([
     expect(without).toEqual({ code, said: expect.stringMatching(`create a service token.*${secretsName}`) });
     expect(wrong).toEqual({ code, said: expect.stringMatching(`check .*${secretsName}.*Service Auth`) });
     expect(wrong.said).not.toMatch(/cfast_|meta=/);
-    expect(api.asked).toHaveLength(2);
+    expect(api.requests).toHaveLength(2);
   });
 
   test("names itself, because the zone may refuse a request without a User-Agent", async () => {
@@ -92,7 +92,7 @@ describe.each<[string, Caller, string]>([
     const outcome = await call(await api.start(() => ({ status, body: "", fields: { location } })), SERVICE_TOKEN);
     elsewhere.stop();
     expect(outcome).toEqual({ code: "not-the-api", said: expect.stringContaining(`redirects to ${location}`) });
-    expect(elsewhere.asked).toEqual([]);
+    expect(elsewhere.requests).toEqual([]);
   });
 
   test.each([undefined, "", "cfast_a\ncfast_b", "CF-Access-Client-Secret: cfast_a"])(
@@ -101,7 +101,7 @@ describe.each<[string, Caller, string]>([
       const { code, said } = await call(await start(), { ...SERVICE_TOKEN, clientSecret }, "mine");
       expect([code, said]).toEqual([expect.any(String), expect.stringContaining(secretsName)]);
       expect(said).not.toContain("cfast_");
-      expect(api.asked).toEqual([]);
+      expect(api.requests).toEqual([]);
     },
   );
 

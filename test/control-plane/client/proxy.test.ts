@@ -27,7 +27,7 @@ let folder: string;
 let proxy: Server;
 let address: string;
 /** What was requested from the proxy. */
-let asked: string[];
+let requests: string[];
 /** The Authorization headers that the API received. */
 let received: unknown[];
 let isRefusing: boolean;
@@ -43,11 +43,11 @@ async function listen(server: Server): Promise<string> {
 }
 
 beforeEach(async () => {
-  [asked, received, isRefusing, folder] = [[], [], false, mkdtempSync(join(tmpdir(), "meridian-proxy-"))];
+  [requests, received, isRefusing, folder] = [[], [], false, mkdtempSync(join(tmpdir(), "meridian-proxy-"))];
   writeFileSync(join(folder, "ca.pem"), ZONE_CERTIFICATE);
   const api = createTlsServer({ cert: ZONE_CERTIFICATE, key: ZONE_KEY }, refuse);
   proxy = createServer().on("connect", (request, socket) => {
-    asked.push(`CONNECT ${request.url}`);
+    requests.push(`CONNECT ${request.url}`);
     if (isRefusing) return void socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
     api.emit("connection", socket);
@@ -82,7 +82,7 @@ const at = (api: string) => ({ MERIDIAN_API: api, INPUT_API: api, INPUT_TOKEN: "
 test.each(programs)("%s reaches the API through HTTPS_PROXY, whatever HTTP_PROXY says", async (_, words) => {
   const output = await run(words, { ...at(`https://${HOST}`), HTTPS_PROXY: `http://${address}`, HTTP_PROXY: address });
   expect(received, output).toEqual(["Bearer mrd_a"]);
-  expect(asked).toEqual([`CONNECT ${HOST}:443`]);
+  expect(requests).toEqual([`CONNECT ${HOST}:443`]);
 });
 
 test.each(programs)("%s calls loopback directly, whatever NO_PROXY says", async (_, words) => {
@@ -92,7 +92,7 @@ test.each(programs)("%s calls loopback directly, whatever NO_PROXY says", async 
   const variables = { ...at(`http://${await listen(local)}`), ...proxies };
   const output = await run(words, variables);
   expect(received, output).toEqual(["Bearer mrd_a"]);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 test("a refusal names the proxy, but not its password", async () => {

@@ -230,9 +230,9 @@ it("drops what it learns of a URL after another one was opened", () => {
 
 describe("draining", () => {
   it("is confirmed first, then pending, then done", () => {
-    const asked = stateAfter(signedIn, { kind: "asked", question: { kind: "drain", region: "weur" } });
-    expect(asked.question).toEqual({ kind: "drain", region: "weur" });
-    const sent = reduce(asked, { kind: "drain-sent", region: "weur" });
+    const confirming = stateAfter(signedIn, { kind: "asked", question: { kind: "drain", region: "weur" } });
+    expect(confirming.question).toEqual({ kind: "drain", region: "weur" });
+    const sent = reduce(confirming, { kind: "drain-sent", region: "weur" });
     expect([sent.question, sent.draining]).toEqual([undefined, ["weur"]]);
     expect(reduce(sent, { kind: "drain-done", region: "weur" }).draining).toEqual([]);
   });

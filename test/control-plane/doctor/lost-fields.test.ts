@@ -12,17 +12,17 @@ import { ORIGIN_PAGES, originInfo } from "../../../control-plane/doctor/origin-i
 import { runCommand } from "../cli/run-command.ts";
 
 /** A site whose first page is a redirect away. Only its articles have `fields`, and each links to a further one. */
-async function siteWith(fields: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly asked: string[] }> {
-  const asked: string[] = [];
+async function siteWith(fields: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly requests: string[] }> {
+  const requests: string[] = [];
   const server = createServer(({ url = "" }, response) => {
-    asked.push(url);
+    requests.push(url);
     if (url === "/") return void response.writeHead(302, { location: "/en", "x-amz-bucket-region": "eu-west-1" }).end();
     response.writeHead(200, { "content-type": "text/html", ...(url.startsWith("/articles/") && fields) });
     response.end(`<a href="/logout">Bye</a><a href="/articles/${url.length}${url}">More</a>`);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(() => void server.close());
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
 }
 
 const checked = async (url: string): Promise<CheckResult[]> =>
@@ -39,14 +39,14 @@ it("init warns of each header that a deployment may lose, and still gives a conf
 });
 
 it("the check of origins finds such headers on linked pages, with few requests and without following actions", async () => {
-  const { url, asked } = await siteWith(RELYING);
+  const { url, requests } = await siteWith(RELYING);
   expect(await checked(url)).toMatchObject([
     { check: "origin shop", severity: "ok" },
     { check: "origin shop tags", severity: "warning", detail: expect.stringContaining('"post-7"') },
     { check: "origin shop lifetime", severity: "warning", advice: expect.stringContaining("Meridian-CDN") },
   ]);
-  expect(asked).toHaveLength(4 + ORIGIN_PAGES);
-  expect(asked).not.toContain("/logout");
+  expect(requests).toHaveLength(4 + ORIGIN_PAGES);
+  expect(requests).not.toContain("/logout");
 });
 
 it("neither warns of a site that also sends headers which arrive", async () => {

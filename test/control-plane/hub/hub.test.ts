@@ -44,7 +44,7 @@ describe("a purge", () => {
       const acknowledged: { readonly seen: number }[] = [];
       let answered = 0;
       for (const region of [...THREE, ...THREE]) {
-        void network.askToPurge(region).then((outcome) => {
+        void network.startPurge(region).then((outcome) => {
           answered++;
           // Checked in the same step in which the hub responds.
           if (outcome.kind === "receipt") acknowledged.push({ seen: holders(network, dotOf(outcome.receipt)).length });
@@ -186,7 +186,7 @@ describe("an idempotency key", () => {
     async (regions) => {
       const network = await met(regions);
       const command = { scopes, idempotencyKey: "k" };
-      const both = [network.askToPurge("weur", command), network.askToPurge("weur", command)];
+      const both = [network.startPurge("weur", command), network.startPurge("weur", command)];
       const [one, other] = await network.finish(Promise.all(both));
       expect(receiptOf(one as PurgeOutcome).id).toBe(receiptOf(other as PurgeOutcome).id);
       expect((await network.finish(network.hub("weur").list({ limit: 5 }))).purges).toHaveLength(1);
@@ -378,7 +378,7 @@ describe("hubs between which messages are lost, repeated, reordered and cut", ()
         else if (chance < 0.2) network.isolate(region, network.random() < 0.5);
         else {
           const { life } = network.site(region);
-          void network.askToPurge(region, { wait: "applied", timeoutSeconds: 2 }).then((outcome) => {
+          void network.startPurge(region, { wait: "applied", timeoutSeconds: 2 }).then((outcome) => {
             if (outcome.kind === "receipt" && network.site(region).life === life)
               acknowledged.push(dotOf(outcome.receipt));
           });
@@ -402,7 +402,7 @@ describe("hubs between which messages are lost, repeated, reordered and cut", ()
       const network = await met(["enam", "weur"], seed);
       network.delay = () => 5 + network.random() * 200;
       for (let count = 0; count < 5; count++) {
-        void network.askToPurge("weur");
+        void network.startPurge("weur");
         await network.run(10);
       }
       // Earlier than the first repair.

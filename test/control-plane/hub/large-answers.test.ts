@@ -9,7 +9,7 @@ import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
 import { IsolatePurgeState } from "../../../edge/shard/purges/isolate-purge-state.ts";
-import { type AskHub, LEASE_RETRY_MILLIS, PurgeState } from "../../../edge/shard/purges/purge-state.ts";
+import { type CallHub, LEASE_RETRY_MILLIS, PurgeState } from "../../../edge/shard/purges/purge-state.ts";
 import { Network } from "./network.ts";
 
 const TRANSFER_MILLIS = 450;
@@ -32,13 +32,13 @@ async function imported(count: number, lost = 0) {
 
   /** Starts a shard. Returns its verdict on a purged response, or why it has no lease. */
   async function start(isolate: keyof typeof isolates, shard: number): Promise<string> {
-    const ask: AskHub = async (vector) => {
+    const callHub: CallHub = async (vector) => {
       const delta = await network.hub("weur").sync({ v: 1, shard, isolate, vector, takesHashes: true });
       if (!delta.records.some(({ hashed }) => hashed)) return delta;
       if (tablesTo.push(shard) <= lost) throw new Error("no answer");
       return new Promise((resolve) => network.at(TRANSFER_MILLIS, () => resolve(delta)));
     };
-    const purgeState = new PurgeState(ask, () => epochMillis(network.now), isolates[isolate]);
+    const purgeState = new PurgeState(callHub, () => epochMillis(network.now), isolates[isolate]);
     const { kind } = await purgeState.ensure({});
     return kind === "leased" ? verdictOn("p-7", purgeState.purges) : kind;
   }

@@ -199,11 +199,11 @@ export class Network {
   }
 
   purge(region: RegionId, command: Partial<PurgeCommand> = {}): Promise<PurgeOutcome> {
-    return this.finish(this.askToPurge(region, command));
+    return this.finish(this.startPurge(region, command));
   }
 
   /** Like `purge`, but the caller runs the world. */
-  askToPurge(region: RegionId, command: Partial<PurgeCommand> = {}): Promise<PurgeOutcome> {
+  startPurge(region: RegionId, command: Partial<PurgeCommand> = {}): Promise<PurgeOutcome> {
     const scopes = [{ kind: "tag", tag: `t${this.#order++}` }] as const;
     const usual = { v: 1, scopes, severity: "hard", by: "tester", wait: "accepted", timeoutSeconds: 10 } as const;
     return this.hub(region).purge({ ...usual, ...command });

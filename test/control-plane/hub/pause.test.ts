@@ -23,9 +23,9 @@ async function atOnce(network: Network) {
 async function paused(duration: number, regions: readonly RegionId[] = THREE): Promise<Network> {
   const network = await met(regions);
   await network.run(SETTLING);
-  const askedAt = network.now;
+  const requestedAt = network.now;
   await network.finish(network.hub("weur").sync(SYNC));
-  await network.run(askedAt + duration - network.now);
+  await network.run(requestedAt + duration - network.now);
   network.kill("weur");
   network.start("weur");
   return network;

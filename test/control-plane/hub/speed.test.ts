@@ -53,13 +53,13 @@ describe("a purge among nine regions", () => {
     const network = await inUse();
     for (const from of NINE) {
       await use(network);
-      const askedAt = network.now;
+      const requestedAt = network.now;
       const receipt = receiptOf(await network.purge(from, { wait: "complete", timeoutSeconds: 30 }));
       expect(receipt.state).toBe("complete");
       const max = LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + 2 * LARGEST + STEP;
       expect((receipt.completeAt as number) - receipt.acceptedAt, from).toBeLessThanOrEqual(max);
       // The receipt reports this as soon as it is true.
-      expect(network.now - askedAt, from).toBeLessThanOrEqual(max + STEP);
+      expect(network.now - requestedAt, from).toBeLessThanOrEqual(max + STEP);
     }
   });
 });
@@ -76,7 +76,7 @@ describe("hundreds of purges a second", () => {
     const outcomes: Promise<Receipt>[] = [];
     for (let number = 0; number < count; number++) {
       const region = from[number % from.length] as RegionId;
-      outcomes.push(network.askToPurge(region, { wait: "applied", timeoutSeconds: 60 }).then(receiptOf));
+      outcomes.push(network.startPurge(region, { wait: "applied", timeoutSeconds: 60 }).then(receiptOf));
       await network.run(every);
     }
     const receipts = await network.finish(Promise.all(outcomes));

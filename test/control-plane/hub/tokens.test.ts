@@ -14,13 +14,13 @@ import type { Network } from "./network.ts";
 const YEAR = 366 * 86_400_000;
 const ALL = { scopes: ["admin"] } as const;
 
-async function change<Answer extends object>(network: Network, asked: Promise<Answer>): Promise<TokenChange> {
-  const answer = await network.finish(asked);
+async function change<Answer extends object>(network: Network, pending: Promise<Answer>): Promise<TokenChange> {
+  const answer = await network.finish(pending);
   if ("refusal" in answer) throw new Error(JSON.stringify(answer.refusal));
   return answer as unknown as TokenChange;
 }
-const refusalOf = async <Answer extends object>(network: Network, asked: Promise<Answer>): Promise<string> => {
-  const answer = await network.finish(asked);
+const refusalOf = async <Answer extends object>(network: Network, pending: Promise<Answer>): Promise<string> => {
+  const answer = await network.finish(pending);
   return "refusal" in answer ? (answer.refusal as { readonly code: string }).code : "none";
 };
 const create = (network: Network, region: RegionId, name: string, more: Partial<TokenCommand> = {}) =>

@@ -17,8 +17,8 @@ import { type Advice, adviceOn, routesInUse } from "../../../control-plane/init/
 import { configurationText } from "../../../control-plane/init/configuration-text.ts";
 import { servedState } from "../../../control-plane/init/folder-warnings.node.ts";
 import { lifetimeOn } from "../../../control-plane/init/lifetimes.ts";
-import { askerOf } from "../../../control-plane/init/look.node.ts";
-import type { AskSite, Seen } from "../../../control-plane/init/seen.ts";
+import { siteFetcherOf } from "../../../control-plane/init/look.node.ts";
+import type { FetchSite, Seen } from "../../../control-plane/init/seen.ts";
 import { summaryOf } from "../../../control-plane/init/summary.ts";
 import { type SiteSurvey, survey, withQuirks } from "../../../control-plane/init/survey.ts";
 import { htmlOf } from "../../../control-plane/site/response.ts";
@@ -47,14 +47,14 @@ type Site = (fields: Readonly<Record<string, string>>, path: string) => Seen;
 
 const LOCAL = "http://127.0.0.1:3000";
 
-const asking =
-  (site: Site): AskSite =>
+const fetcherOf =
+  (site: Site): FetchSite =>
   async (path, fields = {}) => ({ ...site(fields, path), path });
 
 async function surveyed(site: Site, host?: string, url = SITE): Promise<SiteSurvey> {
-  const found = await survey(asking(site), new URL(url), DOOR, host);
+  const found = await survey(fetcherOf(site), new URL(url), DOOR, host);
   if (found.kind === "failed") throw new Error(found.reason);
-  return withQuirks(asking(site), found);
+  return withQuirks(fetcherOf(site), found);
 }
 
 /** The advice for a site, after a check that its text is a valid configuration with the same routes. */
@@ -342,7 +342,7 @@ describe("the project's folder", () => {
     ["an application that answers every path", serving(/^$/), undefined],
   ])("gets a warning only if its token can be fetched: %s", async (_, site, vite, warning) => {
     const folder = folderWith({ ".meridian/.gitignore": "*\n", ...(vite && { "vite.config.ts": vite }) });
-    const warnings = await servedState(asking(site), await surveyed(site, undefined, LOCAL), folder);
+    const warnings = await servedState(fetcherOf(site), await surveyed(site, undefined, LOCAL), folder);
     expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
   });
 });
@@ -419,7 +419,7 @@ describe("a lifetime", () => {
     ["/ping.php", 0],
     ["/a", 0],
   ])("for %s in WordPress, whose /a has a token, is %d seconds", async (path, seconds) => {
-    const site: Site = (_, asked) => (asked === "/a" ? seen(FORM, {}) : wordPress("site.test"));
+    const site: Site = (_, requestedPath) => (requestedPath === "/a" ? seen(FORM, {}) : wordPress("site.test"));
     expect(await secondsFor(site, path, seen("<p>", {}))).toBe(seconds);
   });
 
@@ -638,12 +638,12 @@ describe("the command", () => {
   });
 
   test("reads a feed, and does not take it for a page", async () => {
-    const feed = await askerOf(`http://${address}`, new AbortController().signal)("/feed");
+    const feed = await siteFetcherOf(`http://${address}`, new AbortController().signal)("/feed");
     expect([feed.body, htmlOf(feed)]).toEqual(["<rss>", ""]);
   });
 
   test("classifies a page that never ends by its beginning", async () => {
-    const page = await askerOf(`http://${address}`, new AbortController().signal, 50)("/endless");
+    const page = await siteFetcherOf(`http://${address}`, new AbortController().signal, 50)("/endless");
     expect(page).toMatchObject({ status: 200, body: "<p>", isWhole: false });
   });
 
@@ -683,13 +683,13 @@ describe("the command", () => {
 });
 
 test("a look at a site follows no link that may change something", async () => {
-  const asked = new Set<string>();
+  const requestedPaths = new Set<string>();
   await advised((_, path) => {
-    asked.add(path);
+    requestedPaths.add(path);
     return seen(`<a href="/about"></a><a href="/logout"></a><a href="/?add-to-cart=7"></a><!-- <a href="/rebuild"> -->
       <form method="post" action="/news"></form><a href="/n/7">7</a><a href="/n/7" data-method="delete">x</a>`);
   });
-  expect([...asked]).toEqual(["/", "/about", "/api/auth/ok"]);
+  expect([...requestedPaths]).toEqual(["/", "/about", "/api/auth/ok"]);
 });
 
 test.each([

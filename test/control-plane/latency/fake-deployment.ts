@@ -16,8 +16,8 @@ export interface Behaviour {
 }
 
 export class FakeDeployment {
-  readonly asked: { readonly url: string; readonly from: string | undefined }[] = [];
-  readonly askedDirectly: string[] = [];
+  readonly requests: { readonly url: string; readonly from: string | undefined }[] = [];
+  readonly directRequests: string[] = [];
   readonly #servers: Server[] = [];
   readonly #cached = new Set<string>();
   readonly #copied = new Set<string>();
@@ -30,7 +30,7 @@ export class FakeDeployment {
       if (behaviour.breaks?.(request)) return void request.socket.destroy();
       const from = request.headers["meridian-from"]?.toString();
       const url = request.url ?? "";
-      this.asked.push({ url, from });
+      this.requests.push({ url, from });
       const longitude = Number(from?.split(/[, ]/)[1] ?? (from === "JP" ? 139 : 0));
       const region = behaviour.places && longitude > 60 ? "apac" : "enam";
       const key = `${region} ${behaviour.keepsQuery === false ? url.split("?")[0] : url}`;
@@ -44,7 +44,7 @@ export class FakeDeployment {
       response.end("a page");
     });
     const origin = await this.#listen((request, response) => {
-      this.askedDirectly.push(request.url ?? "");
+      this.directRequests.push(request.url ?? "");
       response.end("a page");
     });
     return { cdn, origin };

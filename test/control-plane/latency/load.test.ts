@@ -33,7 +33,8 @@ class VirtualClock implements LoadClock {
 }
 
 /** Responds in 10 ms, but not at all from second 10 to second 20. */
-const answerAt = (askedAt: number): number => (askedAt + 10 > 10_000 && askedAt < 20_000 ? 20_010 : askedAt + 10);
+const answerAt = (requestedAt: number): number =>
+  requestedAt + 10 > 10_000 && requestedAt < 20_000 ? 20_010 : requestedAt + 10;
 
 /**
  * Ten requests a second for thirty seconds over two connections: their times from when they were due, and from when

@@ -108,11 +108,11 @@ describe("a measurement", () => {
       concurrency: 1,
       onProgress: () => undefined,
     });
-    const cold = deployment.asked.map(({ url }) => url).filter((url) => url !== "/p?a=b");
+    const cold = deployment.requests.map(({ url }) => url).filter((url) => url !== "/p?a=b");
     expect(cold).toHaveLength(6);
     expect(new Set(cold).size).toBe(6);
     for (const url of cold) expect(url).toMatch(/^\/p\?a=b&meridian-probe=[0-9a-f]{12}-\d+$/);
-    expect(new Set(deployment.askedDirectly)).toEqual(new Set(["/p?a=b"]));
+    expect(new Set(deployment.directRequests)).toEqual(new Set(["/p?a=b"]));
   });
 
   it("notes cold probes that were not cold", async () => {
@@ -141,7 +141,7 @@ describe("a measurement", () => {
       concurrency: 1,
       onProgress: () => undefined,
     });
-    expect(deployment.asked.every(({ from }) => from === undefined)).toBe(true);
+    expect(deployment.requests.every(({ from }) => from === undefined)).toBe(true);
   });
 
   it("continues after failed probes, and counts them", async () => {

@@ -115,15 +115,15 @@ test("a variable named NODE_ENV keeps its effect", async () => {
 });
 
 const CALLS = 'import meridian from "meridian/worker";\n';
-const UNASKED = { kind: "does-not-ask", file: OWN, line: 3 };
+const NO_CALL = { kind: "does-not-ask", file: OWN, line: 3 };
 test.each([
   [
     "asks",
     `${CALLS}set("accept-encoding", "gzip, deflate"); ungzip("tea");`,
     { kind: "asks", encodings: ["gzip, deflate"] },
   ],
-  ["does not ask", `${CALLS}const files = "/static/*";\nnew DecompressionStream(encoding); /* */`, UNASKED],
-  ["is warned of at its call", `${CALLS}import { gunzipSync } from "node:zlib";\ngunzipSync(bytes);`, UNASKED],
+  ["does not ask", `${CALLS}const files = "/static/*";\nnew DecompressionStream(encoding); /* */`, NO_CALL],
+  ["is warned of at its call", `${CALLS}import { gunzipSync } from "node:zlib";\ngunzipSync(bytes);`, NO_CALL],
   ["has removed the call", `${CALLS}import { gunzipSync } from "node:zlib";\n// gunzipSync(bytes);`, undefined],
   ["decodes other data", `${CALLS}new DecompressionStream("deflate-raw");`, undefined],
   ["has only a hook", 'import type { FetchOrigin } from "meridian/worker"; gunzipSync(bytes);', undefined],

@@ -33,16 +33,16 @@ beforeEach(() => {
 });
 afterEach(() => api.stop());
 
-const ask = async (answering: Parameters<FakeApi["start"]>[0], token?: string) => {
+const call = async (answering: Parameters<FakeApi["start"]>[0], token?: string) => {
   const client = new ApiClient(await api.start(answering), token);
-  const answer = await client.ask(route, {});
+  const answer = await client.call(route, {});
   await client.close();
   return answer;
 };
 
 describe("a response", () => {
   it("is returned as a validated value with its status", async () => {
-    expect(await ask(() => ({ status: 202, body: { n: 1 } }))).toEqual({
+    expect(await call(() => ({ status: 202, body: { n: 1 } }))).toEqual({
       kind: "answer",
       value: { n: 1 },
       status: 202,
@@ -50,7 +50,7 @@ describe("a response", () => {
   });
   it("may have fields of a later version, at any depth", async () => {
     const body = { n: 1, more: true, inner: { m: 2, more: [] } };
-    expect(await ask(() => ({ status: 200, body }))).toMatchObject({
+    expect(await call(() => ({ status: 200, body }))).toMatchObject({
       kind: "answer",
       value: { n: 1, inner: { m: 2 } },
     });
@@ -61,45 +61,45 @@ describe("a response", () => {
     ["is no JSON", { status: 200, body: "<html>" }],
     ["is an error that is no problem", { status: 502, body: { error: "bad gateway" } }],
   ])("that %s is recognised as not the API's", async (_name, reply) => {
-    expect(await ask(() => reply)).toMatchObject({ kind: "failed", failure: { kind: "not-the-api" } });
+    expect(await call(() => reply)).toMatchObject({ kind: "failed", failure: { kind: "not-the-api" } });
   });
   it("with a status that the route lacks is recognised as not the API's", async () => {
-    expect(await ask(() => ({ status: 201, body: { n: 1 } }))).toMatchObject({
+    expect(await call(() => ({ status: 201, body: { n: 1 } }))).toMatchObject({
       failure: { kind: "not-the-api", status: 201 },
     });
   });
   it("is requested without a token if there is none", async () => {
-    await ask(() => ({ status: 200, body: { n: 1 } }));
-    expect(api.asked[0]?.token).toBeUndefined();
+    await call(() => ({ status: 200, body: { n: 1 } }));
+    expect(api.requests[0]?.token).toBeUndefined();
   });
 });
 
 describe("a call", () => {
   it("puts the route's parameters into the path, and given values into the query", async () => {
     const client = new ApiClient(await api.start(() => ({ status: 200, body: {} })), "t");
-    await client.ask(ROUTES.receipt, { parameters: { id: "a/b?c" } });
-    await client.ask(ROUTES.purges, { query: { limit: "5", state: "partial", cursor: undefined } });
-    await client.ask(ROUTES.purge, { query: { via: "weur" }, body: { tags: ["a"] } });
+    await client.call(ROUTES.receipt, { parameters: { id: "a/b?c" } });
+    await client.call(ROUTES.purges, { query: { limit: "5", state: "partial", cursor: undefined } });
+    await client.call(ROUTES.purge, { query: { via: "weur" }, body: { tags: ["a"] } });
     await client.close();
-    expect(api.asked.map(({ method, url }) => `${method} ${url}`)).toEqual([
+    expect(api.requests.map(({ method, url }) => `${method} ${url}`)).toEqual([
       "GET /v1/purges/a%2Fb%3Fc",
       "GET /v1/purges?limit=5&state=partial",
       "POST /v1/purges?via=weur",
     ]);
-    expect(api.asked.map(({ body }) => body)).toEqual([undefined, undefined, { tags: ["a"] }]);
+    expect(api.requests.map(({ body }) => body)).toEqual([undefined, undefined, { tags: ["a"] }]);
   });
 
   it("does not compile with missing or unknown arguments", () => {
     const client = new ApiClient("http://127.0.0.1:1", undefined);
     const wrong = () => [
       // @ts-expect-error the route has a parameter
-      client.ask(ROUTES.receipt, {}),
+      client.call(ROUTES.receipt, {}),
       // @ts-expect-error the route has no such state
-      client.ask(ROUTES.purges, { query: { state: "done" } }),
+      client.call(ROUTES.purges, { query: { state: "done" } }),
       // @ts-expect-error a purge has no such member
-      client.ask(ROUTES.purge, { query: {}, body: { tag: "a" } }),
+      client.call(ROUTES.purge, { query: {}, body: { tag: "a" } }),
       // @ts-expect-error the route answers with a region
-      client.ask(ROUTES.drain, { parameters: { id: "weur" } }, { as: schema }),
+      client.call(ROUTES.drain, { parameters: { id: "weur" } }, { as: schema }),
       // @ts-expect-error the route answers with one value, not with lines
       client.follow(ROUTES.stats, {}, 1, () => "more"),
     ];
@@ -128,7 +128,7 @@ describe("a failure gives advice", () => {
     const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
     await once(silent, "listening");
     const client = new ApiClient(`http://127.0.0.1:${(silent.address() as AddressInfo).port}`, undefined);
-    const answer = await client.ask(route, {}, { timeoutMillis: 20 });
+    const answer = await client.call(route, {}, { timeoutMillis: 20 });
     const broken = await client.follow(ROUTES.tail, { query: {} }, 20, () => "more");
     await client.close();
     silent.close();
@@ -138,17 +138,17 @@ describe("a failure gives advice", () => {
 
   it("after 401, with and without a token", async () => {
     const refuse = () => problemReply("token-missing", "send one");
-    const without = await ask(refuse);
+    const without = await call(refuse);
     if (without.kind !== "failed") throw new Error("it should have failed");
     expect(told(without.failure)).toContain("--token or MERIDIAN_TOKEN");
     api.stop();
-    const given = await ask(refuse, "wrong");
+    const given = await call(refuse, "wrong");
     if (given.kind !== "failed") throw new Error("it should have failed");
     expect(told(given.failure)).toContain("Create another with: npx meridian token create");
   });
 
   it("after 403, naming the scope", async () => {
-    const answer = await ask(() => problemReply("scope-missing", "this needs the scope regions"));
+    const answer = await call(() => problemReply("scope-missing", "this needs the scope regions"));
     if (answer.kind !== "failed") throw new Error("it should have failed");
     expect(told(answer.failure)).toContain("the scope regions");
   });
@@ -180,9 +180,9 @@ describe("the token", () => {
   };
   const tokenFor = async (address: string, folder: string, environment: Record<string, string> = {}) => {
     const client = connect(new Command(), { api: address }, { ...processTerminal(), folder, environment });
-    await client.ask(route, {});
+    await client.call(route, {});
     await client.close();
-    return api.asked.at(-1)?.token;
+    return api.requests.at(-1)?.token;
   };
 
   it("is the local admin's for an API on this machine, found from any subfolder", async () => {
@@ -221,7 +221,7 @@ describe("the token", () => {
     expect(() => connect(command, { api: address, token }, { ...processTerminal(), environment: {} })).toThrow(
       words.replace("MERIDIAN_TOKEN", "--token"),
     );
-    expect(api.asked).toEqual([]);
+    expect(api.requests).toEqual([]);
   });
 
   it("is sent to the address in a variable, which must not be empty either", () => {
@@ -237,7 +237,7 @@ describe("the token", () => {
     const address = await api.start(() => ({ status: 200, body: { n: 1 } }));
     // This address also reaches the run, but the run does not list it.
     expect(await tokenFor(address.replace("127.0.0.1", "0.0.0.0"), inFolder())).toBeUndefined();
-    expect(api.asked).toHaveLength(1);
+    expect(api.requests).toHaveLength(1);
   });
 
   it.each([

@@ -310,7 +310,7 @@ test("`meridian relay` sends its token, purges on --site, and logs the receipt",
     },
     interrupt: (interrupt) => void send(port, purgeOf(1)).then(interrupt),
   });
-  expect([run.exit, server.asked[0]?.token, purges.purged]).toEqual([0, "Bearer secret", ["url //shop.test/1"]]);
+  expect([run.exit, server.requests[0]?.token, purges.purged]).toEqual([0, "Bearer secret", ["url //shop.test/1"]]);
   expect(JSON.parse(run.out.split("\n").find((line) => line.includes('"purged"')) ?? "")).toMatchObject({
     kind: "purged",
     receipt: { id: "weur.k3f9x2.17" },

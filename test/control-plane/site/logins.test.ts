@@ -58,13 +58,13 @@ function betterAuth(base?: string, ...trusted: string[]): Program {
 }
 
 async function init(program: Program, url = SERVER): Promise<Advice> {
-  const ask = async (path: string, sent: Sent = {}) => ({
+  const fetchSite = async (path: string, sent: Sent = {}) => ({
     path,
     setCookies: [],
     isWhole: true,
     ...program.get(path, sent),
   });
-  const found = await survey(ask, new URL(url), new URL(DOOR).host);
+  const found = await survey(fetchSite, new URL(url), new URL(DOOR).host);
   return found.kind === "failed" ? expect.unreachable(found.reason) : adviceOn(found);
 }
 

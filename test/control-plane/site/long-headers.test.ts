@@ -11,7 +11,7 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { arrivalPorts } from "../../../control-plane/deploy/arrival/arrival.node.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import { originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
-import { askerOf } from "../../../control-plane/init/look.node.ts";
+import { siteFetcherOf } from "../../../control-plane/init/look.node.ts";
 import { measureNewConnections } from "../../../control-plane/latency/new-connection.node.ts";
 import { Prober } from "../../../control-plane/latency/probe.node.ts";
 import { DIRECT_HEADER_BYTES } from "../../../control-plane/site/long-headers.ts";
@@ -31,9 +31,9 @@ afterAll(() => void server.close());
 
 test("init accepts the headers that the cache accepts, and no longer ones", async () => {
   expect(DIRECT_HEADER_BYTES).toBe(ORIGIN_HEADER_BYTES);
-  const ask = askerOf(url, new AbortController().signal);
-  expect((await ask("/")).status).toBe(200);
-  await expect(ask("/", { host: "too-long.test" })).rejects.toThrow("its headers are too long");
+  const fetchSite = siteFetcherOf(url, new AbortController().signal);
+  expect((await fetchSite("/")).status).toBe(200);
+  await expect(fetchSite("/", { host: "too-long.test" })).rejects.toThrow("its headers are too long");
 });
 
 test("doctor accepts them too, and reports longer ones as a problem", async () => {
@@ -70,7 +70,7 @@ test.each([
     secure.close();
   });
   await prober.probe("/", {});
-  await askerOf(site, new AbortController().signal)("/");
+  await siteFetcherOf(site, new AbortController().signal)("/");
   expect(versions).toEqual(["2.0", version]);
 });
 
@@ -79,5 +79,5 @@ test.each(["directly", "through a proxy"])("deploy reads them %s", async (way) =
   vi.stubEnv("no_proxy", "127.0.0.1");
   vi.stubEnv("https_proxy", url);
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", way === "directly" ? undefined : url);
-  expect(await arrivalPorts().ask?.(url, {})).toMatchObject({ status: 200 });
+  expect(await arrivalPorts().fetchHost?.(url, {})).toMatchObject({ status: 200 });
 });

@@ -61,8 +61,8 @@ export class ChangingOrigin {
     if (pathname !== path) return this.#other(pathname);
     const { method, headers } = request;
     const isChanged = this.hasChanged && (this.#change.when?.(request) ?? true);
-    const asked = { method, range: headers.get("range"), madeFor: headers.get("x-forwarded-for") };
-    const made: Made = { ...asked, isAfterChange: this.hasChanged, isChanged };
+    const requestInfo = { method, range: headers.get("range"), madeFor: headers.get("x-forwarded-for") };
+    const made: Made = { ...requestInfo, isAfterChange: this.hasChanged, isChanged };
     const serial = `${this.made.push(made)}`.padStart(4, "0");
     const change = isChanged ? this.#change : {};
     await waited(this.#time, takes);

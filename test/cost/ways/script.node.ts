@@ -45,7 +45,8 @@ export const scriptWith =
     const meridian: Handler = { fetch: (request, env) => script.serve(request, env, ignore, ignore) };
     const imported = script.forOwnCode(meridian, platform);
     const own = {
-      fetch: fetch && ((request: Request, env: object) => fetch(request, (asked) => imported.fetch(asked, env))),
+      fetch:
+        fetch && ((request: Request, env: object) => fetch(request, (subrequest) => imported.fetch(subrequest, env))),
       fetchOrigin,
     };
     const worker = script.inFrontOf(meridian, imported, own, platform);
@@ -68,7 +69,7 @@ export const restartable =
         fetch = (request: Request) => this.#current().fetch(request);
         alarm = async () => this.#current().alarm?.();
       };
-    const serve: Loaded["serve"] = (...asked) => isolate().serve(...asked);
+    const serve: Loaded["serve"] = (...args) => isolate().serve(...args);
     return { serve, Shard: restarting("Shard"), Hub: restarting("Hub"), Meter: restarting("Meter") };
   };
 

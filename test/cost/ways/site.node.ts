@@ -99,7 +99,7 @@ export class Site {
       origin: (request) => this.origin.respond(request),
     });
     const envOf = this.#platform.env.bind(this.#platform);
-    this.#platform.env = (...asked) => ({ ...envOf(...asked), IMAGES: { input: transformer } });
+    this.#platform.env = (...args) => ({ ...envOf(...args), IMAGES: { input: transformer } });
   }
 
   // Steps
@@ -202,12 +202,12 @@ export class Site {
     };
     const cf = { colo: from, country: "US", clientAcceptEncoding: headers["accept-encoding"] };
     const request = new WorkerRequest(SITE + path, { method, headers, body, cf });
-    const asked = { address, from, method, arrivedAt: this.#time.now, isAfterChange: this.origin.hasChanged };
+    const visit = { address, from, method, arrivedAt: this.#time.now, isAfterChange: this.origin.hasChanged };
     const ignore = (): undefined => undefined;
     const response = await this.#edge(`${from} ${isolate}`).serve(request, this.#envOf(from), ignore, ignore);
     await response.arrayBuffer();
     this.visits.push({
-      ...asked,
+      ...visit,
       status: response.status,
       headers: response.headers,
       cacheStatus: response.headers.get("cache-status") ?? "",

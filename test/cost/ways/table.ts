@@ -144,9 +144,9 @@ const ESI: OwnCode = {
   },
   async fetch(request, fromCache) {
     const parts = new Map<string, Headers>();
-    const assembled = await withFragments(request, async (asked) => {
-      const response = await fromCache(asked);
-      parts.set(new URL(asked.url).pathname, response.headers);
+    const assembled = await withFragments(request, async (subrequest) => {
+      const response = await fromCache(subrequest);
+      parts.set(new URL(subrequest.url).pathname, response.headers);
       return response;
     });
     const page = new Response(await assembled.text(), assembled);

@@ -34,13 +34,13 @@ export async function serveOrigins(origins: ReadonlyMap<number, Origin>): Promis
 }
 
 async function answer(origin: Origin, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-  const asked = fieldsOf(incoming);
+  const requestHeaders = fieldsOf(incoming);
   const { status, fields, body } = origin.answer({
     method: incoming.method ?? "",
     target: incoming.url ?? "",
-    fields: asked,
-    address: asked["x-forwarded-for"]?.split(",")[0],
-    country: asked["meridian-country"],
+    fields: requestHeaders,
+    address: requestHeaders["x-forwarded-for"]?.split(",")[0],
+    country: requestHeaders["meridian-country"],
   });
   await sleep(origin.site.delayMillis);
   const encode = ENCODERS[fields["content-encoding"] ?? ""];

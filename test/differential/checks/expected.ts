@@ -69,7 +69,7 @@ export function differByStrongTags(one: Response, other: Response): boolean {
 }
 
 /** The bytes of the bodies that these visits would cost without a cache, before any compression. */
-export const bytesAskedIn = (site: Site, visits: readonly Exchange[]): number =>
+export const bytesRequestedIn = (site: Site, visits: readonly Exchange[]): number =>
   visits.reduce((sum, visit) => sum + serve(visit.request, rightResponse(site, visit)).body.length, 0);
 
 /** The same for what has reached the origin. A body counts in full even if the cache has cancelled it. */

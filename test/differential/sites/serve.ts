@@ -39,25 +39,25 @@ export function serve(request: Request, whole: Response): Response {
 const opaque = (tag: string): string => tag.trim().replace(/^W\//, "");
 
 /** Whether a read's precondition fails. An API evaluates its writes by itself. */
-function isRefused({ method, fields: asked }: Request, { fields }: Response): boolean {
+function isRefused({ method, fields: requestHeaders }: Request, { fields }: Response): boolean {
   if (method !== "GET" && method !== "HEAD") return false;
-  const tags = asked["if-match"]?.split(/\s*,\s*/);
+  const tags = requestHeaders["if-match"]?.split(/\s*,\s*/);
   if (tags !== undefined) return !tags.some((tag) => tag === "*" || (tag === fields.etag && !tag.startsWith("W/")));
-  return Date.parse(fields["last-modified"] ?? "") > Date.parse(asked["if-unmodified-since"] ?? "");
+  return Date.parse(fields["last-modified"] ?? "") > Date.parse(requestHeaders["if-unmodified-since"] ?? "");
 }
 
-function isUnchanged({ fields: asked }: Request, { fields }: Response): boolean {
-  const tags = asked["if-none-match"]?.split(",").map(opaque);
+function isUnchanged({ fields: requestHeaders }: Request, { fields }: Response): boolean {
+  const tags = requestHeaders["if-none-match"]?.split(",").map(opaque);
   if (tags?.includes("*")) return true;
   if (tags !== undefined) return fields.etag !== undefined && tags.includes(opaque(fields.etag));
-  return Date.parse(fields["last-modified"] ?? "") <= Date.parse(asked["if-modified-since"] ?? "");
+  return Date.parse(fields["last-modified"] ?? "") <= Date.parse(requestHeaders["if-modified-since"] ?? "");
 }
 
 /** The response to a single range, unless `If-Range` names another version. */
-function partOf({ method, fields: asked }: Request, { fields, body }: Response): Response | undefined {
-  const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(asked.range ?? "") ?? [];
+function partOf({ method, fields: requestHeaders }: Request, { fields, body }: Response): Response | undefined {
+  const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(requestHeaders.range ?? "") ?? [];
   if (method !== "GET" || from === undefined) return undefined;
-  const version = asked["if-range"];
+  const version = requestHeaders["if-range"];
   const strong = [fields.etag, fields["last-modified"]].filter((validator) => !validator?.startsWith("W/"));
   if (version !== undefined && !strong.includes(version)) return undefined;
   const first = from === "" ? Math.max(0, body.length - Number(to)) : Number(from);

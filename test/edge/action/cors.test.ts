@@ -75,21 +75,21 @@ test("the origin's own CORS headers for the request that filled the cache are re
 });
 
 describe("preflights", () => {
-  const asking: [string, string][] = [
+  const preflight: [string, string][] = [
     ["origin", "https://app.example"],
     ["access-control-request-method", "PUT"],
   ];
   test.each([
-    ["OPTIONS", asking, true],
-    ["GET", asking, false],
-    ["OPTIONS", asking.slice(0, 1), false],
-    ["OPTIONS", asking.slice(1), false],
+    ["OPTIONS", preflight, true],
+    ["GET", preflight, false],
+    ["OPTIONS", preflight.slice(0, 1), false],
+    ["OPTIONS", preflight.slice(1), false],
   ] as const)("%s with %j is one: %s", (method, lines, expected) => {
     expect(isPreflight(method, Fields.from(lines))).toBe(expected);
   });
 
   test("get everything that the configuration allows", () => {
-    expect(named(preflightFields(SOME, Fields.from(asking)))).toEqual({
+    expect(named(preflightFields(SOME, Fields.from(preflight)))).toEqual({
       vary: "Origin, Access-Control-Request-Method, Access-Control-Request-Headers",
       "cache-control": "no-store",
       "access-control-allow-origin": "https://app.example",

@@ -16,11 +16,11 @@ function delivered(
   status: number,
   sent: Sent,
   from: "origin" | "meridian" = "origin",
-  asked: Sent = {},
+  requestHeaders: Sent = {},
 ): Sent {
   const actions = actionsOf(routeOf({ actions: { response } })) as RouteActions;
   const fields = fieldsOf({ ...sent, date: dateIn(0) });
-  actAfterwards(actions, { status, fields, from, request: fieldsOf(asked), said: [], requestId: "1" });
+  actAfterwards(actions, { status, fields, from, request: fieldsOf(requestHeaders), said: [], requestId: "1" });
   fields.delete("date");
   return Object.fromEntries([...fields].map(([name]) => [name, fields.get(name) ?? ""]));
 }

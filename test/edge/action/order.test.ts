@@ -63,7 +63,7 @@ function world(actions: object, guardedBy?: readonly Route[], route = routeOf(ac
         admitted,
         method,
         fields: Fields.from(fields),
-        askedUrl: new URL(`http://${host}${path}`).href,
+        requestedUrl: new URL(`http://${host}${path}`).href,
         local: false,
         now: epochMillis(1_000_000),
       },

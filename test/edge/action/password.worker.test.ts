@@ -46,7 +46,7 @@ async function verdict(url: string, headers: Record<string, string> = {}, method
   if (admitted.kind === "refused") return admitted.status;
   const before = await actBefore(
     actionsFor(admitted) as RouteActions,
-    { ...request, admitted, askedUrl: url, now: epochMillis(0) },
+    { ...request, admitted, requestedUrl: url, now: epochMillis(0) },
     actionPorts(env, { rates: new RateTable(), tokens: undefined as never }, () => config),
   );
   if (before.kind === "on") return before.fields.has("authorization") ? "kept" : "removed";

@@ -209,12 +209,12 @@ describe("a long list", () => {
     const path = fc.stringMatching(/^\/[ab/]{0,3}$/);
     const from = fc.tuple(path, fc.constantFrom("", "*")).map((parts) => parts.join(""));
     fc.assert(
-      fc.property(fc.array(from, { minLength: 1, maxLength: 30 }), path, (froms, asked) => {
+      fc.property(fc.array(from, { minLength: 1, maxLength: 30 }), path, (froms, requestedPath) => {
         const matches = (one: string): boolean =>
-          one.endsWith("*") ? asked.startsWith(one.slice(0, -1)) : asked === one;
+          one.endsWith("*") ? requestedPath.startsWith(one.slice(0, -1)) : requestedPath === one;
         const first = froms.findIndex(matches);
         const list = froms.map((one, place) => ({ from: one, to: `https://to.example/${place}` }));
-        expect(go({ paths: list }, `https://h${asked}`)).toBe(
+        expect(go({ paths: list }, `https://h${requestedPath}`)).toBe(
           first < 0 ? undefined : `302 https://to.example/${first}`,
         );
       }),

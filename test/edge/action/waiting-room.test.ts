@@ -153,16 +153,16 @@ describe("a waiting room", () => {
     const room = new Room();
     room.next = epochMillis(room.now + 5_000);
     const ports = { sign: async (text: string) => sign(text), isSigned: async (t: string, s: string) => sign(t) === s };
-    const ask = (cookie: string, turn: EpochMillis) =>
+    const enter = (cookie: string, turn: EpochMillis) =>
       enterRoom(
         RULE,
         { route: "shop", fields: Fields.from([["cookie", cookie]]), isSecure: false, now: room.now },
         { ...ports, turn: async () => ({ turn }) },
       );
     const later = epochMillis(room.now + 5_000);
-    const first = await ask("", later);
+    const first = await enter("", later);
     const [cookie = ""] = (first.said.find(([name]) => name === "set-cookie")?.[1] ?? "").split(";");
-    const second = await ask(forge(cookie), epochMillis(room.now + 60_000));
+    const second = await enter(forge(cookie), epochMillis(room.now + 60_000));
     expect(waitOf(second)).toBe(60);
   });
 
@@ -172,7 +172,7 @@ describe("a waiting room", () => {
     const { said } = await visit();
     const [cookie = ""] = (said[0]?.[1] ?? "").split(";");
     const other = Fields.from([["cookie", cookie]]);
-    let asked = 0;
+    let turnRequests = 0;
     await enterRoom(
       RULE,
       { route: "tickets", fields: other, isSecure: true, now: room.now },
@@ -180,12 +180,12 @@ describe("a waiting room", () => {
         sign: async (text) => sign(text),
         isSigned: async (text, signature) => sign(text) === signature,
         turn: async () => {
-          asked += 1;
+          turnRequests += 1;
           return { turn: room.now };
         },
       },
     );
-    expect(asked).toBe(1);
+    expect(turnRequests).toBe(1);
   });
 });
 

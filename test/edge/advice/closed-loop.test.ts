@@ -53,7 +53,7 @@ class Browsers {
     this.cdn = new TwoTiers(routes, (seen) => site.respond(seen));
   }
 
-  async ask({ id, cookies = {} }, target: string, fields = {}, method = "GET") {
+  async send({ id, cookies = {} }, target: string, fields = {}, method = "GET") {
     const jar = { ...cookies, ...this.#jars.get(id) };
     const cookie = Object.entries(jar).map((pair) => pair.join("="));
     const accept = target.startsWith("/api/") || "hx-request" in fields ? "*/*" : "text/html";
@@ -72,12 +72,12 @@ class Browsers {
 
   async visit({ visitor, path, query = "", isFragment = false }): Promise<void> {
     const site = this.#site;
-    const { text, status, sent, renewed } = await this.ask(
+    const { text, status, sent, renewed } = await this.send(
       visitor,
       path + query,
       isFragment ? { "hx-request": "true" } : {},
     );
-    const post = (target, content) => this.ask(visitor, target, { "x-content": content }, "POST");
+    const post = (target, content) => this.send(visitor, target, { "x-content": content }, "POST");
     const login = visitor.cookies?.[site.cookies.login];
     if (path === NOTES) {
       const before = site.notes;
@@ -100,7 +100,7 @@ class Browsers {
 }
 
 const save = (site: GeneratedSite, browsers: Browsers, login: string) =>
-  browsers.ask({ id: 31, cookies: { [site.cookies.login]: login } }, SAVE, {}, "POST");
+  browsers.send({ id: 31, cookies: { [site.cookies.login]: login } }, SAVE, {}, "POST");
 
 /** Guests read all pages after each save. A forged one changes nothing, and costs no more than having no CDN. */
 async function edits(site: GeneratedSite, browsers: Browsers): Promise<void> {
@@ -122,7 +122,7 @@ async function edits(site: GeneratedSite, browsers: Browsers): Promise<void> {
 async function play(site: GeneratedSite, visits, routes, startAfter = 0): Promise<Browsers> {
   const browsers = new Browsers(site, routes);
   await browsers.cdn.pass(startAfter);
-  await browsers.ask({ id: 30 }, "/anmelden", {}, "POST");
+  await browsers.send({ id: 30 }, "/anmelden", {}, "POST");
   await save(site, browsers, EDITOR);
   for (const one of visits) {
     await browsers.visit(one);
@@ -140,7 +140,7 @@ async function surprise(
 ): Promise<void> {
   for (const path of UNOBSERVED) {
     const texts = new Set<string>();
-    for (const id of [40, 41, 42]) texts.add((await browsers.ask({ id }, path)).text);
+    for (const id of [40, 41, 42]) texts.add((await browsers.send({ id }, path)).text);
     expect(texts.size, path).toBe(3);
   }
   const path = advised.find((one) => browsers.hits.includes(one));

@@ -30,9 +30,9 @@ async function filled() {
   const store = new EntryStore(bytes(2 * MiB), () => memory.excess);
   memory.divide({ ...SHARES, entries: bytes(2 * MiB), flights: bytes(1 * MiB) }, () => store.evict());
   const world = new ShardWorld();
-  const asked = world.send("/a");
+  const response = world.send("/a");
   (await world.only()).answer(200, FRESH, "a".repeat(16 * KiB));
-  await textOf(await asked);
+  await textOf(await response);
   const [entry] = world.entries.of("shard:weur:0");
   if (entry === undefined) throw new Error("nothing was stored");
   const put = (number: number) =>
@@ -130,21 +130,21 @@ describe("while memory is short", () => {
   /** A world with two requests for the same page, whose origin responds while this much memory is free. */
   async function answeredWith(free: number, status: number) {
     const world = new ShardWorld();
-    const asked = [world.send("/a"), world.send("/a")];
+    const responses = [world.send("/a"), world.send("/a")];
     const origin = await world.only();
     const page = "a".repeat(40 * KiB);
     const texts: string[] = [];
     await whileHeld(SHARES.flights + SHARES.entries - flightMemory.held - free, async () => {
       origin.answer(status, status === 200 ? FRESH : {}, page);
-      for (const response of asked) void response.then(textOf).then((text) => texts.push(text));
+      for (const response of responses) void response.then(textOf).then((text) => texts.push(text));
       await world.settle();
     });
-    return { texts, expected: [page, page], askedAgain: world.asked.length };
+    return { texts, expected: [page, page], laterRequests: world.requests.length };
   }
 
   test.each([512 * KiB, 1])("waiting requests share one response, with %i bytes free", async (free) => {
-    const { texts, expected, askedAgain } = await answeredWith(free, 200);
-    expect(askedAgain).toBe(0);
+    const { texts, expected, laterRequests } = await answeredWith(free, 200);
+    expect(laterRequests).toBe(0);
     expect(texts).toEqual(expected);
   });
 

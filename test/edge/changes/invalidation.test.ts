@@ -28,8 +28,8 @@ async function store(world: ShardWorld, path: string, fields: Record<string, str
 async function isHit(world: ShardWorld, path: string): Promise<boolean> {
   const answer = world.send(path);
   await world.settle();
-  const asked = world.asked.splice(0);
-  for (const one of asked) one.answer(200, FRESH, "new");
+  const calls = world.requests.splice(0);
+  for (const one of calls) one.answer(200, FRESH, "new");
   return statusOf(await answer).includes(";hit");
 }
 
@@ -76,9 +76,9 @@ describe("RFC 9875: a group", () => {
   test("is invalidated for current fills, too", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    const asked = await world.only();
+    const call = await world.only();
     await post(world, "/order", 200, { "cache-group-invalidation": '"prices"' });
-    asked.answer(200, { ...FRESH, "cache-groups": '"prices"' }, "old");
+    call.answer(200, { ...FRESH, "cache-groups": '"prices"' }, "old");
     await first;
     await world.settle();
     expect(await isHit(world, "/a")).toBe(false);

@@ -95,8 +95,8 @@ class Edge {
     const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, meta };
     const answer = { kind: "answer", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
     const { admitted, method, fields: sent } = this.#serving(path);
-    const askShard = async () => ({ kind: "answer", answer }) as const;
-    const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, askShard, isAlive: async () => true });
+    const fetchFromShard = async () => ({ kind: "answer", answer }) as const;
+    const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, fetchFromShard, isAlive: async () => true });
     const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, fields: sent });
     return this.#ended(reply.kind === "answer" ? reply.answer.meta?.cacheStatus : undefined);
   }

@@ -126,8 +126,8 @@ describe("a crowd on a cold page", () => {
       "accept-language": index % 2 ? "de" : "en",
     }));
     await answer(world, "en", varies);
-    expect(world.asked).toHaveLength(2);
-    for (const asked of world.asked.splice(0)) asked.answer(200, varies, asked.request.fields.get("accept-language"));
+    expect(world.requests).toHaveLength(2);
+    for (const call of world.requests.splice(0)) call.answer(200, varies, call.request.fields.get("accept-language"));
     await world.settle();
     expect([world.came, await countOutcomes(clients)]).toEqual([3, { "200 en": 21, "200 de": 20 }]);
   });
@@ -194,7 +194,7 @@ describe("a follower does not take", () => {
     const varies = { ...FRESH, vary: "X-Mode" };
     const clients = await arrive(world, 2, (index) => ({ "x-mode": `${index}` }));
     for (let round = 0; round < 3; round += 1) {
-      for (const asked of world.asked.splice(0)) asked.answer(200, varies, asked.request.fields.get("x-mode"));
+      for (const call of world.requests.splice(0)) call.answer(200, varies, call.request.fields.get("x-mode"));
       await world.settle();
     }
     expect(await countOutcomes(clients)).toEqual({ "200 0": 1, "200 1": 1 });

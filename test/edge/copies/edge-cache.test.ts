@@ -203,10 +203,13 @@ describe("a new isolate", () => {
   test("finds each variant in the store", async () => {
     const world = new EdgeWorld({ variantHeaders: ["accept-language"] });
     const languages = ["de", "fr"].map((language) => ({ "accept-language": language }));
-    for (const asked of languages) await world.copied({}, asked["accept-language"], asked);
+    for (const requestHeaders of languages) await world.copied({}, requestHeaders["accept-language"], requestHeaders);
     world.newIsolate();
     await world.leased();
-    expect(await Promise.all(languages.map((asked) => world.visit(asked)))).toEqual(["edge 200 de", "edge 200 fr"]);
+    expect(await Promise.all(languages.map((requestHeaders) => world.visit(requestHeaders)))).toEqual([
+      "edge 200 de",
+      "edge 200 fr",
+    ]);
   });
 
   test("does not wait for the store again for a URL that could not be copied", async () => {
@@ -225,15 +228,15 @@ test.each([
     { vary: "cookie" },
     { cookie: "user=ada" },
   ],
-])("a response with %s stays out of the data centre's store", async (_what, route, fields, asked) => {
+])("a response with %s stays out of the data centre's store", async (_what, route, fields, requestHeaders) => {
   const world = new EdgeWorld(route);
   world.upstream = (request) => {
-    const asking = world.asking(request);
-    world.asked.pop()?.answer(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's");
-    return asking;
+    const pending = world.heldUpstream(request);
+    world.requests.pop()?.answer(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's");
+    return pending;
   };
-  for (let count = 0; count < 2; count += 1) await world.visit(asked);
-  expect(await world.visit(asked)).toBe("edge 200 ada's");
+  for (let count = 0; count < 2; count += 1) await world.visit(requestHeaders);
+  expect(await world.visit(requestHeaders)).toBe("edge 200 ada's");
   expect(world.dataCentre.writes).toBe(0);
 });
 

@@ -9,8 +9,8 @@ const OLD = "edge 200 old";
 const NEW = "origin 200 new";
 
 /** A data centre in which an isolate, whose clock is `ahead`, has just stored a copy and a lease. */
-async function shared({ asked = 30, permitted = 35, ahead = 0, fields = {} } = {}) {
-  const world = new EdgeWorld({ edgeLeaseSeconds: asked });
+async function shared({ requested = 30, permitted = 35, ahead = 0, fields = {} } = {}) {
+  const world = new EdgeWorld({ edgeLeaseSeconds: requested });
   world.longLease = millis(permitted * 1_000);
   const first = world.newIsolate(ahead);
   await world.copied(fields);
@@ -20,13 +20,13 @@ async function shared({ asked = 30, permitted = 35, ahead = 0, fields = {} } = {
 const leaseIn = (world: EdgeWorld) => [...world.dataCentre.records].find(([name]) => name.startsWith("lease\n"));
 
 test.each([
-  { asked: 30, permitted: 35, ahead: 0, used: 30 },
-  { asked: 60, permitted: 60, ahead: 0, used: 55 },
-  { asked: 30, permitted: 10, ahead: 0, used: 5 },
-  { asked: 60, permitted: 60, ahead: 5_000, used: 60 },
-  { asked: 30, permitted: 35, ahead: -5_000, used: 25 },
+  { requested: 30, permitted: 35, ahead: 0, used: 30 },
+  { requested: 60, permitted: 60, ahead: 0, used: 55 },
+  { requested: 30, permitted: 10, ahead: 0, used: 5 },
+  { requested: 60, permitted: 60, ahead: 5_000, used: 60 },
+  { requested: 30, permitted: 35, ahead: -5_000, used: 25 },
 ])(
-  "new isolates serve copies for $used s of $asked, if $permitted are permitted and the first one is $ahead ms ahead",
+  "new isolates serve copies for $used s of $requested, if $permitted are permitted and the first one is $ahead ms ahead",
   async ({ used, ...given }) => {
     const { world } = await shared(given);
     world.isLost = true;
@@ -48,7 +48,7 @@ test("a lease is void that a clock from beyond the assumed difference has dated"
 });
 
 test("a route with the default lease reads none from the store, although its requests renew it", async () => {
-  const { world } = await shared({ asked: 1 });
+  const { world } = await shared({ requested: 1 });
   expect(leaseIn(world)).toBeDefined();
   world.newIsolate();
   world.dataCentre.reads = 0;

@@ -8,9 +8,9 @@ import { EdgeWorld } from "../../fixtures/edge-world.ts";
 
 const LOST = "origin 200 referred";
 
-/** An edge with a copy, of a route that requests `asked` seconds, in a region whose hub permits `permitted`. */
-async function copied(asked: number, permitted: number | undefined, fields = {}): Promise<EdgeWorld> {
-  const world = new EdgeWorld({ edgeLeaseSeconds: asked });
+/** An edge with a copy, of a route that requests `requested` seconds, in a region whose hub permits `permitted`. */
+async function copied(requested: number, permitted: number | undefined, fields = {}): Promise<EdgeWorld> {
+  const world = new EdgeWorld({ edgeLeaseSeconds: requested });
   world.longLease = permitted === undefined ? undefined : millis(permitted * 1_000);
   await world.copied(fields);
   return world;
@@ -24,8 +24,8 @@ test.each([
   [30, undefined, 1],
 ])(
   "a route that requests %i s, of %s permitted, is served for %i s without a shard",
-  async (asked, permitted, used) => {
-    const world = await copied(asked, permitted);
+  async (requested, permitted, used) => {
+    const world = await copied(requested, permitted);
     world.isLost = true;
     await world.pass(used * 1_000 - 1);
     expect(await world.visit()).toBe("edge 200 old");

@@ -51,8 +51,8 @@ test.each([
   [{ "if-match": '"v0"', range: "bytes=5-" }, "precondition-failed"],
   [{ "if-none-match": MARKED }, "not-modified"],
   [{ "if-none-match": 'W/"v1"' }, "not-modified"],
-])("a read of a compressed response with %j: %s", (asked, expected) => {
-  expect(evaluateConditions(withOriginTags(fieldsOf(asked)), { status: 200, fields: STORED })).toBe(expected);
+])("a read of a compressed response with %j: %s", (requestHeaders, expected) => {
+  expect(evaluateConditions(withOriginTags(fieldsOf(requestHeaders)), { status: 200, fields: STORED })).toBe(expected);
 });
 
 const STRONG = '"v1~meridian"';

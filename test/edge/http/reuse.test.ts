@@ -242,8 +242,8 @@ describe("properties", () => {
         request,
         circumstances,
         fc.integer({ min: -1000, max: 300_000 }),
-        (given_, asked, around, elapsed) => {
-          const decision = reuse(elapsed / 1000, { freshness: given_, request: asked, ...around });
+        (given_, requestHeaders, around, elapsed) => {
+          const decision = reuse(elapsed / 1000, { freshness: given_, request: requestHeaders, ...around });
           const stale = elapsed >= given_.freshFor || around.verdict !== "alive";
           const served = decision.kind === "fresh" || decision.kind === "stale-while-revalidate";
           if (served) expect(decision.age).toBeGreaterThanOrEqual(0);

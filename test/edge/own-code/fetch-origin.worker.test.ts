@@ -133,12 +133,12 @@ test("what one 304 has changed still holds after the next", async () => {
     (request, next) => next(request),
     () => new Response(null, answers.shift()),
   );
-  const ask = async (stored) =>
+  const revalidate = async (stored) =>
     Fields.from(
       (await client.request({ method: "GET", path: "/", fields: [["if-none-match", '"1"']], stored })).fields,
     );
-  let stored = await ask();
-  while (answers.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await ask(stored) });
+  let stored = await revalidate();
+  while (answers.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await revalidate(stored) });
   expect(stored.get("cache-control")).toBe("max-age=5");
 });
 

@@ -10,7 +10,7 @@ import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../
 import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { CallResult, UpstreamAnswer } from "../../../edge/tier/tier.ts";
-import { askRegions } from "../../fixtures/edge-ports.ts";
+import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 // Found by the simulator: an edge that knew all regions as drained sent no more requests, and so never learned that
@@ -73,8 +73,10 @@ describe("round trips in production", () => {
     const admitted = fromParis();
     for (let count = 0; count <= TRIP_MEASURED_MILLIS / 1_000; count += 1) {
       now = epochMillis(now + 1_000);
-      const asked = { admitted, method: "GET", fields: new Fields(), requestId: "r", arrivedAt: now, ...serving };
-      expect(await askRegions(edge, asked, { askShard: request })).toMatchObject({ kind: "response" });
+      const edgeRequest = { admitted, method: "GET", fields: new Fields(), requestId: "r", arrivedAt: now, ...serving };
+      expect(await fetchFromRegions(edge, edgeRequest, { fetchFromShard: request })).toMatchObject({
+        kind: "response",
+      });
     }
     return edge.regions.choicesFor(admitted)[0]?.region;
   }

@@ -11,7 +11,7 @@ import { VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
-import { askRegions } from "../../fixtures/edge-ports.ts";
+import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 
@@ -34,7 +34,7 @@ class BusyIsolate {
 
   readonly #ports: Partial<EdgePorts> = {
     isAlive: ({ region }) => isAlive(this.#node(region), this.#after),
-    askShard: async ({ region }, { context: { budgetMillis } }) => {
+    fetchFromShard: async ({ region }, { context: { budgetMillis } }) => {
       const requestAt = this.#now();
       const call = { path: "/request", init: {}, budgetMillis, after: this.#after };
       const reached = await reach(() => this.#node(region), call);
@@ -81,7 +81,7 @@ class BusyIsolate {
     if (admitted.kind === "refused") throw new Error(admitted.detail);
     const sentAt = this.time.now;
     const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: this.#now() };
-    const reply = await askRegions(this.#edge, serving, this.#ports);
+    const reply = await fetchFromRegions(this.#edge, serving, this.#ports);
     const region = reply.kind === "response" ? reply.region : undefined;
     this.clients.push({ sentAt, took: this.time.now - sentAt, region });
   }

@@ -1,5 +1,5 @@
 // Three regions with limited capacity, and the edges of each region's clients. An overloaded region must not cost the
-// others' clients anything: see rule 4 of edge/route/ask-in-order.ts. A change that hands over requests has to pass
+// others' clients anything: see rule 4 of edge/route/call-in-order.ts. A change that hands over requests has to pass
 // this test first.
 
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
-import { askRegions } from "../../fixtures/edge-ports.ts";
+import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 const REGIONS = ["weur", "eeur", "enam"] as const satisfies readonly RegionId[];
@@ -26,7 +26,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
   let now = epochMillis(1_000_000);
   const queued = new Map<RegionId, number>();
   const ports: Partial<EdgePorts> = {
-    askShard: async ({ region }) => {
+    fetchFromShard: async ({ region }) => {
       const before = queued.get(region) ?? 0;
       if (before >= QUEUE) return { kind: "overloaded" };
       queued.set(region, before + 1);
@@ -54,7 +54,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
         const admitted = admit({ ...arrival, method: "GET", assertedAddress: undefined, recordOf: () => undefined });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
         const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: now };
-        if ((await askRegions(edge.isolate, serving, ports)).kind === "refused") edge.refused += 1;
+        if ((await fetchFromRegions(edge.isolate, serving, ports)).kind === "refused") edge.refused += 1;
       }
     }
   }

@@ -16,7 +16,7 @@ import { contextOf } from "../../../edge/request/context.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
-import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
+import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
 import type { CallResult, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 
@@ -64,7 +64,11 @@ test("a request reaches no region outside its route's residency, and gets a 503 
       for (const { states, drained, from, method, later } of steps) {
         now = epochMillis(now + later);
         const stateOf = (region: RegionId): State => states[REGION_IDS.indexOf(region)] ?? expect.unreachable();
-        const ask = async ({ region }: { readonly region: RegionId }): Promise<CallResult<UpstreamAnswer>> => {
+        const fetchFromShard = async ({
+          region,
+        }: {
+          readonly region: RegionId;
+        }): Promise<CallResult<UpstreamAnswer>> => {
           reached.add(region);
           const requestAt = now;
           now = epochMillis(now + (stateOf(region) === "slow" ? 2_000 : 20));
@@ -83,7 +87,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
         const open = edge.regions.choicesFor(admitted).map(({ region }) => region);
         const ports = edgePorts(config, configured[0] ?? expect.unreachable(), {
           isAlive,
-          askShard: ask,
+          fetchFromShard,
           renewLease: async ({ region }) => void reached.add(region),
         });
         const reply = await serveAt(edge, ports, arrival);
@@ -93,7 +97,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
         edge.regions.learnDrained(drained);
 
         // A shard of an allowed region, which shares what its isolate knows of the others.
-        const shard = new ShieldAsker(
+        const shard = new ShieldClient(
           {
             config,
             region: residency[0] ?? expect.unreachable(),
@@ -101,14 +105,14 @@ test("a request reaches no region outside its route's residency, and gets a 503 
             deltaSince: () => ({ v: 1, vector: {}, records: [] }) as never,
             apply: async () => "applied",
             isAlive,
-            request: ask,
+            request: fetchFromShard,
             origin: async () => ({ kind: "failure", status: 502, code: "x", detail: "", proxyError: "x" }),
           },
           health,
         );
         const keyed = cacheKey({ url: admitted.url, fields, country: undefined }, admitted.route);
         const context = contextOf(serving, "", millis(1_000));
-        await shard.ask({ method, fields, keyed, context, vector: {} });
+        await shard.fetch({ method, fields, keyed, context, vector: {} });
       }
       expect([...reached].filter((region) => !residency.includes(region))).toEqual([]);
     }),

@@ -61,21 +61,21 @@ describe("the query follows the route's rules", () => {
 
   test("two orders are two keys unless the route sorts, but one for purges", () => {
     for (const forward of ["key", "all"]) {
-      const ask = (order: string, queryOrder: "keep" | "sort") =>
+      const keyFor = (order: string, queryOrder: "keep" | "sort") =>
         key(`https://h.example/p${order}`, route({ forward, key: { queryOrder } }));
-      const [one, other] = [ask("?a=1&b=2", "keep"), ask("?b=2&a=1", "keep")];
+      const [one, other] = [keyFor("?a=1&b=2", "keep"), keyFor("?b=2&a=1", "keep")];
       expect(one.key).not.toBe(other.key);
       expect(one.url).toBe(other.url);
-      expect(ask("?a=1&b=2", "sort")).toEqual(ask("?b=2&a=1", "sort"));
+      expect(keyFor("?a=1&b=2", "sort")).toEqual(keyFor("?b=2&a=1", "sort"));
     }
   });
 
   test.each([
     ["keep", "all", "/p?b=2&utm_x=1&a=1"],
     ["sort", "all", "/p?a=1&b=2&utm_x=1"],
-  ] as const)("with queryOrder %s a route that forwards %s fetches %s", (queryOrder, forward, asked) => {
+  ] as const)("with queryOrder %s a route that forwards %s fetches %s", (queryOrder, forward, requestedPath) => {
     const rule = route({ forward, key: { query: { except: ["utm_*"] }, queryOrder } });
-    expect(wholeTarget("/p?b=2&utm_x=1&a=1", rule)).toBe(asked);
+    expect(wholeTarget("/p?b=2&utm_x=1&a=1", rule)).toBe(requestedPath);
   });
 
   test("a long query with one name keeps its order", () => {
@@ -242,11 +242,11 @@ describe("a purge of a URL", () => {
     ["//m//n", "/m/n"],
     ["/é", "/%c3%a9"],
   ])("what %s stored is purged as %s, and the other way round, by URL and by prefix", (one, other) => {
-    for (const [asked, named] of [
+    for (const [requestedPath, named] of [
       [one, other],
       [other, one],
     ] as const) {
-      const normal = normalizeUrl(`https://h.example${asked}`);
+      const normal = normalizeUrl(`https://h.example${requestedPath}`);
       if (normal.kind === "invalid") throw new Error(normal.detail);
       const target = purgeTarget(key(normal.url, route()).url, []);
       expect(purged(`https://h.example${named}`)).toContain(target.url);
@@ -303,13 +303,13 @@ describe("a purge of a URL", () => {
     );
     fc.assert(
       fc.property(url, fc.constantFrom("http:", "https:"), ([path, query], scheme) => {
-        const asked = `//h.example${path}?${query.join("&")}`;
-        const normal = normalizeUrl(scheme + asked);
+        const requestedUrl = `//h.example${path}?${query.join("&")}`;
+        const normal = normalizeUrl(scheme + requestedUrl);
         if (normal.kind === "invalid") throw new Error(normal.detail);
         const rule = path === "/a.jpg" ? routes[0] : routes[3];
         const stored = key(normal.url, rule as Route).url;
-        expect(purged(asked)).toContain(stored);
-        expect(purged(scheme + asked)).toContain(stored);
+        expect(purged(requestedUrl)).toContain(stored);
+        expect(purged(scheme + requestedUrl)).toContain(stored);
       }),
     );
   });

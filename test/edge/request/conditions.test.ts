@@ -85,7 +85,7 @@ const configured = (...routes: object[]) => {
   return checked.config;
 };
 
-const ask = (config: ReturnType<typeof configured>, path: string, fields: Record<string, string>) => {
+const requestFor = (config: ReturnType<typeof configured>, path: string, fields: Record<string, string>) => {
   const given = Fields.from(Object.entries(fields));
   const admitted = admit({
     method: "GET",
@@ -107,14 +107,14 @@ test("a request whose conditions are not met is left to the next route, and thei
     { name: "german", match: { paths: ["/a/*"], when: { countries: ["DE"] } } },
     { name: "beta", match: { paths: ["/a/*"], when: { cookies: { beta: ["1"] } } } },
   );
-  const from = (place: string, cookie: string) => ask(config, "/a/b", { "meridian-from": place, cookie });
+  const from = (place: string, cookie: string) => requestFor(config, "/a/b", { "meridian-from": place, cookie });
   expect([from("DE", "beta=1"), from("FR", "beta=1"), from("FR", "")].map(({ route }) => route)).toEqual([
     "german",
     "beta",
     "all",
   ]);
   expect(new Set([from("DE", ""), from("FR", "beta=1"), from("FR", "")].map(({ key }) => key)).size).toBe(3);
-  expect(ask(config, "/c", { cookie: "beta=1" }).route).toBe("all");
+  expect(requestFor(config, "/c", { cookie: "beta=1" }).route).toBe("all");
 });
 
 test("a purge of a URL covers the entries of every route that the conditions can choose", () => {
@@ -149,13 +149,13 @@ test("a purge of a URL covers the entries of every route that the conditions can
       // A route that an earlier one covers is an error of its own.
       fc.pre(checked.kind === "valid");
       if (checked.kind !== "valid") return;
-      let asked: ReturnType<typeof ask>;
+      let request: ReturnType<typeof requestFor>;
       try {
-        asked = ask(checked.config, path + query, { cookie: cookies.join("; ") });
+        request = requestFor(checked.config, path + query, { cookie: cookies.join("; ") });
       } catch {
         return;
       }
-      expect(canonicalUrls(checked.config.routes)(`http://h.example${path}${query}`)).toContain(asked.url);
+      expect(canonicalUrls(checked.config.routes)(`http://h.example${path}${query}`)).toContain(request.url);
     }),
     {
       numRuns: 500,

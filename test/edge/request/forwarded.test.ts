@@ -300,11 +300,11 @@ describe("where everything is forwarded", () => {
   });
 
   test("if the response may be stored, selecting headers are sent in the spelling under which it is stored", () => {
-    const asked: Lines = [
+    const requestHeaders: Lines = [
       ["x-a", "1"],
       ["accept-encoding", "zstd, gzip;q=0.5, br"],
     ];
-    const seen = forward(asked, route({ forward: "all" }));
+    const seen = forward(requestHeaders, route({ forward: "all" }));
     expect(seen).toContainEqual(["x-a", "1"]);
     expect(seen).toContainEqual(["accept-encoding", "br, gzip"]);
     expect(forward([["x-a", "1"]], route({ forward: "all" }))).toContainEqual(["accept-encoding", "identity"]);

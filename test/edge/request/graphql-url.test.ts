@@ -76,7 +76,7 @@ describe("a stored query", () => {
     const answered = async (body: string): Promise<string> => {
       const visit = world.visit({}, { url: SITE + path });
       await world.settle();
-      for (const asked of world.asked.splice(0)) asked.answer(200, FRESH, body);
+      for (const call of world.requests.splice(0)) call.answer(200, FRESH, body);
       return (await visit).split(" ").at(-1) ?? "";
     };
     for (let count = 0; count < 3; count += 1) await answered("old");

@@ -71,7 +71,7 @@ describe("a failed region", () => {
     health.failed("weur", START);
     await probe(health, FIRST);
     expect(health.unhealthy(at(FIRST)).size).toBe(0);
-    health.asked("weur", at(FIRST));
+    health.requested("weur", at(FIRST));
     expect([...health.unhealthy(at(FIRST))]).toEqual(["weur"]);
     health.answered("weur", heard(FIRST + 20, 20));
     expect(health.unhealthy(at(FIRST + 20)).size).toBe(0);
@@ -87,7 +87,7 @@ describe("a failed region", () => {
       while (!(await probe(health, now + pause))) pause += FIRST;
       pauses.push(pause);
       now += pause;
-      health.asked("weur", at(now));
+      health.requested("weur", at(now));
       health.failed("weur", at(now + 1_000));
     }
     const doubled = Array.from({ length: 8 }, (_, failure) => FIRST * 2 ** failure);
@@ -159,7 +159,7 @@ describe("a slow region", () => {
     const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
     for (const now of [2_000, avoidedAt]) health.answered("weur", heard(now, 1_500));
     expect(await probe(health, avoidedAt + FIRST)).toBe(false);
-    health.asked("weur", at(avoidedAt + FIRST));
+    health.requested("weur", at(avoidedAt + FIRST));
     health.failed("weur", at(avoidedAt + FIRST + 2_000));
     expect([...health.unhealthy(at(3_600_000))]).toEqual(["weur"]);
     expect(await probe(health, 3_600_000)).toBe(true);
@@ -170,7 +170,7 @@ describe("a slow region", () => {
     health.answered("weur", heard(0, 20));
     const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
     for (const now of [2_000, 4_000, avoidedAt]) health.answered("weur", heard(now, 1_500));
-    health.asked("weur", at(avoidedAt + FIRST));
+    health.requested("weur", at(avoidedAt + FIRST));
     const triedAt = avoidedAt + FIRST + 1_500;
     health.answered("weur", heard(triedAt, 1_500));
     // An upload's response does not show how fast the region is.

@@ -17,7 +17,7 @@ const FAILED = { kind: "failure", status: 503, code: "queue-full", detail: "", p
 
 /** A source whose segments arrive when the test says so. */
 class Line {
-  readonly asked: { index: number; need: "now" | "ahead"; come: () => void; fail: () => void }[] = [];
+  readonly requests: { index: number; need: "now" | "ahead"; come: () => void; fail: () => void }[] = [];
   readonly came = new Set<number>();
   open = (index: number, need: "now" | "ahead"): Promise<OpenedSegment> =>
     new Promise((resolve, reject) => {
@@ -25,14 +25,14 @@ class Line {
         this.came.add(index);
         resolve({ source: once(new Uint8Array(SIZE)), isStored: false });
       };
-      this.asked.push({ index, need, come, fail: () => reject(new SegmentError(FAILED)) });
+      this.requests.push({ index, need, come, fail: () => reject(new SegmentError(FAILED)) });
     });
   /** Delivers all requested segments. */
   comeAll(): void {
-    for (const { index, come } of this.asked) if (!this.came.has(index)) come();
+    for (const { index, come } of this.requests) if (!this.came.has(index)) come();
   }
   get ahead(): number {
-    return this.asked.length;
+    return this.requests.length;
   }
 }
 
@@ -46,7 +46,7 @@ const farBodyOf = (line: Line, count: number) =>
 async function waitFor(body: ReturnType<typeof bodyOf>, line: Line, index: number): Promise<void> {
   const read = body.read();
   await settle();
-  line.asked.findLast((asked) => asked.index === index)?.come();
+  line.requests.findLast((request) => request.index === index)?.come();
   expect((await read)?.byteLength).toBe(SIZE);
 }
 
@@ -80,7 +80,7 @@ describe("segments are requested", () => {
     const line = new Line();
     const body = farBodyOf(line, 50);
     await waitFor(body, line, 0);
-    expect(line.asked.map(({ need }) => need)).toEqual(["now", "now", "ahead", "ahead", "ahead"]);
+    expect(line.requests.map(({ need }) => need)).toEqual(["now", "now", "ahead", "ahead", "ahead"]);
     for (let index = 1; index < 10; index += 1) {
       line.comeAll();
       await settle();
@@ -96,7 +96,7 @@ describe("segments are requested", () => {
     for (const body of bodies) void body.read();
     await settle();
     expect(small.ahead).toBe(1);
-    expect(crowd.asked.filter(({ need }) => need === "ahead")).toHaveLength(Math.floor(flightMemory.share / SIZE));
+    expect(crowd.requests.filter(({ need }) => need === "ahead")).toHaveLength(Math.floor(flightMemory.share / SIZE));
     for (const body of bodies) body.cancel();
   });
 
@@ -104,12 +104,12 @@ describe("segments are requested", () => {
     const line = new Line();
     const body = bodyOf(line, 100);
     for (let index = 0; index < 8; index += 1) await waitFor(body, line, index);
-    const asked = line.ahead;
+    const aheadBefore = line.ahead;
     for (let round = 0; round < 20; round += 1) {
       line.comeAll();
       await settle();
     }
-    expect(line.ahead).toBe(asked);
+    expect(line.ahead).toBe(aheadBefore);
     body.cancel();
   });
 
@@ -133,8 +133,8 @@ describe("segments are requested", () => {
     const line = new Line();
     const body = bodyOf(line, 100);
     for (let index = 0; index < 8; index += 1) await waitFor(body, line, index);
-    expect(line.asked.slice(0, 2).map(({ need }) => need)).toEqual(["now", "now"]);
-    expect(line.asked.at(-1)?.need).toBe("ahead");
+    expect(line.requests.slice(0, 2).map(({ need }) => need)).toEqual(["now", "now"]);
+    expect(line.requests.at(-1)?.need).toBe("ahead");
     body.cancel();
   });
 });
@@ -187,13 +187,13 @@ describe("an unavailable segment", () => {
     const line = new Line();
     const body = bodyOf(line, 100);
     for (let index = 0; index < 6; index += 1) await waitFor(body, line, index);
-    const failing = line.asked.findLast(({ need }) => need === "ahead");
+    const failing = line.requests.findLast(({ need }) => need === "ahead");
     if (failing === undefined) throw new Error("nothing was asked for ahead");
     failing.fail();
     for (let index = 6; index < failing.index; index += 1) await waitFor(body, line, index);
     const read = body.read();
     await settle();
-    const again = line.asked.filter(({ index }) => index === failing.index);
+    const again = line.requests.filter(({ index }) => index === failing.index);
     expect(again.map(({ need }) => need)).toEqual(["ahead", "now"]);
     again[1]?.come();
     expect((await read)?.byteLength).toBe(SIZE);
@@ -203,17 +203,17 @@ describe("an unavailable segment", () => {
   test("fails the response at once if it is the first, and otherwise after the second attempt", async () => {
     const line = new Line();
     const read = bodyOf(line, 3).read();
-    line.asked[0]?.fail();
+    line.requests[0]?.fail();
     await expect(read).rejects.toThrow(SegmentError);
     const later = new Line();
     const begun = bodyOf(later, 3);
     await waitFor(begun, later, 0);
     const broken = begun.read();
-    later.asked[1]?.fail();
+    later.requests[1]?.fail();
     await settle();
-    later.asked[2]?.fail();
+    later.requests[2]?.fail();
     await expect(broken).rejects.toThrow(SegmentError);
-    expect(later.asked.map(({ index }) => index)).toEqual([0, 1, 1]);
+    expect(later.requests.map(({ index }) => index)).toEqual([0, 1, 1]);
   });
 });
 

@@ -28,5 +28,5 @@ test("a shard that does not store its shield's head reads the segments from the 
   // After two changes a shard no longer stores an object in segments.
   const part = await read(world, { range: `bytes=${MiB - 2}-${2 * MiB + 2}` }, { changed: 2 });
   expect(Buffer.compare(part, bytesOf(1, MiB - 2, 2 * MiB + 2))).toBe(0);
-  expect([origin.asked, world.entries.held.items]).toEqual([["whole"], 0]);
+  expect([origin.requests, world.entries.held.items]).toEqual([["whole"], 0]);
 });

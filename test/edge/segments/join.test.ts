@@ -72,9 +72,9 @@ describe("a large object that a shard has served", () => {
     const { world, origin, near, download } = site();
     await near();
     await world.pass(SHARD_LIMITS.sentValidMillis);
-    const before = world.ownersAsked;
-    expect([await download(), origin.asked]).toEqual(["meridian-shard;hit;detail=confirmed", ["whole"]]);
-    expect([before > 0, world.ownersAsked]).toEqual([true, before]);
+    const before = world.ownerCalls;
+    expect([await download(), origin.requests]).toEqual(["meridian-shard;hit;detail=confirmed", ["whole"]]);
+    expect([before > 0, world.ownerCalls]).toEqual([true, before]);
   });
 
   test.each(["0", "list"])(
@@ -214,26 +214,26 @@ describe("a download whose later segments belong to a shard with a full disk", (
     const world = new EdgeWorld(route);
     const segment: typeof world.owners.segment = async (request) =>
       request.context.segment?.index === 0 ? world.owners.segment(request) : SEGMENT_FAILURES.noStorage;
-    const invocation = { segmentOwners: () => ({ ...world.owners, segment }), askOrigin: world.asking };
+    const invocation = { segmentOwners: () => ({ ...world.owners, segment }), fetchFromOrigin: world.heldUpstream };
     const begin = async (fields = {}) => {
       const reply = await untilDone(world, origin, world.reply(fields, { invocation }));
       if (reply.kind !== "answer") throw new Error(reply.code);
       return untilDone(world, origin, taken(reply.answer as TierResponse));
     };
     for (let round = 0; round < 3; round += 1) await begin({ range: "bytes=0-0" });
-    Object.assign(origin, afterHead, { asked: [] });
+    Object.assign(origin, afterHead, { requests: [] });
     const { bytes, broke } = await begin({ range: "bytes=0-" });
     await world.settle();
     expect(Buffer.compare(bytes, bytesOf(1, 0, bytes.length - 1))).toBe(0);
-    return { broke, asked: origin.asked, records: [...world.dataCentre.records.keys()] };
+    return { broke, requests: origin.requests, records: [...world.dataCentre.records.keys()] };
   }
 
   test.each([
     ["honours", `${MiB}-${TOTAL - 1}`],
     ["ignores", "whole"],
   ] as const)("gets them by one request from an origin that %s ranges, and stores none", async (manner, range) => {
-    const { broke, asked, records } = await download({}, { manner: () => manner });
-    expect([broke, asked]).toEqual([false, [range]]);
+    const { broke, requests, records } = await download({}, { manner: () => manner });
+    expect([broke, requests]).toEqual([false, [range]]);
     expect(records.flatMap((name) => /^segment (\d+)\n/.exec(name)?.[1] ?? [])).toEqual(["0"]);
   });
 

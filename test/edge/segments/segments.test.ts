@@ -90,7 +90,7 @@ describe("an object is stored in segments", () => {
 });
 
 describe("a response is the segment", () => {
-  const asked = { ...set(25, 10), index: 2 };
+  const segment = { ...set(25, 10), index: 2 };
   test.each<[string, number, Record<string, string>, boolean]>([
     ["with its bytes and tag", 206, { etag: '"1"', "content-range": "bytes 20-24/25" }, true],
     ["not with another tag", 206, { etag: '"2"', "content-range": "bytes 20-24/25" }, false],
@@ -100,7 +100,7 @@ describe("a response is the segment", () => {
     ["not with the whole", 200, { etag: '"1"' }, false],
     ["not without saying where it lies", 206, { etag: '"1"' }, false],
   ])("%s", (_name, status, values, expected) => {
-    expect(isSegment({ status, fields: fieldsOf(values) }, asked)).toBe(expected);
+    expect(isSegment({ status, fields: fieldsOf(values) }, segment)).toBe(expected);
   });
 });
 

@@ -12,7 +12,7 @@ const SIZE = SEGMENT_BYTES;
 function large(total = 6 * SIZE) {
   const origin = new LargeOrigin(total);
   const world = new ShardWorld();
-  const ask = async (range?: string) => {
+  const get = async (range?: string) => {
     const before = { ...world.served };
     const answer = await untilDone(world, origin, world.send("/a", range === undefined ? {} : { range }));
     const { bytes, broke } = await untilDone(world, origin, taken(answer));
@@ -20,14 +20,14 @@ function large(total = 6 * SIZE) {
     const served = { stored: world.served.stored - before.stored, fetched: world.served.fetched - before.fetched };
     return { answer, bytes, broke, served, status: statusOf(answer), answered: answer.meta.answered };
   };
-  return { origin, world, ask };
+  return { origin, world, get };
 }
 
 describe("a response from a large object", () => {
   test("is not a hit if only some bytes were stored, and reports both shares", async () => {
-    const { ask } = large();
-    await ask("bytes=0-0");
-    const got = await ask(`bytes=0-${4 * SIZE - 1}`);
+    const { get } = large();
+    await get("bytes=0-0");
+    const got = await get(`bytes=0-${4 * SIZE - 1}`);
     const [stored, fetched] = [SIZE, 3 * SIZE];
     const share = `meridian-stored=${stored};meridian-fetched=${fetched}`;
     expect(got.status).toBe(`meridian-shard;fwd=partial;stored;${share};ttl=600`);
@@ -36,42 +36,42 @@ describe("a response from a large object", () => {
   });
 
   test("is a hit if all requested bytes are stored", async () => {
-    const { ask, origin } = large();
-    await ask(`bytes=${SIZE}-${3 * SIZE - 1}`);
-    const asked = origin.asked.length;
-    const got = await ask(`bytes=${SIZE + 5}-${3 * SIZE - 7}`);
+    const { get, origin } = large();
+    await get(`bytes=${SIZE}-${3 * SIZE - 1}`);
+    const requestsBefore = origin.requests.length;
+    const got = await get(`bytes=${SIZE + 5}-${3 * SIZE - 7}`);
     expect(got.status).toBe("meridian-shard;hit;ttl=600");
     expect([got.answered.outcome, got.served]).toEqual(["hit", { stored: 2 * SIZE - 11, fetched: 0 }]);
-    expect(origin.asked).toHaveLength(asked);
+    expect(origin.requests).toHaveLength(requestsBefore);
   });
 
   test("is a miss if the head is stored and none of the requested bytes are", async () => {
-    const { ask } = large();
-    await ask("bytes=0-0");
-    const got = await ask(`bytes=${2 * SIZE}-${4 * SIZE - 1}`);
+    const { get } = large();
+    await get("bytes=0-0");
+    const got = await get(`bytes=${2 * SIZE}-${4 * SIZE - 1}`);
     expect(got.status).toContain(`fwd=partial;fwd-status=206;stored;meridian-stored=0;meridian-fetched=${2 * SIZE}`);
     expect(got.answered).toEqual({ outcome: "miss", by: "origin" });
     expect(got.served).toEqual({ stored: 0, fetched: 2 * SIZE });
   });
 
   test("is a partial hit if only the last of several parts is fetched", async () => {
-    const { ask } = large();
-    await ask("bytes=0-0");
-    const got = await ask(`bytes=0-9,${5 * SIZE}-${5 * SIZE + 4}`);
+    const { get } = large();
+    await get("bytes=0-0");
+    const got = await get(`bytes=0-9,${5 * SIZE}-${5 * SIZE + 4}`);
     expect(got.status).toContain("fwd=partial;stored;meridian-stored=10;meridian-fetched=5");
     expect(got.served).toEqual({ stored: 10, fetched: 5 });
   });
 
   test("for the whole object reports the stored share, and the next one is a hit", async () => {
-    const { ask } = large();
-    await ask(`bytes=0-${2 * SIZE - 1}`);
-    expect((await ask()).status).toContain(`meridian-stored=${2 * SIZE};meridian-fetched=${4 * SIZE}`);
-    expect((await ask()).status).toBe("meridian-shard;hit;ttl=600");
+    const { get } = large();
+    await get(`bytes=0-${2 * SIZE - 1}`);
+    expect((await get()).status).toContain(`meridian-stored=${2 * SIZE};meridian-fetched=${4 * SIZE}`);
+    expect((await get()).status).toBe("meridian-shard;hit;ttl=600");
   });
 
   test("counts the bytes that its reader took, not those announced", async () => {
-    const { ask, world } = large();
-    await ask();
+    const { get, world } = large();
+    await get();
     const before = world.served.stored;
     const answer = await world.send("/a");
     if (answer.body.kind !== "stream") throw new Error("no stream");
@@ -86,15 +86,15 @@ describe("a response from a large object", () => {
     const place = fc.integer({ min: 0, max: 6 * SIZE - 1 });
     await fc.assert(
       fc.asyncProperty(fc.array(fc.tuple(place, place), { minLength: 2, maxLength: 6 }), async (ranges) => {
-        const { ask, origin } = large();
+        const { get, origin } = large();
         for (const [a, b] of ranges) {
           const [first, last] = [Math.min(a, b), Math.max(a, b)];
-          const asked = origin.asked.length;
-          const got = await ask(`bytes=${first}-${last}`);
+          const requestsBefore = origin.requests.length;
+          const got = await get(`bytes=${first}-${last}`);
           expect(Buffer.compare(got.bytes, bytesOf(1, first, last))).toBe(0);
           expect(got.served.stored + got.served.fetched).toBe(last - first + 1);
           const isHit = got.status.includes(";hit");
-          expect(isHit).toBe(origin.asked.length === asked);
+          expect(isHit).toBe(origin.requests.length === requestsBefore);
           if (isHit) expect(got.served.fetched).toBe(0);
           const said = /meridian-stored=(\d+);meridian-fetched=(\d+)/.exec(got.status);
           if (said !== null) expect(got.served).toEqual({ stored: Number(said[1]), fetched: Number(said[2]) });

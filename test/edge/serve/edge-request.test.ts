@@ -18,46 +18,46 @@ const NO_ORIGIN = {
 /** A visitor sends a request to an edge whose shards all decline, as during a deployment. */
 async function declined(route, more = {}) {
   const { config, now } = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ...route }] });
-  const asked = { shards: 0, origin: [] };
+  const calls = { shards: 0, origin: [] };
   const ports = edgePorts(config, "weur", {
-    askShard: async () => {
-      asked.shards += 1;
+    fetchFromShard: async () => {
+      calls.shards += 1;
       return { kind: "other-release" };
     },
-    askOrigin: async (request) => {
-      asked.origin.push(request);
+    fetchFromOrigin: async (request) => {
+      calls.origin.push(request);
       return NO_ORIGIN;
     },
     readVersion: async () => config,
     ...more,
   });
   const received = { method: "GET", url: "http://site.test/a", fields: Fields.from([["cookie", "basket=1"]]) };
-  return { served: await serveAt(new EdgeIsolate(() => now), ports, received), asked };
+  return { served: await serveAt(new EdgeIsolate(() => now), ports, received), calls };
 }
 
 test("a request that no shard can handle yet goes to the origin whole", async () => {
-  const { asked } = await declined({});
-  const sent = asked.origin.map(({ context, fields }) => [context.passes, fields.get("cookie")]);
+  const { calls } = await declined({});
+  const sent = calls.origin.map(({ context, fields }) => [context.passes, fields.get("cookie")]);
   expect(sent).toEqual([[true, "basket=1"]]);
 });
 
 test("on a route with residency it fails instead", async () => {
-  const { served, asked } = await declined({ residency: ["weur"] });
-  expect([served, asked.origin]).toMatchObject([{ kind: "refused", status: 503 }, []]);
+  const { served, calls } = await declined({ residency: ["weur"] });
+  expect([served, calls.origin]).toMatchObject([{ kind: "refused", status: 503 }, []]);
 });
 
 test("a request whose regions have full disks goes to the origin, unless it is bound to them", async () => {
-  const askShard = async () => ({ kind: "lost", storage: true });
-  expect((await declined({}, { askShard })).asked.origin).toHaveLength(1);
-  const { served, asked } = await declined({ residency: ["weur"] }, { askShard });
-  expect([served, asked.origin]).toMatchObject([{ kind: "refused", code: "storage-failed" }, []]);
+  const fetchFromShard = async () => ({ kind: "lost", storage: true });
+  expect((await declined({}, { fetchFromShard })).calls.origin).toHaveLength(1);
+  const { served, calls } = await declined({ residency: ["weur"] }, { fetchFromShard });
+  expect([served, calls.origin]).toMatchObject([{ kind: "refused", code: "storage-failed" }, []]);
 });
 
 test("a request begins again under each new version, but only four times", async () => {
   let versions = 0;
-  const askVersion = async () => ({ v: 1, version: `version-${++versions}`, content: {} });
-  const { served, asked } = await declined({}, { askVersion });
-  expect([served, asked]).toEqual([
+  const queryVersion = async () => ({ v: 1, version: `version-${++versions}`, content: {} });
+  const { served, calls } = await declined({}, { queryVersion });
+  expect([served, calls]).toEqual([
     { kind: "refused", status: 503, code: "version-unsettled" },
     { shards: 4, origin: [] },
   ]);
@@ -67,8 +67,8 @@ test("an open breaker's error that arrives after its lease does not send the req
   const cacheStatus = ["meridian-shard;fwd=miss;detail=origin-breaker-open"];
   const meta = { v: 1, answered: { outcome: "error", by: "none" }, cacheStatus, validFor: 1_000, timings: {} };
   const answer = { status: 503, fields: new Fields(), body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
-  const { served, asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
-  expect([served, asked.origin]).toMatchObject([{ answer: { status: 503 } }, []]);
+  const { served, calls } = await declined({}, { fetchFromShard: async () => ({ kind: "answer", answer }) });
+  expect([served, calls.origin]).toMatchObject([{ answer: { status: 503 } }, []]);
 });
 
 test.each([
@@ -79,8 +79,8 @@ test.each([
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
   const fields = Fields.from(Object.entries(sent));
   const answer = { status: 403, fields, body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
-  const { asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
-  expect(asked.origin).toHaveLength(requests);
+  const { calls } = await declined({}, { fetchFromShard: async () => ({ kind: "answer", answer }) });
+  expect(calls.origin).toHaveLength(requests);
 });
 
 test.each(["GET", "POST"])("a %s probes a lost region, and does not wait for the response", async (method) => {
@@ -91,8 +91,8 @@ test.each(["GET", "POST"])("a %s probes a lost region, and does not wait for the
   const background: Promise<unknown>[] = [];
   const ports = edgePorts(config, "weur", {
     isAlive: async ({ region }) => region !== "weur" || probe.promise,
-    askShard: async () => ({ kind: "other-release" }),
-    askOrigin: async () => NO_ORIGIN,
+    fetchFromShard: async () => ({ kind: "other-release" }),
+    fetchFromOrigin: async () => NO_ORIGIN,
     waitUntil: (work) => void background.push(work),
   });
   await serveAt(edge, ports, { method, url: "http://site.test/a", fields: new Fields() });

@@ -6,7 +6,7 @@ import { needsProblemPage, problemPage } from "../../../edge/serve/problem-page.
 
 const HTML = { accept: "text/html,application/xhtml+xml,*/*;q=0.8" };
 const NAVIGATION = { ...HTML, "sec-fetch-mode": "navigate" };
-const asked = (headers: Record<string, string>, method = "GET") =>
+const requestWith = (headers: Record<string, string>, method = "GET") =>
   new Request("https://shop.example/", { method, headers });
 
 function failure(more: object = {}): Response {
@@ -21,12 +21,12 @@ function failure(more: object = {}): Response {
 }
 
 test.each([
-  ["a navigation", asked(NAVIGATION), failure(), true],
-  ["a navigation over plain HTTP", asked({ ...HTML, "upgrade-insecure-requests": "1" }), failure(), true],
-  ["a test client with a browser's Accept", asked(HTML), failure(), false],
-  ["a script's request", asked({ accept: "*/*", "sec-fetch-mode": "cors" }), failure(), false],
-  ["HEAD", asked(NAVIGATION, "HEAD"), failure(), false],
-  ["an origin's own problem document", asked(NAVIGATION), failure({ proxyError: undefined }), false],
+  ["a navigation", requestWith(NAVIGATION), failure(), true],
+  ["a navigation over plain HTTP", requestWith({ ...HTML, "upgrade-insecure-requests": "1" }), failure(), true],
+  ["a test client with a browser's Accept", requestWith(HTML), failure(), false],
+  ["a script's request", requestWith({ accept: "*/*", "sec-fetch-mode": "cors" }), failure(), false],
+  ["HEAD", requestWith(NAVIGATION, "HEAD"), failure(), false],
+  ["an origin's own problem document", requestWith(NAVIGATION), failure({ proxyError: undefined }), false],
 ])("%s", (_, request, response, isPage) => expect(needsProblemPage(request, response)).toBe(isPage));
 
 test("the page keeps the status and headers, names the code and the request, and has the detail as text", async () => {
@@ -45,6 +45,9 @@ test.each([
   [429, "Too many requests"],
 ])("a person's page for %i says %j, and a script keeps the JSON", async (status, title) => {
   const refusal = failure({ status });
-  expect([asked(NAVIGATION, "POST"), asked({})].map((one) => needsProblemPage(one, refusal))).toEqual([true, false]);
+  expect([requestWith(NAVIGATION, "POST"), requestWith({})].map((one) => needsProblemPage(one, refusal))).toEqual([
+    true,
+    false,
+  ]);
   expect(await (await problemPage(refusal)).text()).toContain(`<h1>${title}</h1>`);
 });

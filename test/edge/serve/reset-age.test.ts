@@ -19,8 +19,8 @@ async function site(control: string, route: object = {}, { status = 200, fields:
   return cdn;
 }
 
-async function visit(cdn: TwoTiers, asked = {}, edge = cdn.newEdge()) {
-  const { answer } = await cdn.get("/", { ...BROWSER, ...asked }, "GET", { edge });
+async function visit(cdn: TwoTiers, requestHeaders = {}, edge = cdn.newEdge()) {
+  const { answer } = await cdn.get("/", { ...BROWSER, ...requestHeaders }, "GET", { edge });
   const { request } = cdn.records.at(-1);
   const { status, fields } = deliver(request, request, { ...answer, kind: "response" }, edge, {
     record: () => undefined,
@@ -33,8 +33,8 @@ test.each([
   [{}, 200],
   [{ "if-none-match": '"a"' }, 304],
   [{ range: "bytes=0-1" }, 206],
-])("a hit for %j has the age 0, by its Date too", async (asked, status) => {
-  expect(await visit(await site(LONG), asked)).toEqual({ status, age: "0", ageByDate: 0, by: "shard" });
+])("a hit for %j has the age 0, by its Date too", async (requestHeaders, status) => {
+  expect(await visit(await site(LONG), requestHeaders)).toEqual({ status, age: "0", ageByDate: 0, by: "shard" });
 });
 
 test("a shield's response and an edge's copy are reset, but expire on time", async () => {

@@ -60,7 +60,7 @@ beforeEach(async () => {
 afterEach(() => vi.unstubAllGlobals());
 
 /** A request at an edge whose compiled configuration has this origin. */
-function ask(host: string, init?: RequestInit, route: object = {}): Promise<Response> {
+function send(host: string, init?: RequestInit, route: object = {}): Promise<Response> {
   // Another configuration for each request, because an isolate remembers its version.
   isolates += 1;
   const config = {
@@ -81,7 +81,7 @@ function ask(host: string, init?: RequestInit, route: object = {}): Promise<Resp
 test.each(["old.example", "new.example"])(
   "a bypassed page of %s is requested once, under the new version",
   async (host) => {
-    const response = ask(host);
+    const response = send(host);
     await vi.waitFor(() => expect(events).toContain("asked for the version"));
     confirm(NEW_VERSION);
     expect(await (await response).text()).toBe("a page");
@@ -113,12 +113,12 @@ test.each([
   ["is withheld from a client that is denied", "old.example", { access: { allow: { countries: ["IS"] } } }, "403"],
 ])("a private page that arrives with a new version %s", async (_, host, actions, text) => {
   useShards(host, { ...CACHED, actions });
-  expect(await (await ask("old.example", {}, CACHED)).text()).toContain(text);
+  expect(await (await send("old.example", {}, CACHED)).text()).toContain(text);
 });
 
 test("a page that was fetched under the version before says so", async () => {
   useShards("old.example", CACHED);
-  const { headers } = await ask("old.example", {}, CACHED);
+  const { headers } = await send("old.example", {}, CACHED);
   expect(headers.get("cache-status")).toBe("meridian-edge;fwd=uri-miss;detail=version-changed");
 });
 
@@ -128,15 +128,15 @@ test("a request that is served again is counted once by rate limits and waiting 
   const limit = vi.fn(async () => ({ success: true }));
   env = { ...env, MERIDIAN_REGION: undefined, RATE: { limit } } as unknown as Environment;
   useShards("new.example", route);
-  expect(await (await ask("old.example", {}, route)).text()).toBe("page 2");
+  expect(await (await send("old.example", {}, route)).text()).toBe("page 2");
   expect(events.filter((event) => event === "/turns")).toHaveLength(1);
   expect(limit).toHaveBeenCalledOnce();
-  expect((await ask("old.example", {}, route)).status).toBe(429);
+  expect((await send("old.example", {}, route)).status).toBe(429);
 });
 
 test("a request ends with 503 if the version never stops changing", async () => {
   useShards("new.example", CACHED, () => `weur.c.${events.length}`);
-  const response = await ask("old.example", {}, CACHED);
+  const response = await send("old.example", {}, CACHED);
   expect([response.status, await response.text()]).toEqual([503, expect.stringContaining("version-unsettled")]);
 });
 
@@ -144,7 +144,7 @@ test("an exception becomes a problem document", async () => {
   // HMAC refuses an empty key.
   env = { ...env, CLUSTER_KEY: "" };
   useShards("old.example", CACHED);
-  const response = await ask("old.example", {}, { ...CACHED, actions: { waitingRoom: { visitorsPerMinute: 10 } } });
+  const response = await send("old.example", {}, { ...CACHED, actions: { waitingRoom: { visitorsPerMinute: 10 } } });
   expect([response.status, await response.text()]).toEqual([500, expect.stringContaining("edge-failed")]);
 });
 
@@ -161,12 +161,12 @@ test.each([
     return new Response();
   });
   confirm({ v: 1, version: COMPILED });
-  expect((await ask("old.example", { method, headers: { "max-forwards": value } })).status).toBe(200);
+  expect((await send("old.example", { method, headers: { "max-forwards": value } })).status).toBe(200);
   expect(forwarded).toEqual(expected);
 });
 
 test("an upload is sent only to the origin that is in use", async () => {
-  const response = ask("old.example", { method: "POST", body: "an order" });
+  const response = send("old.example", { method: "POST", body: "an order" });
   await vi.waitFor(() => expect(events).toContain("asked for the version"));
   confirm(NEW_VERSION);
   await response;
@@ -174,7 +174,7 @@ test("an upload is sent only to the origin that is in use", async () => {
 });
 
 test("content that was read for a cache key reaches the origin if the new version does not cache the request", async () => {
-  const response = ask("old.example", { method: "POST", body: "a search" }, { mode: "cache", safePost: "always" });
+  const response = send("old.example", { method: "POST", body: "a search" }, { mode: "cache", safePost: "always" });
   confirm({ v: 1, version: COMPILED });
   expect(await (await response).text()).toBe("a page");
   expect([events, received]).toEqual([
@@ -186,7 +186,7 @@ test("content that was read for a cache key reaches the origin if the new versio
 test("a request whose body turned out to be empty is served again under the new version", async () => {
   const body = new ReadableStream({ start: (controller) => controller.close() });
   const init = { method: "DELETE", body, duplex: "half" } as RequestInit;
-  const response = ask("old.example", init, { residency: ["weur"] });
+  const response = send("old.example", init, { residency: ["weur"] });
   confirm({ v: 1, version: COMPILED });
   expect(await (await response).text()).toBe("a page");
   expect(events.slice(1)).toEqual(["asked a shard", "asked for the version", "origin new.example"]);
@@ -195,7 +195,7 @@ test("a request whose body turned out to be empty is served again under the new 
 test("a connection that no origin accepts is logged under its route", async () => {
   const warn = vi.spyOn(console, "warn").mockReturnValue();
   vi.stubGlobal("fetch", async () => Promise.reject(new Error("Network connection lost.")));
-  const response = ask("down.example", { headers: { upgrade: "websocket", "sec-websocket-key": "a" } });
+  const response = send("down.example", { headers: { upgrade: "websocket", "sec-websocket-key": "a" } });
   confirm({ v: 1, version: COMPILED });
   expect((await response).status).toBe(502);
   expect(warn.mock.calls.join()).toContain('"route":"pages"');

@@ -50,13 +50,13 @@ describe("a fill without a response header yet", () => {
   test("is joined by a client that tries again in that moment", async () => {
     const world = new ShardWorld();
     const leaving = send(world, "/slow");
-    const asked = await world.only();
+    const call = await world.only();
     leaving.gone.abort();
     await world.pass(ABANDONED_AFTER_MILLIS / 2);
     const again = send(world, "/slow");
     await world.pass(ABANDONED_AFTER_MILLIS);
-    expect(asked.request.signal?.aborted).toBe(false);
-    asked.answer(200, FRESH, "late");
+    expect(call.request.signal?.aborted).toBe(false);
+    call.answer(200, FRESH, "late");
     expect(await textOf(await again.answer)).toBe("late");
   });
 
@@ -83,24 +83,24 @@ describe("a fill without a response header yet", () => {
 test("a response that has begun is stored even if every client has left", async () => {
   const world = new ShardWorld();
   const gone = send(world, "/a");
-  const asked = await world.only();
+  const call = await world.only();
   gone.gone.abort();
-  const pipe = asked.stream(200, FRESH);
+  const pipe = call.stream(200, FRESH);
   await world.pass(ABANDONED_AFTER_MILLIS);
   pipe.write("whole");
   pipe.end();
   await world.settle();
-  expect(asked.request.signal?.aborted).toBe(false);
+  expect(call.request.signal?.aborted).toBe(false);
   expect(await textOf(await world.send("/a"))).toBe("whole");
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
 });
 
 test("the body of a response that is not stored is cancelled when its client has left", async () => {
   const world = new ShardWorld();
   const gone = send(world, "/a");
-  const asked = await world.only();
+  const call = await world.only();
   gone.gone.abort();
-  const pipe = asked.stream(200, { "cache-control": "no-store" });
+  const pipe = call.stream(200, { "cache-control": "no-store" });
   await world.settle();
   expect(pipe.cancelled).toBe(true);
 });
@@ -108,10 +108,10 @@ test("the body of a response that is not stored is cancelled when its client has
 test("an unsafe request is carried out even if its client has left", async () => {
   const world = new ShardWorld();
   const post = send(world, "/cart", { method: "POST" });
-  const asked = await world.only();
+  const call = await world.only();
   post.gone.abort();
   await world.pass(ABANDONED_AFTER_MILLIS);
-  expect(asked.request.signal?.aborted ?? false).toBe(false);
+  expect(call.request.signal?.aborted ?? false).toBe(false);
 });
 
 test("a request that has already passed through here is refused if it would wait for a fill that may wait for it", async () => {

@@ -33,16 +33,16 @@ describe("a shared fill", () => {
     expect(await textOf(await reload)).toBe("one");
     const next = world.send("/a");
     await world.settle();
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
     expect(await textOf(await next)).toBe("one");
   });
 
   test("a shared error page is no longer counted among unfinished bodies", async () => {
     const world = new ShardWorld();
     const before = flightMemory.held;
-    const asked = world.send("/a");
+    const response = world.send("/a");
     (await world.only()).answer(500, {}, "sorry");
-    expect(await textOf(await asked)).toBe("sorry");
+    expect(await textOf(await response)).toBe("sorry");
     await world.settle();
     expect(flightMemory.held).toBe(before);
   });
@@ -122,7 +122,7 @@ describe("a shared fill", () => {
     const post = world.send("/a", {}, {}, "POST");
     (await world.only()).answer(204, {});
     await post;
-    for (const asked of [newer, older]) asked.answer(200, FRESH, "from before the change");
+    for (const call of [newer, older]) call.answer(200, FRESH, "from before the change");
     await world.settle();
     expect(world.entries.held.items).toBe(0);
   });
@@ -159,7 +159,7 @@ describe("one client's own request", () => {
 
   test("a response from the shield's store is not relayed after a purge that it does not cover", async () => {
     const world = new ShardWorld();
-    const asked = world.send("/a", COOKIE);
+    const response = world.send("/a", COOKIE);
     const first = await world.only();
     world.purge({ kind: "tag", tag: "t" });
     world.push();
@@ -173,7 +173,7 @@ describe("one client's own request", () => {
     first.answer(200, { ...FRESH, "cache-tag": "t" }, "purged", { meta });
     const next = await world.only();
     next.answer(200, { ...FRESH, "cache-tag": "t" }, "new", { meta: { ...meta, seen: next.request.vector } });
-    expect(await textOf(await asked)).toBe("new");
+    expect(await textOf(await response)).toBe("new");
   });
 });
 
@@ -185,7 +185,7 @@ describe("validators", () => {
     await textOf(await stored);
     await world.settle();
     await world.pass(61_000);
-    const asked = world.send("/a");
+    const response = world.send("/a");
     const confirming = await world.only();
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
@@ -200,7 +200,7 @@ describe("validators", () => {
     const again = await world.only();
     expect(again.request.fields.has("if-none-match")).toBe(false);
     again.answer(200, { ...FRESH, etag: '"same"' }, "new", { meta });
-    expect(await textOf(await asked)).toBe("new");
+    expect(await textOf(await response)).toBe("new");
   });
 });
 
@@ -223,9 +223,9 @@ describe("slow readers", () => {
     const before = flightMemory.held;
     const readers = [];
     for (let index = 0; index < 6; index += 1) {
-      const asked = world.send(`/large/${index}`);
+      const pending = world.send(`/large/${index}`);
       const pipe = (await world.only()).stream(200, FRESH);
-      const answer = await asked;
+      const answer = await pending;
       if (answer.body.kind === "stream") readers.push(answer.body.open());
       for (let chunk = 0; chunk < 110; chunk += 1) pipe.write(new Uint8Array(64 * KiB));
       pipe.end();

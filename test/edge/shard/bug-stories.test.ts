@@ -8,9 +8,9 @@
 
 import { expect, test } from "vitest";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
+import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
 import type { ShardReply, UpstreamRequest } from "../../../edge/tier/tier.ts";
-import { type Asked, ShardWorld, statusOf, streamed, textOf } from "../../fixtures/shard-world.ts";
+import { type PendingRequest, ShardWorld, statusOf, streamed, textOf } from "../../fixtures/shard-world.ts";
 
 const CONFIG: ConfigInput = {
   origins: { shop: { url: "http://origin.test", shield: "enam" } },
@@ -27,17 +27,17 @@ class TwoTiers {
 
   constructor() {
     const { shard, shield } = this;
-    const asker = new ShieldAsker({
+    const shieldClient = new ShieldClient({
       config: shard.config,
       region: "weur",
       now: () => shard.now,
       deltaSince: (vector) => shard.purgeState.purges.deltaSince(vector),
       isAlive: async () => true,
-      request: (_to, request) => this.#askShield(request),
+      request: (_to, request) => this.#fetchFromShield(request),
       apply: async (_to, delta) => (shield.purgeState.apply(delta) === "whole" ? "applied" : "failed"),
       origin: () => Promise.reject(new Error("only the shield asks the origin")),
     });
-    shard.upstream = (request) => asker.ask(request);
+    shard.upstream = (request) => shieldClient.fetch(request);
   }
 
   /** A purge accepted by the shard's hub and applied by the shard. The shield's hub does not know it. */
@@ -54,7 +54,7 @@ class TwoTiers {
   }
 
   /** The only origin request since the last call. */
-  async origin(): Promise<Asked> {
+  async origin(): Promise<PendingRequest> {
     await this.settle();
     return this.shield.only();
   }
@@ -83,11 +83,11 @@ class TwoTiers {
   /** The body that a client gets from the store. Fails the test if the origin gets a request. */
   async read(): Promise<string> {
     const answer = await this.shard.send("/a");
-    expect(this.shield.asked).toHaveLength(0);
+    expect(this.shield.requests).toHaveLength(0);
     return textOf(answer);
   }
 
-  async #askShield(request: UpstreamRequest): Promise<ShardReply> {
+  async #fetchFromShield(request: UpstreamRequest): Promise<ShardReply> {
     const requestAt = this.shard.now;
     const answer = await this.shield.shard.handle(request);
     if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
@@ -168,15 +168,15 @@ test("three hundred unrelated purges during three hundred cold requests for one 
   }
   (await tiers.origin()).answer(200, FRESH, "once");
   for (const answer of await Promise.all(all)) expect(await textOf(answer)).toBe("once");
-  expect(tiers.shield.asked).toHaveLength(0);
+  expect(tiers.shield.requests).toHaveLength(0);
 });
 
 /** Responds to all origin requests until there are no more. At least one is expected. */
 async function answerAll(tiers: TwoTiers, body: string, fields: Record<string, string>): Promise<void> {
   await tiers.settle();
-  expect(tiers.shield.asked).not.toHaveLength(0);
-  for (let round = 0; round < 4 && tiers.shield.asked.length > 0; round += 1) {
-    for (const asked of tiers.shield.asked.splice(0)) asked.answer(200, fields, body);
+  expect(tiers.shield.requests).not.toHaveLength(0);
+  for (let round = 0; round < 4 && tiers.shield.requests.length > 0; round += 1) {
+    for (const call of tiers.shield.requests.splice(0)) call.answer(200, fields, body);
     await tiers.settle();
   }
 }

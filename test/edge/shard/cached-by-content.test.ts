@@ -36,8 +36,8 @@ test("a fill and a refresh in the background send the content, and other content
   const world = new ShardWorld();
   const [red, blue] = [post(world, "red"), post(world, "blue")];
   await world.settle();
-  expect(world.asked.map(({ request }) => contentOf(request)).sort()).toEqual(["blue", "red"]);
-  for (const asked of world.asked.splice(0)) asked.answer(200, PAGE, contentOf(asked.request));
+  expect(world.requests.map(({ request }) => contentOf(request)).sort()).toEqual(["blue", "red"]);
+  for (const call of world.requests.splice(0)) call.answer(200, PAGE, contentOf(call.request));
   expect([await textOf(await red), await textOf(await blue)]).toEqual(["red", "blue"]);
   await world.pass(61_000);
   expect(await textOf(await post(world, "red"))).toBe("red");
@@ -50,11 +50,11 @@ test("the content is counted until its fill ends, even if no request waits for i
   const before = flightMemory.held;
   const client = new AbortController();
   const sent = post(world, "x".repeat(50_000), client.signal);
-  const asked = await world.only();
+  const call = await world.only();
   client.abort();
   await sent;
   expect(flightMemory.held - before).toBe(50_000);
-  asked.answer(200, PAGE, "result");
+  call.answer(200, PAGE, "result");
   await world.settle();
   expect(flightMemory.held).toBe(before);
 });
@@ -75,14 +75,14 @@ test("a large response is stored whole, because no part of it could be fetched w
 test("an earlier owner of the key gets the content, too, because it may refresh its response", async () => {
   const { config } = new ShardWorld();
   const ring = new OwnRing({ config, region: "weur", shard: 1 }, () => ({ weights: [0, 1], before: [1], shards: 2 }));
-  const asked: string[] = [];
-  const ask: OtherShards["ask"] = async (_shard, request) => {
-    asked.push(contentOf(request));
+  const contents: string[] = [];
+  const fetchFrom: OtherShards["fetchFrom"] = async (_shard, request) => {
+    contents.push(contentOf(request));
     return { kind: "lost" };
   };
-  const world = new ShardWorld(CONFIG, undefined, undefined, { ring, ask, tell: () => undefined });
+  const world = new ShardWorld(CONFIG, undefined, undefined, { ring, fetchFrom, tell: () => undefined });
   const sent = post(world, "red");
   (await world.only()).answer(200, PAGE, "result");
   await sent;
-  expect(asked).toEqual(["red"]);
+  expect(contents).toEqual(["red"]);
 });

@@ -9,7 +9,7 @@ const DATED = { "cache-control": "max-age=1", "last-modified": "Wed, 31 Dec 2025
 const META = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {} } as const;
 
 /** A shard that has a stale page and revalidates it with its shield. */
-async function asking() {
+async function revalidating() {
   const world = new ShardWorld();
   const first = world.send("/page");
   (await world.only()).answer(200, DATED, "old");
@@ -17,15 +17,15 @@ async function asking() {
   // Stale, but the shard still considers its purges current.
   await world.pass(1_500);
   const again = world.send("/page");
-  const asked = await world.only();
-  expect(asked.request.fields.has("if-modified-since")).toBe(true);
-  return { world, again, asked };
+  const call = await world.only();
+  expect(call.request.fields.has("if-modified-since")).toBe(true);
+  return { world, again, call };
 }
 
 test("a 304 does not confirm a body that a purge known only to the shield has invalidated", async () => {
-  const { world, again, asked } = await asking();
+  const { world, again, call } = await revalidating();
   const seen = world.purge({ kind: "everything" });
-  asked.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
+  call.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
   expect(fetched.request.fields.has("if-modified-since")).toBe(false);
   fetched.answer(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
@@ -35,10 +35,10 @@ test("a 304 does not confirm a body that a purge known only to the shield has in
 });
 
 test("if the shard cannot learn the shield's purges, it fetches the object again", async () => {
-  const { world, again, asked } = await asking();
+  const { world, again, call } = await revalidating();
   const seen = world.purge({ kind: "everything" });
   world.hubReachable = false;
-  asked.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
+  call.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
   expect(fetched.request.fields.has("if-modified-since")).toBe(false);
   fetched.answer(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
@@ -46,11 +46,11 @@ test("if the shard cannot learn the shield's purges, it fetches the object again
 });
 
 test("a shield that knows more purges can still confirm if none of them matches", async () => {
-  const { world, again, asked } = await asking();
+  const { world, again, call } = await revalidating();
   const seen = world.purge({ kind: "tag", tag: "unrelated" });
-  asked.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
+  call.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const answer = await again;
   expect(await textOf(answer)).toBe("old");
   expect(statusOf(answer)).toContain("fwd-status=304");
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
 });

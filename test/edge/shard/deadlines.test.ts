@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
+import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
@@ -26,14 +26,14 @@ describe("the next tier", () => {
   test("gets the full time for a shared fill, because clients that have more may join", async () => {
     const world = new ShardWorld();
     const shortWait = world.send("/slow", {}, waiting(1_000));
-    const asked = await world.only();
-    expect(asked.request.context.budgetMillis).toBe(LIMITS.requestBudgetMillis);
+    const call = await world.only();
+    expect(call.request.context.budgetMillis).toBe(LIMITS.requestBudgetMillis);
     const longWait = world.send("/slow", {}, waiting(10_000));
     await world.pass(1_000);
     expect((await shortWait).status).toBe(504);
     await world.pass(5_000);
-    expect(asked.request.signal?.aborted).toBe(false);
-    asked.answer(200, FRESH, "late");
+    expect(call.request.signal?.aborted).toBe(false);
+    call.answer(200, FRESH, "late");
     expect(await textOf(await longWait)).toBe("late");
   });
 
@@ -51,18 +51,18 @@ describe("the next tier", () => {
     await world.pass(200);
     hub.resolve();
     expect((await client).status).toBe(504);
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 });
 
 test("a client that joins a fill is told only the time that it has waited itself", async () => {
   const world = new ShardWorld();
   void world.send("/slow");
-  const asked = await world.only();
+  const call = await world.only();
   await world.pass(900);
   const joining = world.send("/slow");
   await world.pass(100);
-  asked.answer(200, FRESH, "late", { timings: { origin: millis(990), shield: millis(10) } });
+  call.answer(200, FRESH, "late", { timings: { origin: millis(990), shield: millis(10) } });
   expect((await joining).meta.timings).toEqual({ origin: 100, shield: 0, shard: 0 });
 });
 
@@ -74,7 +74,7 @@ test("a second shield gets the time that the first one has left", async () => {
   const { request } = await world.only();
   let now = 0;
   const budgets: number[] = [];
-  const asker = new ShieldAsker({
+  const shieldClient = new ShieldClient({
     config: checked.config,
     region: "apac",
     now: () => epochMillis(now),
@@ -91,7 +91,7 @@ test("a second shield gets the time that the first one has left", async () => {
       return { kind: "failure", status: 502, code: "test", detail: "", proxyError: "" };
     },
   });
-  await asker.ask({ ...request, context: { ...request.context, ...waiting(10_000) } });
+  await shieldClient.fetch({ ...request, context: { ...request.context, ...waiting(10_000) } });
   expect(budgets).toEqual([10_000, 8_000, 6_000]);
 });
 
@@ -103,15 +103,15 @@ test("only the first fetch waits for a lost shield, and the second one after its
   const { request } = await world.only();
   let now = 0;
   let isBack = false;
-  const askedAt: number[] = [];
-  const asker = new ShieldAsker({
+  const requestedAt: number[] = [];
+  const shieldClient = new ShieldClient({
     config: checked.config,
     region: "apac",
     now: () => epochMillis(now),
     deltaSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
     isAlive: async () => isBack,
     request: async () => {
-      askedAt.push(now);
+      requestedAt.push(now);
       return { kind: "lost" };
     },
     apply: async () => "applied",
@@ -119,7 +119,7 @@ test("only the first fetch waits for a lost shield, and the second one after its
   });
   for (; now <= 620_000; now += 20_000) {
     isBack = now >= 600_000;
-    await asker.ask(request);
+    await shieldClient.fetch(request);
   }
-  expect(askedAt).toEqual([0, 620_000]);
+  expect(requestedAt).toEqual([0, 620_000]);
 });

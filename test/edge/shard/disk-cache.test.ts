@@ -24,27 +24,33 @@ const FRESH = { "cache-control": "max-age=600" };
 const PREFETCH = { fill: { cookies: [] }, isPrefetch: true } as const;
 
 /** Fetches a page for which the origin sends `body`. */
-async function fetched(world: ShardWorld, path: string, body: string, fields = {}, asked = {}): Promise<TierResponse> {
-  const answer = world.send(path, asked);
+async function fetched(
+  world: ShardWorld,
+  path: string,
+  body: string,
+  fields = {},
+  requestHeaders = {},
+): Promise<TierResponse> {
+  const answer = world.send(path, requestHeaders);
   (await world.only()).answer(200, { ...FRESH, ...fields }, body);
   return answer;
 }
 
 /** Fetches a page and requests it again, so that it is written. */
-async function written(world: ShardWorld, path: string, body: string, fields = {}, asked = {}): Promise<void> {
-  await fetched(world, path, body, fields, asked);
+async function written(world: ShardWorld, path: string, body: string, fields = {}, requestHeaders = {}): Promise<void> {
+  await fetched(world, path, body, fields, requestHeaders);
   await world.pass(1_000);
-  await world.send(path, asked);
+  await world.send(path, requestHeaders);
 }
 
 const restarted = (world: ShardWorld, config: ConfigInput = CONFIG): ShardWorld =>
   new ShardWorld(config, 64 * MiB, world);
 
 /** The response without a fetch; "fetch" if the shard needs one. */
-async function stored(world: ShardWorld, path: string, asked = {}): Promise<string> {
-  const answer = world.send(path, asked);
+async function stored(world: ShardWorld, path: string, requestHeaders = {}): Promise<string> {
+  const answer = world.send(path, requestHeaders);
   await world.settle();
-  if (world.asked.splice(0).length > 0) return "fetch";
+  if (world.requests.splice(0).length > 0) return "fetch";
   return textOf(await answer);
 }
 
@@ -170,7 +176,7 @@ describe("after a restart", () => {
       film.slice(3_000_000, 3_000_009),
     );
     expect(await textOf(await again.send("/film"))).toBe(film);
-    expect(again.asked).toEqual([]);
+    expect(again.requests).toEqual([]);
     again.purge({ kind: "tag", tag: "films" });
     expect(await stored(restarted(again), "/film")).toBe("fetch");
   });
@@ -313,9 +319,9 @@ describe("more than memory holds", () => {
       for (const path of paths) {
         const answer = world.send(path);
         await world.pass(1_000);
-        for (const asked of world.asked.splice(0)) {
+        for (const call of world.requests.splice(0)) {
           fetches += 1;
-          asked.answer(200, FRESH, path + page);
+          call.answer(200, FRESH, path + page);
         }
         expect((await textOf(await answer)).slice(0, 2)).toBe(path);
       }
@@ -371,20 +377,20 @@ describe("limits", () => {
     "a %s counts all that one client causes as one use, and writes a page for the next",
     async (tier) => {
       const world = new ShardWorld();
-      const ask = async (path: string, requestId: string): Promise<void> => {
+      const get = async (path: string, requestId: string): Promise<void> => {
         const answer = world.send(path, {}, { tier, requestId });
         await world.settle();
-        for (const asked of world.asked.splice(0)) asked.answer(200, FRESH, "page");
+        for (const call of world.requests.splice(0)) call.answer(200, FRESH, "page");
         await answer;
       };
-      for (let index = 0; index < DISK_CACHE_FIRST_WRITE_BURST; index += 1) await ask(`/${index}`, "earlier");
+      for (let index = 0; index < DISK_CACHE_FIRST_WRITE_BURST; index += 1) await get(`/${index}`, "earlier");
       await world.pass(1_000);
-      await ask("/page", "first");
+      await get("/page", "first");
       await world.pass(1_000);
-      await ask("/page", "first");
+      await get("/page", "first");
       expect(await stored(restarted(world), "/page")).toBe("fetch");
       await world.pass(1_000);
-      await ask("/page", "second");
+      await get("/page", "second");
       expect(await stored(restarted(world), "/page")).toBe("page");
     },
   );

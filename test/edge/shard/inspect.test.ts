@@ -12,8 +12,8 @@ import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "news" };
 
-async function stored(world: ShardWorld, path: string, fields = {}, asked = {}): Promise<void> {
-  const answer = world.send(path, asked);
+async function stored(world: ShardWorld, path: string, fields = {}, requestHeaders = {}): Promise<void> {
+  const answer = world.send(path, requestHeaders);
   (await world.only()).answer(200, { ...FRESH, ...fields }, "text");
   await answer;
 }
@@ -34,7 +34,7 @@ async function inspected(world: ShardWorld, path: string, fields: Record<string,
   } as const;
   const found = await world.shard.inspect({ method: "GET", fields: Fields.from(Object.entries(fields)), context });
   await world.settle();
-  expect(world.asked).toEqual([]);
+  expect(world.requests).toEqual([]);
   return found ?? expect.unreachable();
 }
 
@@ -187,10 +187,13 @@ describe("the result of a lookup", () => {
     const world = new ShardWorld();
     const plain = Object.fromEntries(identityFields(Fields.from([["content-type", "text/html"]])));
     await stored(world, "/a", plain);
-    const asked = { "accept-encoding": "br" };
-    expect(await inspected(world, "/a", asked)).toMatchObject({ lookup: "other-variant", isInAnyCoding: true });
+    const requestHeaders = { "accept-encoding": "br" };
+    expect(await inspected(world, "/a", requestHeaders)).toMatchObject({
+      lookup: "other-variant",
+      isInAnyCoding: true,
+    });
     await world.pass(601_000);
-    expect((await inspected(world, "/a", asked)).isInAnyCoding).toBe(false);
+    expect((await inspected(world, "/a", requestHeaders)).isInAnyCoding).toBe(false);
   });
 
   test("is unproven while the region is cut off and has no recent lease", async () => {

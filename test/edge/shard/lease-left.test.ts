@@ -44,14 +44,14 @@ test("a clock that was set back ends a lease, because its age is unknown", async
 test("a body that arrived while the shard waited for a lease serves the request that fetched it", async () => {
   const world = new ShardWorld();
   const answer = world.send("/page");
-  const asked = await world.only();
+  const call = await world.only();
   await world.pass(LIMITS.leaseMillis + 100);
   const { promise, resolve } = Promise.withResolvers<void>();
   world.hubAnswers = promise;
-  asked.answer(200, { "cache-control": "max-age=1" }, "page");
+  call.answer(200, { "cache-control": "max-age=1" }, "page");
   await world.settle();
   await world.pass(1_200);
   resolve();
   expect(await textOf(await answer)).toBe("page");
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
 });

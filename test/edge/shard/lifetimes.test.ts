@@ -18,9 +18,9 @@ test.each(["public, s-maxage=1", "max-age=1, must-revalidate"])(
   async (control) => {
     const world = new ShardWorld();
     const answer = async (body: string): Promise<void> => {
-      const asked = await world.only();
+      const call = await world.only();
       await world.pass(1_300);
-      asked.answer(200, { "content-type": "text/html", "cache-control": control }, body);
+      call.answer(200, { "content-type": "text/html", "cache-control": control }, body);
     };
     const crowd = () => Promise.all([1, 2, 3, 4].map((n) => world.send("/a", navigationFields(n)).then(textOf)));
     const cold = crowd();

@@ -17,7 +17,7 @@ describe("a reload", () => {
     // A cold page may cost a scout and a fill.
     for (let round = 0; round < 3; round += 1) {
       await world.settle();
-      for (const asked of world.asked.splice(0)) asked.answer(200, versioned(1, control), "1");
+      for (const call of world.requests.splice(0)) call.answer(200, versioned(1, control), "1");
     }
     await first;
     await world.pass(1);
@@ -35,7 +35,7 @@ describe("a reload", () => {
       const second = world.send("/page", fields);
       await world.settle();
       await world.pass(RELOAD_PAUSE_MILLIS - 2);
-      expect(world.asked).toEqual([]);
+      expect(world.requests).toEqual([]);
       await world.pass(1);
       (await world.only()).answer(200, versioned(2), "2");
       expect(await textOf(await second)).toBe("2");
@@ -56,7 +56,7 @@ describe("a reload", () => {
         const crowd = Promise.all([1, 2, 3, 4, 5].map(() => reload(world)));
         await world.settle();
         await world.pass(2 * RELOAD_PAUSE_MILLIS);
-        expect(world.asked).toEqual([]);
+        expect(world.requests).toEqual([]);
         earlier.answer(304, versioned(1, control));
         expect(await first).toBe("1");
         for (let step = 0; step < 3; step += 1) await world.settle();
@@ -85,8 +85,8 @@ describe("a reload", () => {
       waiting += 1;
       void world.send("/page", RELOAD).then(() => waiting--);
       await world.settle();
-      revalidations += world.asked.length;
-      for (const asked of world.asked.splice(0)) asked.answer(304, versioned(1));
+      revalidations += world.requests.length;
+      for (const call of world.requests.splice(0)) call.answer(304, versioned(1));
       await world.settle();
       expect(waiting).toBeLessThanOrEqual(10);
       await world.pass(10);

@@ -27,7 +27,7 @@ function begin() {
     purgeState,
     now: () => world.now,
   });
-  const asked = (fields: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
+  const requestFor = (fields: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
     const context = {
       v: 1,
       tier: "shard",
@@ -68,7 +68,7 @@ function begin() {
     uses: 0,
   });
   const store = (item: Entry): void => {
-    entries.put({ shard: SHARD, key: asked().key, url: URL_A, vary: [], variant: "" }, item);
+    entries.put({ shard: SHARD, key: requestFor().key, url: URL_A, vary: [], variant: "" }, item);
   };
   const purge = (scope: Scope, severity: Severity = "hard"): void => {
     world.purge(scope, severity);
@@ -84,17 +84,17 @@ function begin() {
     answer: { kind: "answer", status: 200, requestAt: world.now, responseAt: world.now } as UpstreamAnswer,
     ...over,
   });
-  return { world, reuseCheck, asked, entry, store, purge, storedResult };
+  return { world, reuseCheck, requestFor, entry, store, purge, storedResult };
 }
 
 describe("a lookup in the store", () => {
   test("finds nothing, a fresh response, or one of another variant", () => {
-    const { world, reuseCheck, asked, entry, store } = begin();
-    expect(reuseCheck.look(asked())).toEqual({ kind: "miss", reason: "uri-miss" });
+    const { world, reuseCheck, requestFor, entry, store } = begin();
+    expect(reuseCheck.look(requestFor())).toEqual({ kind: "miss", reason: "uri-miss" });
     store(entry());
-    expect(reuseCheck.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
-    world.entries.put({ shard: SHARD, key: asked().key, url: URL_A, vary: ["x"], variant: "x:1\n" }, entry());
-    expect(reuseCheck.look(asked({ x: "2" }))).toEqual({ kind: "miss", reason: "vary-miss" });
+    expect(reuseCheck.look(requestFor())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
+    world.entries.put({ shard: SHARD, key: requestFor().key, url: URL_A, vary: ["x"], variant: "x:1\n" }, entry());
+    expect(reuseCheck.look(requestFor({ x: "2" }))).toEqual({ kind: "miss", reason: "vary-miss" });
   });
 
   test.each([
@@ -104,68 +104,68 @@ describe("a lookup in the store", () => {
     ["a prefix", { kind: "prefix", prefix: "http://site.test/" }],
     ["everything", { kind: "everything" }],
   ] as const)("evicts what a hard purge of %s has invalidated, and says how often it was used", (_what, scope) => {
-    const { world, reuseCheck, asked, entry, store, purge } = begin();
+    const { world, reuseCheck, requestFor, entry, store, purge } = begin();
     store(entry());
-    reuseCheck.look(asked());
+    reuseCheck.look(requestFor());
     purge(scope);
-    expect(reuseCheck.look(asked())).toMatchObject({ kind: "miss", uses: 1 });
+    expect(reuseCheck.look(requestFor())).toMatchObject({ kind: "miss", uses: 1 });
     expect([...world.entries.of(SHARD)]).toEqual([]);
   });
 
   test("finds a response stale if a soft purge matches it, and unchanged if another purge does", () => {
-    const { reuseCheck, asked, entry, store, purge } = begin();
+    const { reuseCheck, requestFor, entry, store, purge } = begin();
     store(entry());
     purge({ kind: "tag", tag: "sport" });
-    expect(reuseCheck.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
+    expect(reuseCheck.look(requestFor())).toMatchObject({ kind: "entry", reuse: { kind: "fresh" } });
     purge({ kind: "tag", tag: "news" }, "soft");
-    expect(reuseCheck.look(asked())).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
+    expect(reuseCheck.look(requestFor())).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
   });
 
   test("trusts nothing stored if there is no lease and the route says so", () => {
-    const { reuseCheck, asked, entry, store } = begin();
+    const { reuseCheck, requestFor, entry, store } = begin();
     store(entry());
-    const { route } = asked();
+    const { route } = requestFor();
     const cutOff = {
       leaseState: { kind: "cut-off", since: undefined },
       route: { ...route, whenCutOff: "revalidate" },
     } as const;
-    expect(reuseCheck.look(asked({}, cutOff))).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
+    expect(reuseCheck.look(requestFor({}, cutOff))).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
   });
 });
 
 describe("the check at release", () => {
   test("releases a fill that no purge matches", () => {
-    const { reuseCheck, asked, storedResult } = begin();
-    expect(reuseCheck.mayRelease(asked(), storedResult())).toBe(true);
+    const { reuseCheck, requestFor, storedResult } = begin();
+    expect(reuseCheck.mayRelease(requestFor(), storedResult())).toBe(true);
   });
 
   test("refuses one whose tag was purged while it was fetched", () => {
-    const { reuseCheck, asked, storedResult, purge } = begin();
+    const { reuseCheck, requestFor, storedResult, purge } = begin();
     const landed = storedResult();
     purge({ kind: "tag", tag: "news" });
-    expect(reuseCheck.mayRelease(asked(), landed)).toBe(false);
-    expect(reuseCheck.isOutdated(asked(), landed)).toBe(true);
+    expect(reuseCheck.mayRelease(requestFor(), landed)).toBe(false);
+    expect(reuseCheck.isOutdated(requestFor(), landed)).toBe(true);
   });
 
   test("refuses another request's variant, which remains valid for others", () => {
-    const { reuseCheck, asked, storedResult } = begin();
+    const { reuseCheck, requestFor, storedResult } = begin();
     const landed = storedResult({ vary: ["x"], variant: "x:1\n" });
-    expect(reuseCheck.mayRelease(asked({ x: "2" }), landed)).toBe(false);
-    expect(reuseCheck.isOutdated(asked({ x: "2" }), landed)).toBe(false);
+    expect(reuseCheck.mayRelease(requestFor({ x: "2" }), landed)).toBe(false);
+    expect(reuseCheck.isOutdated(requestFor({ x: "2" }), landed)).toBe(false);
   });
 
   test("releases without a lease only responses fetched less than a lease ago", async () => {
-    const { world, reuseCheck, asked, storedResult } = begin();
-    const { route } = asked();
+    const { world, reuseCheck, requestFor, storedResult } = begin();
+    const { route } = requestFor();
     const cutOff = {
       leaseState: { kind: "cut-off", since: undefined },
       route: { ...route, whenCutOff: "revalidate" },
     } as const;
     const landed = storedResult();
     await world.pass(LIMITS.leaseMillis);
-    expect(reuseCheck.mayRelease(asked({}, cutOff), landed)).toBe(true);
+    expect(reuseCheck.mayRelease(requestFor({}, cutOff), landed)).toBe(true);
     await world.pass(1);
-    expect(reuseCheck.mayRelease(asked({}, cutOff), landed)).toBe(false);
+    expect(reuseCheck.mayRelease(requestFor({}, cutOff), landed)).toBe(false);
   });
 });
 

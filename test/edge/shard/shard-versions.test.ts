@@ -30,7 +30,7 @@ class ShardOfVersions {
   /** The routes of each version for which parts were made. */
   readonly made: string[] = [];
   /** Requests to the hub, by path. */
-  readonly asked: string[] = [];
+  readonly requestedPaths: string[] = [];
   readonly known: KnownVersions;
   readonly purges: PurgeSet;
   readonly versions: ShardVersions<{ readonly routes: string } & VersionRules>;
@@ -60,7 +60,7 @@ class ShardOfVersions {
       },
       now: () => epochMillis(this.#now),
       fetch: async (id) => {
-        this.asked.push(id);
+        this.requestedPaths.push(id);
         const routes = versions[id];
         if (routes === undefined || this.isHubDown) return undefined;
         const content = { settings: settingsText({ origins, routes }), kept: {}, neverCached: [] };
@@ -116,7 +116,7 @@ describe("a shard handles a request", () => {
     shard.change({ weur: "v1" });
     expect([await shard.handle("v1"), await shard.handle(COMPILED)]).toEqual(["new", "pages"]);
     await shard.handle("v1");
-    expect(shard.asked).toEqual(["v1"]);
+    expect(shard.requestedPaths).toEqual(["v1"]);
   });
 
   test("not under a version that it cannot get, or that its release cannot use", async () => {
@@ -292,5 +292,5 @@ test("a version in use is never forgotten, however many others another region tr
     await shard.handle("used");
   }
   // Until it was fetched again, no purge would match what is stored by its key rules.
-  expect(shard.asked).toEqual(["used", ...tried]);
+  expect(shard.requestedPaths).toEqual(["used", ...tried]);
 });

@@ -18,7 +18,7 @@ describe("storing and coalescing", () => {
     const second = await world.send("/a");
     expect(await textOf(second)).toBe("hello");
     expect(statusOf(second)).toMatch(/hit;ttl=60/);
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("five hundred requests for a cold object make one fill", async () => {
@@ -27,7 +27,7 @@ describe("storing and coalescing", () => {
     (await world.only()).answer(200, FRESH, "hello");
     const texts = await Promise.all((await Promise.all(all)).map(textOf));
     expect(new Set(texts)).toEqual(new Set(["hello"]));
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("followers read along while the body is still arriving", async () => {
@@ -75,9 +75,9 @@ describe("storing and coalescing", () => {
     const all = Array.from({ length: 5 }, () => world.send("/a"));
     (await world.only()).answer(200, { "cache-control": "private" }, "yours");
     await world.settle();
-    expect(world.asked).toHaveLength(4);
-    world.asked.splice(0).forEach((asked, index) => {
-      asked.answer(200, { "cache-control": "private" }, `own ${index}`);
+    expect(world.requests).toHaveLength(4);
+    world.requests.splice(0).forEach((call, index) => {
+      call.answer(200, { "cache-control": "private" }, `own ${index}`);
     });
     const texts = await Promise.all((await Promise.all(all)).map(textOf));
     expect(new Set(texts).size).toBe(5);
@@ -93,8 +93,8 @@ describe("storing and coalescing", () => {
     void world.send("/a");
     void world.send("/a");
     await world.settle();
-    expect(world.asked).toHaveLength(2);
-    world.asked.splice(0);
+    expect(world.requests).toHaveLength(2);
+    world.requests.splice(0);
     await world.pass(10_001);
     void world.send("/b");
     void world.send("/b");
@@ -105,8 +105,8 @@ describe("storing and coalescing", () => {
     const world = new ShardWorld();
     const all = Array.from({ length: 500 }, () => world.send("/a", {}, {}, "HEAD"));
     await world.settle();
-    while (world.asked.length > 0) {
-      for (const asked of world.asked.splice(0)) asked.answer(200, FRESH);
+    while (world.requests.length > 0) {
+      for (const call of world.requests.splice(0)) call.answer(200, FRESH);
       await world.settle();
     }
     expect((await Promise.all(all)).every((answer) => answer.status === 200)).toBe(true);
@@ -117,9 +117,9 @@ describe("storing and coalescing", () => {
     const personal = world.send("/a", { cookie: "theme=1" });
     const other = world.send("/a");
     await world.settle();
-    expect(world.asked).toHaveLength(2);
-    for (const asked of world.asked.splice(0))
-      asked.answer(200, FRESH, asked.request.fields.has("cookie") ? "mine" : "ours");
+    expect(world.requests).toHaveLength(2);
+    for (const call of world.requests.splice(0))
+      call.answer(200, FRESH, call.request.fields.has("cookie") ? "mine" : "ours");
     expect(await textOf(await personal)).toBe("mine");
     expect(await textOf(await other)).toBe("ours");
     await world.settle();
@@ -139,10 +139,10 @@ describe("storing and coalescing", () => {
     const world = new ShardWorld();
     const hasty = world.send("/a", {}, { budgetMillis: 100 as never });
     const longWait = world.send("/a");
-    const asked = await world.only();
+    const call = await world.only();
     await world.pass(101);
     expect((await hasty).status).toBe(504);
-    asked.answer(200, FRESH, "late");
+    call.answer(200, FRESH, "late");
     expect(await textOf(await longWait)).toBe("late");
   });
 
@@ -277,7 +277,7 @@ describe("purges", () => {
       const late = world.send("/a");
       if (state !== "has ended") between.answer(304, fields);
       await world.settle();
-      expect(world.asked).toHaveLength(0);
+      expect(world.requests).toHaveLength(0);
       repetition.answer(200, FRESH, "new");
       expect(await textOf(await late)).toBe("new");
     },
@@ -301,7 +301,7 @@ describe("purges", () => {
     // The first fetch has the vector from the beginning of the flight. The second one includes the purge, so its
     // response is released.
     await world.settle();
-    for (const asked of world.asked.splice(0)) asked.answer(200, FRESH, "new");
+    for (const call of world.requests.splice(0)) call.answer(200, FRESH, "new");
     expect(await textOf(await second)).toBe("new");
   });
 
@@ -327,7 +327,7 @@ describe("purges", () => {
     const world = new ShardWorld();
     const answer = await world.raw("/a", {}, { tier: "shield", vector: { "enam.other1": 3 } });
     expect(answer).toEqual({ v: 1, vector: EMPTY_VECTOR });
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("a client's demand for a purge that this region cannot get is refused, not served from an older purge state", async () => {
@@ -390,9 +390,9 @@ describe("stale responses", () => {
     (await world.only()).answer(200, SWR, "old");
     await first;
     await world.pass(5_000);
-    const asked = world.send("/a", {}, { tier: "shield" });
+    const response = world.send("/a", {}, { tier: "shield" });
     (await world.only()).answer(200, SWR, "new");
-    expect(await textOf(await asked)).toBe("new");
+    expect(await textOf(await response)).toBe("new");
   });
 
   test("when the origin fails, a stale entry is served to clients and never to a shard", async () => {
@@ -405,9 +405,9 @@ describe("stale responses", () => {
       (await world.only()).answer(200, { "cache-control": "max-age=1" }, "old");
       await first;
       await world.pass(5_000);
-      const asked = world.send("/a", {}, { tier });
+      const response = world.send("/a", {}, { tier });
       (await world.only()).fail();
-      expect((await asked).status).toBe(status);
+      expect((await response).status).toBe(status);
     }
   });
 
@@ -417,12 +417,12 @@ describe("stale responses", () => {
     (await world.only()).answer(200, { "cache-control": "max-age=1" }, "old");
     await first;
     await world.pass(5_000);
-    const asked = world.send("/a");
+    const response = world.send("/a");
     const revalidation = await world.only();
     world.purge(URL_A);
     world.push();
     revalidation.fail();
-    expect((await asked).status).toBe(502);
+    expect((await response).status).toBe(502);
   });
 });
 
@@ -449,10 +449,10 @@ describe("what a stored response can serve", () => {
   test("a range of an object that is still arriving is taken from the stream", async () => {
     const world = new ShardWorld();
     const request = world.send("/a", { range: "bytes=3-6" });
-    const asked = await world.only();
+    const call = await world.only();
     // The shard requests one segment, which all requests for a part of the object can share.
-    expect(asked.request.fields.get("range")).toBe("bytes=0-1048575");
-    const pipe = asked.stream(200, { ...FRESH, etag: '"1"' }, 10);
+    expect(call.request.fields.get("range")).toBe("bytes=0-1048575");
+    const pipe = call.stream(200, { ...FRESH, etag: '"1"' }, 10);
     const answer = await request;
     pipe.write("01234");
     pipe.write("56789");
@@ -464,7 +464,7 @@ describe("what a stored response can serve", () => {
   test("only-if-cached gets 504 instead of a fill", async () => {
     const world = new ShardWorld();
     expect((await world.send("/a", { "cache-control": "only-if-cached" })).status).toBe(504);
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("an unsafe method invalidates stored responses, and current fills are not stored", async () => {
@@ -496,6 +496,6 @@ describe("what a stored response can serve", () => {
     }
     expect(await textOf(await world.send("/a", { "accept-language": "de" }))).toBe("de");
     expect(await textOf(await world.send("/a", { "accept-language": "en" }))).toBe("en");
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 });

@@ -18,7 +18,7 @@ test("a shield's own error goes to all waiting requests", async () => {
   const waiting = [world.send("/page"), world.send("/page"), world.send("/page")];
   (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
   expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([503, 503, 503]);
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
 });
 
 test("a shield's own error does not prevent the next requests from sharing a fill", async () => {
@@ -33,9 +33,9 @@ test("a shield's own error does not prevent the next requests from sharing a fil
 
 test("an origin's error that a shield shares with all waiting requests is also shared at the next tier", async () => {
   const world = new ShardWorld();
-  const asked = world.raw("/page", {}, { tier: "shield" });
+  const pending = world.raw("/page", {}, { tier: "shield" });
   (await world.only()).answer(503, { "cache-control": "max-age=0" }, "sorry");
-  const answer = await asked;
+  const answer = await pending;
   expect(answer).toMatchObject({ status: 503, meta: { v: 1 } });
   expect(answer).not.toMatchObject({ meta: { personal: true } });
 });

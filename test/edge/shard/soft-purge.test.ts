@@ -35,7 +35,7 @@ test("a hundred later requests are served stale at once, and one of them refresh
     expect.stringContaining(";hit;"),
     "new",
   ]);
-  expect(world.asked).toEqual([]);
+  expect(world.requests).toEqual([]);
 });
 
 test("a revalidated response is fresh again, and later requests do not revalidate it once more", async () => {
@@ -44,7 +44,7 @@ test("a revalidated response is fresh again, and later requests do not revalidat
   (await world.only()).answer(304, { ...KIND });
   await world.settle();
   expect((await crowd(world)).map(({ meta }) => meta.answered.outcome)).toEqual(Array(100).fill("hit"));
-  expect(world.asked).toEqual([]);
+  expect(world.requests).toEqual([]);
 });
 
 test("a failed refresh leaves it stale, and the next request tries again", async () => {
@@ -67,5 +67,5 @@ test.each([
   const answers = await waiting;
   expect(answers.filter(({ meta }) => meta.answered.outcome === "stale")).toEqual([]);
   expect(await textOf(answers[99] as (typeof answers)[0])).toBe("new");
-  expect(world.asked).toEqual([]);
+  expect(world.requests).toEqual([]);
 });

@@ -6,14 +6,14 @@ import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { once } from "../../../edge/body/body-parts.ts";
 import { UNCONFIRMED_MILLIS } from "../../../edge/shard/fetch/part-fill.ts";
 import { fetchFields } from "../../fixtures/browser-fields.ts";
-import { type Asked, streamed } from "../../fixtures/shard-world.ts";
+import { type PendingRequest, streamed } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const [SMALL, MEDIUM, LARGE] = [MiB / 2, 8 * MiB, 8 * MiB + 1];
 const CONTENT = Buffer.alloc(LARGE, "the tiles of a map;");
 const RANGES = 10;
 const RANGE_BYTES = 16 * KiB;
-const ASKED = RANGES * RANGE_BYTES;
+const REQUESTED_BYTES = RANGES * RANGE_BYTES;
 const [HOUR, NO_LIFETIME] = ["public, max-age=3600", "public, max-age=0"];
 const BROWSER = { ...fetchFields(), "accept-encoding": "identity" };
 const DATE = { "last-modified": "Mon, 01 Dec 2025 10:00:00 GMT" };
@@ -45,14 +45,14 @@ class FileSite {
     this.validators = VALIDATORS[validator];
     this.tiers = new TwoTiers(route, () => ({}));
     const { shard, shield } = this.tiers;
-    const askShield = shard.upstream;
+    const fetchFromShield = shard.upstream;
     shard.upstream = async (request) => {
-      const result = await askShield(request);
+      const result = await fetchFromShield(request);
       return result.kind === "answer" ? { ...result, body: streamed(result.body) } : result;
     };
     shield.upstream = (request) => {
-      const answer = shield.asking(request);
-      for (const asked of shield.asked.splice(0)) this.#answer(asked);
+      const answer = shield.heldUpstream(request);
+      for (const call of shield.requests.splice(0)) this.#answer(call);
       return answer;
     };
   }
@@ -73,16 +73,16 @@ class FileSite {
     return this.tiers.get("/land.pmtiles", { ...BROWSER, ...fields }, "GET", { address: "192.0.2.1" });
   }
 
-  #answer({ request: { fields: asked }, answer, answerWith }: Asked): void {
+  #answer({ request: { fields: requestHeaders }, answer, answerWith }: PendingRequest): void {
     const validators = this.validators(++this.#serial);
     const fields = { "content-type": "application/octet-stream", "cache-control": this.#control, ...validators };
-    const names = (field: string) => Object.values(validators).includes(asked.get(field) ?? "");
+    const names = (field: string) => Object.values(validators).includes(requestHeaders.get(field) ?? "");
     this.#cost.requests += 1;
-    if (!this.ignoresConditions && names(asked.has("if-none-match") ? "if-none-match" : "if-modified-since")) {
+    if (!this.ignoresConditions && names(requestHeaders.has("if-none-match") ? "if-none-match" : "if-modified-since")) {
       answer(304, fields);
       return;
     }
-    const range = asked.has("if-range") && !names("if-range") ? undefined : asked.get("range");
+    const range = requestHeaders.has("if-range") && !names("if-range") ? undefined : requestHeaders.get("range");
     const [first = 0, last = this.#file.length] = range?.match(/\d+/g)?.map(Number) ?? [];
     const body = this.#file.subarray(first, last + 1);
     const where = `bytes ${first}-${first + body.length - 1}/${this.hidesLength ? "*" : this.#file.length}`;
@@ -92,27 +92,27 @@ class FileSite {
   }
 }
 
-const AS_ASKED = { requests: RANGES, bytes: ASKED };
+const AS_REQUESTED = { requests: RANGES, bytes: REQUESTED_BYTES };
 const NOT_STRONG = ["weak", "changing weak", "a date", "none"] as const;
 
 describe("ranges of a file above 8 MiB", () => {
   test.each(NOT_STRONG)("cost what they request if its validator is %s", async (validator) => {
     for (const control of [HOUR, NO_LIFETIME])
-      expect(await new FileSite(LARGE, validator, control).read()).toEqual(AS_ASKED);
+      expect(await new FileSite(LARGE, validator, control).read()).toEqual(AS_REQUESTED);
   });
 
   test("cost the same between downloads and a browser's revalidations, and say why", async () => {
     const site = new FileSite(LARGE, "weak", HOUR);
     await site.get();
-    expect(await site.read()).toEqual(AS_ASKED);
+    expect(await site.read()).toEqual(AS_REQUESTED);
     expect((await site.get({ range: "bytes=0-9", "if-none-match": 'W/"1"' })).status).toBe(304);
-    expect(await site.read()).toEqual(AS_ASKED);
+    expect(await site.read()).toEqual(AS_REQUESTED);
     expect((await site.get({ range: "bytes=0-9" })).cache).toContain("detail=too-large");
   });
 
   test("cost the same if the origin does not tell the length", async () => {
     const site = Object.assign(new FileSite(LARGE, "strong", HOUR), { hidesLength: true });
-    expect(await site.read()).toEqual(AS_ASKED);
+    expect(await site.read()).toEqual(AS_REQUESTED);
   });
 
   test("are cached as soon as the origin sends a strong tag", async () => {
@@ -136,8 +136,8 @@ describe("ranges of a file above 8 MiB", () => {
     "cost a few segments once if a strong tag keeps changing, with %s",
     async (control) => {
       const site = new FileSite(LARGE, "changing strong", control);
-      expect((await site.read()).bytes).toBeLessThanOrEqual(ASKED + 5 * MiB);
-      expect(await site.read()).toEqual(AS_ASKED);
+      expect((await site.read()).bytes).toBeLessThanOrEqual(REQUESTED_BYTES + 5 * MiB);
+      expect(await site.read()).toEqual(AS_REQUESTED);
     },
   );
 });
@@ -147,7 +147,7 @@ describe.each([
   ["8 MiB", MEDIUM, {}],
   ["8 MiB on a route that forwards everything", MEDIUM, { forward: "all" }],
 ])("a file of %s that is read by ranges", (_name, total, route) => {
-  const oneFetch = total + MiB + ASKED;
+  const oneFetch = total + MiB + REQUESTED_BYTES;
 
   test.each(NOT_STRONG)("is cached whole if its validator is %s", async (validator) => {
     const { requests, bytes } = await new FileSite(total, validator, HOUR, route).read();
@@ -157,7 +157,7 @@ describe.each([
 
   test.each([
     ["weak", 0],
-    ["changing weak", ASKED],
+    ["changing weak", REQUESTED_BYTES],
   ] as const)("is fetched once without a lifetime if its tag is %s", async (validator, later) => {
     const site = new FileSite(total, validator, NO_LIFETIME, route);
     expect((await site.read()).bytes).toBeLessThanOrEqual(oneFetch);
@@ -166,10 +166,10 @@ describe.each([
 
   test("is not fetched without a lifetime and a validator, also after downloads", async () => {
     const site = new FileSite(total, "none", NO_LIFETIME, route);
-    expect(await site.read()).toEqual(AS_ASKED);
+    expect(await site.read()).toEqual(AS_REQUESTED);
     await site.get();
     await site.get();
-    expect(await site.read()).toEqual(AS_ASKED);
+    expect(await site.read()).toEqual(AS_REQUESTED);
   });
 });
 
@@ -177,7 +177,7 @@ describe("a stored file without a lifetime", () => {
   test("is not fetched again for a range if the origin ignores conditions", async () => {
     const site = Object.assign(new FileSite(MEDIUM, "weak", NO_LIFETIME), { ignoresConditions: true });
     await site.read();
-    expect(await site.read()).toEqual(AS_ASKED);
+    expect(await site.read()).toEqual(AS_REQUESTED);
   });
 
   test("is replaced by its next version after ten minutes of ranges", async () => {

@@ -39,7 +39,7 @@ test.each<[string, (cdn: TwoTiers) => Promise<Got[]>]>([
   ["for a range", (cdn) => inTurn(cdn, "GET", { range: "bytes=1-" })],
   ["at once", atOnce],
   ["at one edge", (cdn) => atOnce(cdn, cdn.newEdge())],
-])("of clients that send requests %s, only one above its own limit gets a 429", async (_, ask) => {
+])("of clients that send requests %s, only one above its own limit gets a 429", async (_, visit) => {
   for (const greedy of [[], [CROWD[0]], [CROWD[1]]]) {
     for (const refusal of [
       {},
@@ -49,7 +49,7 @@ test.each<[string, (cdn: TwoTiers) => Promise<Got[]>]>([
     ]) {
       const cdn = await purged(new Set(["fills", ...greedy]), refusal);
       for (let round = 0; round < 2; round += 1)
-        expect(refused(await ask(cdn)), JSON.stringify(refusal)).toEqual(greedy);
+        expect(refused(await visit(cdn)), JSON.stringify(refusal)).toEqual(greedy);
     }
   }
 });

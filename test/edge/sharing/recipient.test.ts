@@ -271,9 +271,9 @@ describe("release 0.4.0, on a route that forwards everything", () => {
 
   test("has shields whose responses are not stored", async () => {
     const world = new TwoTiers(ALL, () => ({ fields: FRESH }));
-    const askShield = world.shard.upstream ?? expect.unreachable();
+    const fetchFromShield = world.shard.upstream ?? expect.unreachable();
     world.shard.upstream = async (request) => {
-      const answer = await askShield(request);
+      const answer = await fetchFromShield(request);
       return answer.kind === "answer" && answer.meta
         ? { ...answer, meta: { ...answer.meta, vetted: undefined } }
         : answer;

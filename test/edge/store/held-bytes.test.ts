@@ -81,8 +81,8 @@ const KINDS: readonly (readonly [name: string, count: number, put: Put])[] = [
     "the short piece that a route keeps of a long URL",
     4_000,
     (store, index) => {
-      const asked = fresh(`${site}/kept/${index}/of/a/long/one?utm_source=${long(7_900)}`);
-      const url = asked.slice(0, asked.indexOf("?"));
+      const requestedUrl = fresh(`${site}/kept/${index}/of/a/long/one?utm_source=${long(7_900)}`);
+      const url = requestedUrl.slice(0, requestedUrl.indexOf("?"));
       under(store, url, entry(url));
     },
   ],

@@ -134,16 +134,16 @@ describe("a body from another node", () => {
 describe("a request that is cached by its content", () => {
   const content = new TextEncoder().encode("{ products }");
   const context = { v: 1, content: { method: "POST", digest: "ab", length: content.byteLength } } as RequestContext;
-  const asked = { method: "GET", fields: Fields.from([["content-type", "text/plain"]]), context, content };
+  const request = { method: "GET", fields: Fields.from([["content-type", "text/plain"]]), context, content };
   const sent = (init: RequestInit) => readTierRequest(new Request("http://node.internal/request", init));
 
   test("is a POST on its way, and a GET with content in the next tier", async () => {
-    const init = toNodeInit(asked);
+    const init = toNodeInit(request);
     expect(init.method).toBe("POST");
-    expect(await sent(init)).toEqual(asked);
+    expect(await sent(init)).toEqual(request);
   });
 
   test("is refused if its content is not all there", async () => {
-    await expect(sent({ ...toNodeInit(asked), body: "{ prod" })).rejects.toThrow("another length");
+    await expect(sent({ ...toNodeInit(request), body: "{ prod" })).rejects.toThrow("another length");
   });
 });

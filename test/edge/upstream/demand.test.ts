@@ -23,7 +23,7 @@ function worldBeforeLimiter(): ShardWorld {
   const limited: Upstream = async (request) => {
     const admission = await slots.take(undefined, rankOf(request));
     if (admission.kind !== "admitted") throw new Error(admission.kind);
-    const answer = await world.asking(request);
+    const answer = await world.heldUpstream(request);
     admission.leave();
     return answer;
   };
@@ -34,10 +34,10 @@ function worldBeforeLimiter(): ShardWorld {
 /** Responds to all origin requests, one after the other, and returns their order. */
 async function answerAll(world: ShardWorld): Promise<string[]> {
   const order: string[] = [];
-  for (await world.settle(); world.asked.length > 0; await world.settle()) {
-    const asked = await world.only();
-    order.push(new URL(asked.request.context.url).pathname);
-    asked.answer(200, FRESH, "page");
+  for (await world.settle(); world.requests.length > 0; await world.settle()) {
+    const call = await world.only();
+    order.push(new URL(call.request.context.url).pathname);
+    call.answer(200, FRESH, "page");
   }
   return order;
 }
@@ -66,9 +66,9 @@ describe("after a purge of everything", () => {
     const uses: (number | undefined)[] = [];
     for (let round = 0; round < 4; round += 1) {
       const visit = world.send("/page");
-      const asked = await world.only();
-      uses.push(asked.request.context.demand?.uses);
-      asked.answer(200, FRESH, "page");
+      const call = await world.only();
+      uses.push(call.request.context.demand?.uses);
+      call.answer(200, FRESH, "page");
       await visit;
       for (let count = 0; round === 0 && count < 8; count += 1) await world.send("/page");
       world.purge({ kind: "everything" });

@@ -8,10 +8,10 @@ import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
-import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
+import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
 import type { CallResult, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
-import { askRegions } from "../../fixtures/edge-ports.ts";
+import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
 
 const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
@@ -41,13 +41,14 @@ test("a call without any time left is not sent", async () => {
 describe("a living node that never responds", () => {
   /** Timers end when the test says so. */
   function callSilentNode(budgetMillis: number, probesAnswered = 1) {
-    const asked: string[] = [];
+    const requestedPaths: string[] = [];
     const timers = new Map<() => void, number>();
     const client = new AbortController();
     const cancelled = Promise.withResolvers<void>();
     const fetch = async (url: string, init?: RequestInit) => {
-      asked.push(new URL(url).pathname);
-      if (url.endsWith("/alive")) return new Response(null, { status: asked.length - 1 > probesAnswered ? 502 : 200 });
+      requestedPaths.push(new URL(url).pathname);
+      if (url.endsWith("/alive"))
+        return new Response(null, { status: requestedPaths.length - 1 > probesAnswered ? 502 : 200 });
       init?.signal?.addEventListener("abort", () => cancelled.resolve());
       await cancelled.promise;
       throw new Error("aborted");
@@ -62,15 +63,22 @@ describe("a living node that never responds", () => {
       return delay;
     };
     const call = { path: "/request", init: {}, budgetMillis, signal: client.signal, after };
-    return { reached: reach(() => ({ fetch }), call), asked, timers, endTimer, client, cancelled: cancelled.promise };
+    return {
+      reached: reach(() => ({ fetch }), call),
+      requestedPaths,
+      timers,
+      endTimer,
+      client,
+      cancelled: cancelled.promise,
+    };
   }
 
   test("is probed once, and its request is cancelled when the budget is used up", async () => {
-    const { reached, asked, endTimer, cancelled } = callSilentNode(5_000);
+    const { reached, requestedPaths, endTimer, cancelled } = callSilentNode(5_000);
     expect([await endTimer(), await endTimer()]).toEqual([1_000, 4_000]);
     expect(await reached).toEqual({ kind: "late" });
     await cancelled;
-    expect(asked).toEqual(["/request", "/alive"]);
+    expect(requestedPaths).toEqual(["/request", "/alive"]);
   });
 
   test("is probed again during a long wait, and is unreachable if it was lost meanwhile", async () => {
@@ -80,13 +88,13 @@ describe("a living node that never responds", () => {
   });
 
   test("is not probed because a client has left, and no timer remains", async () => {
-    const { reached, asked, timers, client, cancelled } = callSilentNode(5_000);
+    const { reached, requestedPaths, timers, client, cancelled } = callSilentNode(5_000);
     client.abort();
     expect(await reached).toEqual({ kind: "late" });
     await cancelled;
     // The failure of the cancelled request is handled before the next event.
     await new Response("-").text();
-    expect(asked).toEqual(["/request"]);
+    expect(requestedPaths).toEqual(["/request"]);
     expect(timers.size).toBe(0);
   });
 });
@@ -187,10 +195,10 @@ describe("the edge", () => {
     const replies = [...first];
     const admitted = admit(arrival(new Fields()));
     if (admitted.kind === "refused") throw new Error(admitted.detail);
-    return askRegions(
+    return fetchFromRegions(
       edge,
       { admitted, method: "GET", fields: new Fields(), requestId: "0".repeat(32), arrivedAt: now() },
-      { askShard: async () => replies.shift() ?? { kind: "late" } },
+      { fetchFromShard: async () => replies.shift() ?? { kind: "late" } },
     );
   };
   const nearest = (edge: EdgeIsolate): string | undefined => {
@@ -258,9 +266,9 @@ describe("a request that must not arrive twice", () => {
     },
   });
   const below = (replies: ShardReply[], dead = 0) => {
-    const asked: string[] = [];
+    const called: string[] = [];
     let probes = 0;
-    const asker = new ShieldAsker({
+    const shieldClient = new ShieldClient({
       config,
       region: "apac",
       now,
@@ -271,62 +279,62 @@ describe("a request that must not arrive twice", () => {
         return probes > dead;
       },
       origin: async () => {
-        asked.push("origin");
+        called.push("origin");
         return { kind: "failure", status: 502, code: "x", detail: "", proxyError: "x" };
       },
       request: async ({ region }) => {
-        asked.push(region);
+        called.push(region);
         return replies.shift() ?? { kind: "late" };
       },
     });
-    return { asker, asked };
+    return { shieldClient, called };
   };
 
   test.each(["with a body", "without one"])(
     "goes to no second shield once the first may have received it, %s",
     async (body) => {
       for (const lost of [{ kind: "lost" }, { kind: "refused" }] as const) {
-        const { asker, asked } = below([lost]);
-        const answer = await asker.ask(post(body === "with a body" ? {} : undefined));
+        const { shieldClient, called } = below([lost]);
+        const answer = await shieldClient.fetch(post(body === "with a body" ? {} : undefined));
         expect(answer).toMatchObject({ kind: "failure", code: "lost-on-the-way" });
-        expect(asked).toHaveLength(1);
+        expect(called).toHaveLength(1);
       }
     },
   );
 
   test("a GET whose shield cannot handle it yet goes to the origin, and what has a body gets an error", async () => {
-    const { asker, asked } = below([{ kind: "other-release" }]);
-    await asker.ask({ ...post(undefined), method: "GET" });
-    expect(asked).toEqual([expect.stringMatching(/weur|enam/), "origin"]);
+    const { shieldClient, called } = below([{ kind: "other-release" }]);
+    await shieldClient.fetch({ ...post(undefined), method: "GET" });
+    expect(called).toEqual([expect.stringMatching(/weur|enam/), "origin"]);
     const upload = below([{ kind: "other-release" }]);
-    expect(await upload.asker.ask(post({}))).toMatchObject({ code: "shield-not-updated", status: 503 });
-    expect(upload.asked).toHaveLength(1);
+    expect(await upload.shieldClient.fetch(post({}))).toMatchObject({ code: "shield-not-updated", status: 503 });
+    expect(upload.called).toHaveLength(1);
   });
 
   test("a request reaches only shields that its edge's route allows, whatever this release's route says", async () => {
-    const { asker, asked } = below([{ kind: "lost" }, { kind: "lost" }, { kind: "lost" }]);
+    const { shieldClient, called } = below([{ kind: "lost" }, { kind: "lost" }, { kind: "lost" }]);
     const request = post(undefined);
-    await asker.ask({ ...request, method: "GET", context: { ...request.context, residency: ["weur"] } });
-    expect(asked).toEqual(["weur"]);
+    await shieldClient.fetch({ ...request, method: "GET", context: { ...request.context, residency: ["weur"] } });
+    expect(called).toEqual(["weur"]);
   });
 
   test("a GET whose shield is overloaded goes to no other, and gets a 503 with a time to retry", async () => {
-    const { asker, asked } = below([{ kind: "overloaded" }]);
+    const { shieldClient, called } = below([{ kind: "overloaded" }]);
     const failed = { code: "shield-overloaded", status: 503, retryAfterSeconds: 1 };
-    expect(await asker.ask({ ...post(undefined), method: "GET" })).toMatchObject(failed);
-    expect(asked).toHaveLength(1);
+    expect(await shieldClient.fetch({ ...post(undefined), method: "GET" })).toMatchObject(failed);
+    expect(called).toHaveLength(1);
   });
 
   test("a GET that two living shields aborted goes to no third one, and neither is considered lost", async () => {
-    const { asker, asked } = below([{ kind: "refused" }, { kind: "refused" }, { kind: "refused" }]);
+    const { shieldClient, called } = below([{ kind: "refused" }, { kind: "refused" }, { kind: "refused" }]);
     const get = { ...post(undefined), method: "GET" };
-    expect(await asker.ask(get)).toMatchObject({ kind: "failure", code: "shield-broke-off" });
-    expect(asked).toHaveLength(2);
+    expect(await shieldClient.fetch(get)).toMatchObject({ kind: "failure", code: "shield-broke-off" });
+    expect(called).toHaveLength(2);
   });
 
   test("goes to the next if the first was lost before it was sent", async () => {
-    const { asker, asked } = below([{ kind: "late" }], 1);
-    expect(await asker.ask(post({}))).toMatchObject({ code: "shield-timeout" });
-    expect(asked).toHaveLength(1);
+    const { shieldClient, called } = below([{ kind: "late" }], 1);
+    expect(await shieldClient.fetch(post({}))).toMatchObject({ code: "shield-timeout" });
+    expect(called).toHaveLength(1);
   });
 });

@@ -16,7 +16,7 @@ import { NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../../edge/tier/failures
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../edge/tier/wire.ts";
 import { edgeReader } from "../../../edge/upstream/edge-reader.ts";
-import { askNearest, isOtherFile, type Reader } from "../../../edge/upstream/replicas.ts";
+import { fetchFromNearest, isOtherFile, type Reader } from "../../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -79,7 +79,7 @@ class Site extends ShardWorld {
     return { kind: "answer", status: this.status, fields: fieldsOf(this.fields), body: NO_BODY, ...times };
   }
 
-  askServers(request: UpstreamRequest, reader: Reader): Promise<UpstreamResult> {
+  fetchFromServers(request: UpstreamRequest, reader: Reader): Promise<UpstreamResult> {
     this.servers = [];
     this.sent = request;
     const inTurn = async (servers: readonly string[]): Promise<UpstreamResult> => {
@@ -89,19 +89,19 @@ class Site extends ShardWorld {
       }
       return this.failure;
     };
-    return askNearest(request, this, () => reader, inTurn);
+    return fetchFromNearest(request, this, () => reader, inTurn);
   }
 
   /** The servers that were contacted, and the replica that responded or why the primary did. */
   async read(request = requestWith(), reader = this.lag.readerFor(request, this.route, this.place)): Promise<string> {
-    const result = await this.askServers(request, reader);
+    const result = await this.fetchFromServers(request, reader);
     return `${this.servers.join(" ")}: ${result.kind === "failure" ? "fails" : (result.whyPrimary ?? result.origin)}`;
   }
 
   /** The headers that a client gets from an edge. */
   async visit(method: string, fields: Record<string, string> = {}): Promise<Fields> {
     const ports = edgePorts(this.config, "weur", {
-      askOrigin: (request, admitted) => this.askServers(request, edgeReader(request, admitted)),
+      fetchFromOrigin: (request, admitted) => this.fetchFromServers(request, edgeReader(request, admitted)),
     });
     const received = { method, url: URL_A, fields: fieldsOf(fields) };
     const served = await serveAt(new EdgeIsolate(() => this.now), ports, received);

@@ -15,7 +15,7 @@ const HELD = LIMITS.versionHeldMillis;
 let now = epochMillis(1_000_000);
 let edge: EdgeVersion;
 let version = COMPILED;
-let asked = 0;
+let queryCount = 0;
 /** What the shard's next response waits for. */
 let delay: Promise<unknown> | undefined;
 const inBackground: Promise<unknown>[] = [];
@@ -23,8 +23,8 @@ const inBackground: Promise<unknown>[] = [];
 const ports = edgePorts(config, "weur", {
   waitUntil: (work) => void inBackground.push(work),
   readVersion: async () => config,
-  async askVersion(_region, { handledUnder }) {
-    asked++;
+  async queryVersion(_region, { handledUnder }) {
+    queryCount++;
     const isNewer = version !== COMPILED && version !== handledUnder.version;
     const told = { v: 1, version, ...(isNewer && { content: CONTENT }) } as const;
     const delayed = delay;
@@ -35,7 +35,7 @@ const ports = edgePorts(config, "weur", {
 });
 
 beforeEach(() => {
-  [edge, version, asked] = [new EdgeVersion(() => now), COMPILED, 0];
+  [edge, version, queryCount] = [new EdgeVersion(() => now), COMPILED, 0];
 });
 
 const isOutdated = () => edge.isOutdated(edge.config(ports), ports);
@@ -47,7 +47,7 @@ test("an edge consults a shard before its first redirect, and again once the res
   expect(await isOutdated()).toBe(false);
   pass(HELD / 2);
   expect(await isOutdated()).toBe(false);
-  expect(asked).toBe(1);
+  expect(queryCount).toBe(1);
   version = "weur.a.1";
   pass(HELD / 2 + 1);
   expect(await isOutdated()).toBe(true);
@@ -60,7 +60,7 @@ test("frequent redirects do not wait for the response", async () => {
   pass(HELD / 2 + 1);
   expect(await isOutdated()).toBe(false);
   await Promise.all(inBackground);
-  expect(asked).toBe(2);
+  expect(queryCount).toBe(2);
   expect(edge.config(ports).handledUnder.version).toBe("weur.a.1");
 });
 
@@ -139,7 +139,7 @@ test.each([0, 4_000, -4_000])(
     pass(500);
     version = "weur.a.1";
     await edge.renew(sharing);
-    const alone = { ...sharing, askVersion: async () => undefined };
+    const alone = { ...sharing, queryVersion: async () => undefined };
     await earlier.renew(alone);
     // The store may return a record after it was replaced.
     record = replaced;

@@ -17,7 +17,7 @@ function dataCentre() {
     edgePorts(config, "weur", {
       versionStore: () => ({ host: "site.test", store }),
       readVersion: async () => config,
-      askVersion: async () => version && { v: 1, version, content: { settings, kept: {} } },
+      queryVersion: async () => version && { v: 1, version, content: { settings, kept: {} } },
     });
   const isolate = (ahead = 0) => {
     const edge = new EdgeVersion(() => clock.now + ahead);

@@ -20,7 +20,7 @@ describe("a healthy origin that has served quick files", () => {
     [100, 60_000],
   ])("serves %i requests of %i ms, for one path from one client, in three times that", async (count, work) => {
     const site = await afterFiles();
-    site.ask(count, work);
+    site.send(count, work);
     expect(await site.run((3 * work) / 1000)).toMatchObject({ answered: count, failed: 0, minLimit: MAX });
   });
 
@@ -63,7 +63,7 @@ describe("an overloaded origin", () => {
   /** Eight workers can serve 80 requests a second, and get 100. */
   const overloaded = async (capacity = pool(8)): Promise<LoadedSite> => {
     const site = new LoadedSite(capacity);
-    site.ask(200, 100);
+    site.send(200, 100);
     await site.run(40, 100, () => 100);
     return site;
   };
@@ -92,13 +92,13 @@ describe("an overloaded origin", () => {
 
   test("is not blocked by long polls that take all slots of the lowered limit", async () => {
     const site = new LoadedSite(pool(8));
-    site.ask(1_500, 100);
+    site.send(1_500, 100);
     // The first experiment begins after ten seconds, and eight workers need nineteen for the burst.
     expect((await site.run(11)).minLimit).toBe(4);
     await site.run(8);
     site.capacity = UNLIMITED;
-    site.ask(60, 60_000);
-    site.ask(20, 100);
+    site.send(60, 60_000);
+    site.send(20, 100);
     expect(await site.run(50)).toMatchObject({ answered: 20, failed: 0 });
   });
 
@@ -110,7 +110,7 @@ describe("an overloaded origin", () => {
 describe("a queue", () => {
   const queued = (work: number, settings = {}) => {
     const site = new LoadedSite(UNLIMITED, { maxConcurrent: 1, ...settings });
-    site.ask(60, work);
+    site.send(60, work);
     return site.run(60);
   };
 

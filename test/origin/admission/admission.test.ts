@@ -6,14 +6,14 @@ import { answer } from "../world.ts";
 
 function siteWith(settings = {}) {
   const { world, client } = setUp({ headerTimeoutSeconds: 90, ...settings });
-  const ask = (path, more = {}) => start(world, client, { ...get(path), wants: "page", ...more });
+  const send = (path, more = {}) => start(world, client, { ...get(path), wants: "page", ...more });
   return {
     world,
     client,
-    ask,
+    send,
     sent: () => world.received.map(({ request }) => request.path),
     async burst(count, folder, more = {}) {
-      for (let one = 0; one < count; one += 1) await ask(`${folder}/${one}`, more);
+      for (let one = 0; one < count; one += 1) await send(`${folder}/${one}`, more);
     },
     async answer(index, status = 200, body = null) {
       world.at(index).answer(answer(status, body).reply);
@@ -64,16 +64,16 @@ test("an adaptive limit ends after five seconds without a late response or a que
 test("a file, a checkout and another folder's page pass pages that wait", async () => {
   const site = await behind();
   await site.burst(30, "/shop");
-  await site.ask("/news/today");
-  await site.ask("/shop/logo.png", { wants: "file" });
-  await site.ask("/shop/checkout", { wants: undefined });
+  await site.send("/news/today");
+  await site.send("/shop/logo.png", { wants: "file" });
+  await site.send("/shop/checkout", { wants: undefined });
   expect(site.sent().slice(6)).toEqual(["/news/today", "/shop/logo.png", "/shop/checkout"]);
 });
 
 test("a guest's page passes the searches that wait beside it", async () => {
   const site = await behind();
   await site.burst(30, "/search?q=");
-  await site.ask("/checkout");
+  await site.send("/checkout");
   expect(site.sent().slice(6)).toEqual(["/checkout"]);
 });
 
@@ -95,7 +95,7 @@ test("a lasting queue behind downloads lowers no limit", async () => {
 test("a crawler of one page leaves slots to that page's visitors", async () => {
   const site = siteWith({ maxConcurrent: 4 });
   await site.burst(20, "/search?q=", { wants: "crawl" });
-  await site.ask("/search?q=tea");
+  await site.send("/search?q=tea");
   expect(site.sent()).toContain("/search?q=tea");
 });
 
@@ -137,7 +137,7 @@ test.each([
   ["a call to an origin that is behind keeps", "data", behind, 1],
 ])("three seconds after its client has left, %s its slot", async (_, wants, setUpSite, running) => {
   const [site, client] = [await setUpSite(), new AbortController()];
-  await site.ask("/updates/1", { wants, signal: client.signal });
+  await site.send("/updates/1", { wants, signal: client.signal });
   client.abort();
   await site.world.advance(3_000);
   expect(site.client.state.running).toBe(running);
@@ -146,11 +146,11 @@ test.each([
 test("a crowd's page goes first, then a known one, then a new one, and then one that has waited long", async () => {
   const site = siteWith({ maxConcurrent: 1 });
   let visitors = 1;
-  for (const path of ["/first", "/old"]) await site.ask(path);
+  for (const path of ["/first", "/old"]) await site.send(path);
   await site.world.advance(5_000);
-  await site.ask("/new", { urgency: () => ({ priority: "low" }) });
-  await site.ask("/known");
-  await site.ask("/crowd", { urgency: () => ({ priority: "low", visitors }) });
+  await site.send("/new", { urgency: () => ({ priority: "low" }) });
+  await site.send("/known");
+  await site.send("/crowd", { urgency: () => ({ priority: "low", visitors }) });
   visitors = 5;
   for (const index of [0, 1, 2, 3]) await site.answer(index);
   expect(site.sent()).toEqual(["/first", "/crowd", "/known", "/new", "/old"]);
@@ -160,10 +160,10 @@ test("a waiting visitor gets the room that a crawlers' queue gives to visitors",
   const site = siteWith();
   await site.burst(6, "/shop");
   await site.world.advance(5_500);
-  await site.ask("/search/1", { wants: "crawl" });
-  await site.ask("/shop/tea");
+  await site.send("/search/1", { wants: "crawl" });
+  await site.send("/shop/tea");
   expect(site.sent()).not.toContain("/shop/tea");
-  await site.ask("/search/2", { wants: "crawl" });
+  await site.send("/search/2", { wants: "crawl" });
   await site.world.advance(250);
   expect(site.sent()).toContain("/shop/tea");
 });

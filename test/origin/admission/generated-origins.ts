@@ -115,11 +115,11 @@ export async function play(origin) {
   const limiters = Array.from({ length: 4 }, () => new Admission(SETTINGS, clock));
   const work = serverOf(time, origin);
   const [waits, checkouts] = [[], []];
-  let asked = 0;
+  let requestCount = 0;
 
-  async function ask(endpoint, path, limiter, factor) {
+  async function send(endpoint, path, limiter, factor) {
     const { wants, millis, bodyMillis, takesNoWorker, site, hosts } = endpoint;
-    const ownName = ++asked % APEX_EVERY === 0 ? "apex" : "www";
+    const ownName = ++requestCount % APEX_EVERY === 0 ? "apex" : "www";
     const clientHost = `${hosts ? `site-${Math.floor(hosts ** chance.number())}` : (site ?? ownName)}.example`;
     const [at, gone] = [time.now, new AbortController()];
     const stay = time.at(LEAVES_MILLIS, () => gone.abort("left"));
@@ -139,7 +139,7 @@ export async function play(origin) {
     const gap = () => (-1_000 * Math.log(1 - chance.number())) / endpoint.rate;
     for (let at = from + gap(); at < to; at += gap()) {
       const [limiter, factor] = [chance.pick(limiters), 1 + (endpoint.spread ?? 0.4) * (2 * chance.number() - 1)];
-      time.at(at, () => ask(endpoint, `/${endpoint.folder ?? folder}/${at}`, limiter, factor));
+      time.at(at, () => send(endpoint, `/${endpoint.folder ?? folder}/${at}`, limiter, factor));
     }
   }
 

@@ -54,13 +54,13 @@ export class LoadedSite {
   }
 
   /** Requests pages that need `work` milliseconds each, all on one path and from one client. */
-  ask(count: number, work: number): void {
+  send(count: number, work: number): void {
     for (let sent = 0; sent < count; sent += 1) {
-      const askedAt = this.#world.now;
+      const requestedAt = this.#world.now;
       const request = { method: "GET", path: `/page?${work}`, fields: [], client: "192.0.2.1", wants: "data" as const };
       void this.#shards[Math.floor(this.random() * 4)]?.request(request).then((outcome) => {
         this.#span[outcome.kind === "response" && outcome.status === 200 ? "answered" : "failed"] += 1;
-        this.#span.slowest = Math.max(this.#span.slowest, this.#world.now - askedAt);
+        this.#span.slowest = Math.max(this.#span.slowest, this.#world.now - requestedAt);
       });
     }
   }
@@ -72,7 +72,7 @@ export class LoadedSite {
     const ticks = (seconds * 1000) / TICK_MILLIS;
     let due = 0;
     for (let tick = 0; tick < ticks; tick += 1) {
-      for (due += (perSecond * TICK_MILLIS) / 1000; due >= 1; due -= 1) this.ask(1, work());
+      for (due += (perSecond * TICK_MILLIS) / 1000; due >= 1; due -= 1) this.send(1, work());
       await this.#world.settle();
       await this.#world.advance(TICK_MILLIS);
       this.#work();

@@ -48,7 +48,7 @@ async function applyVersion(): Promise<string> {
 
 async function use(): Promise<Omit<Recorded, "stoppedAt">> {
   // Versions, the audit log and the disk cache all came with the second release.
-  const isFirst = (await site.ask("/v1/audit")).status === 404;
+  const isFirst = (await site.call("/v1/audit")).status === 404;
   const create = (token: string): Promise<string> => meridian(`token create --name ${token} --scopes read`);
   const tokens = { kept: await create("kept"), revoked: await create("revoked") };
   await meridian("token revoke revoked");

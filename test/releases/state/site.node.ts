@@ -62,21 +62,21 @@ export class Site {
     return { text: await body.text(), headers };
   }
 
-  ask(path: string, body?: object, token: string = ADMIN_TOKEN): Promise<Response> {
+  call(path: string, body?: object, token: string = ADMIN_TOKEN): Promise<Response> {
     const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
     return fetch(this.control + path, { headers, ...(body && { method: "POST", body: JSON.stringify(body) }) });
   }
 
   /** The control API's response. Rejects unless it is a success. */
   async api<Answer>(path: string, body?: object): Promise<Answer> {
-    const response = await this.ask(path, body);
+    const response = await this.call(path, body);
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
     return (await response.json()) as Answer;
   }
 
   /** The sum of the metrics' samples that begin with `start`. */
   async counted(start: string): Promise<number> {
-    const lines = (await (await this.ask("/metrics")).text()).split("\n");
+    const lines = (await (await this.call("/metrics")).text()).split("\n");
     return lines.filter((line) => line.startsWith(start)).reduce((sum, line) => sum + Number(line.split(" ").pop()), 0);
   }
 }

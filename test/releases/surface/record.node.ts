@@ -23,7 +23,7 @@ if (name === undefined || existsSync(file)) {
   process.exit(2);
 }
 
-async function askAt(
+async function callAt(
   cwd: string,
   base: string,
   target: string,
@@ -40,17 +40,17 @@ async function askAt(
 }
 
 async function record({ cwd, site, api, print }: ReleaseRun): Promise<ReleaseRecord> {
-  const ask = (target: string, body?: object, base = api) => askAt(cwd, base, target, body);
+  const call = (target: string, body?: object, base = api) => callAt(cwd, base, target, body);
   const latency = await print("latency --places DE --samples 3");
   const urls: string[] = [];
   for (const target of ["/größe%20[1]|^.pdf?f[]=a|b&g={'}", "/a.pdf?", "/[1]|/a.ts --prefix"]) {
     urls.push(JSON.parse(await print(`sign ${site}${target} --key k --secret-name URL_KEY --expires 1h`)).url);
   }
-  const purge = await ask("/v1/purges", { tags: ["a"], wait: "complete", timeoutSeconds: 60 });
-  const others = ["purges", "regions", "stats", `explain?url=${site}/a`].map((path) => ask(`/v1/${path}`));
+  const purge = await call("/v1/purges", { tags: ["a"], wait: "complete", timeoutSeconds: 60 });
+  const others = ["purges", "regions", "stats", `explain?url=${site}/a`].map((path) => call(`/v1/${path}`));
   const { admin } = JSON.parse(readFileSync(join(cwd, ".meridian/run.json"), "utf8"));
-  const answers = Object.fromEntries(await Promise.all([purge, ...others, ask("/regions", undefined, admin)]));
-  const [, description] = await ask("/v1/openapi.json");
+  const answers = Object.fromEntries(await Promise.all([purge, ...others, call("/regions", undefined, admin)]));
+  const [, description] = await call("/v1/openapi.json");
   const surface = await surfaceOf(resolve(checkout), JSON.parse(description) as OpenApi);
   return { surface, answers, latency, signed: { secret: SIGNING_SECRET, urls } };
 }

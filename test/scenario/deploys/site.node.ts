@@ -27,7 +27,7 @@ export interface Visit {
 
 export interface Site {
   /** Requests that the origin has received, such as `GET /page`. */
-  readonly asked: string[];
+  readonly requests: string[];
   /** The body of all pages. */
   page: string;
   /** How long the origin takes; "held" until it is set to another value. */
@@ -58,7 +58,7 @@ export async function startSite(now: Settings = {}, next = now): Promise<Site> {
   const held: (() => void)[] = [];
   let answersIn: Site["answersIn"] = 0;
   const origin = createServer((request, response) => {
-    site.asked.push(`${request.method} ${request.url}`);
+    site.requests.push(`${request.method} ${request.url}`);
     request.resume();
     const answer = () => {
       response.writeHead(200, { "content-type": "text/plain", "cache-control": "max-age=300" }).end(site.page);
@@ -84,7 +84,7 @@ export async function startSite(now: Settings = {}, next = now): Promise<Site> {
     return miniflare.dispatchFetch(new URL(path, door), { ...init, headers, cf: CLIENTS[from] });
   };
   const site: Site = {
-    asked: [],
+    requests: [],
     page: "page",
     get answersIn() {
       return answersIn;

@@ -47,7 +47,7 @@ it("every fault is caused, noticed, and ended", async () => {
 /** Begins or ends a fault, as the command does. */
 const change = async (path: string): Promise<void> => {
   const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-  const answer = await cdn.ask(`${cdn.cluster.addresses.admin}/regions/${path}`, { method: "POST", headers });
+  const answer = await cdn.request(`${cdn.cluster.addresses.admin}/regions/${path}`, { method: "POST", headers });
   expect(answer.status, answer.text).toBe(200);
 };
 

@@ -11,10 +11,10 @@ const origins = (urls: Record<string, string>): Config["origins"] =>
   Object.fromEntries(Object.entries(urls).map(([name, url]) => [name, { url }])) as unknown as Config["origins"];
 
 it("names each origin that is not listening or does not support TLS, and does not mention the others", async () => {
-  let asked = 0;
+  let requestCount = 0;
   const server = createServer((socket) => {
     socket.on("data", () => {
-      asked += 1;
+      requestCount += 1;
       socket.end("HTTP/1.1 400 Bad Request\r\n\r\n");
     });
     socket.on("error", () => undefined);
@@ -37,7 +37,7 @@ it("names each origin that is not listening or does not support TLS, and does no
     expect.stringMatching(/^the origin "nowhere" .* cannot be reached: its host cannot be/),
   ]);
   // The working origin received no bytes. The other one received the beginning of a TLS handshake.
-  expect(asked).toBe(1);
+  expect(requestCount).toBe(1);
   server.close();
 });
 

@@ -65,7 +65,7 @@ interface Got {
 
 async function get(path: string, from: string): Promise<Got> {
   const sentAt = performance.now();
-  const answer = await cdn.ask(`${cdn.cluster.frontDoor}${path}`, { headers: { "meridian-from": from } });
+  const answer = await cdn.request(`${cdn.cluster.frontDoor}${path}`, { headers: { "meridian-from": from } });
   expect(answer.text).toBe("page");
   const waits = JSON.parse(String(answer.headers["test-waits"]));
   return { took: performance.now() - sentAt, cache: cacheStatusOf(answer), waits };
@@ -107,13 +107,13 @@ test("the front door adds the way to the client's data centre, and not that to t
     (_request, result) => handed.resolve(result),
   );
   onTestFinished(() => closeDoor(door));
-  await cdn.ask(`http://127.0.0.1:${await openOn(door, 0)}/near`);
+  await cdn.request(`http://127.0.0.1:${await openOn(door, 0)}/near`);
   expect(await handed.promise).toMatchObject({ target: { roundTrip: roundTrip(client, centreOf("BR").place) } });
 });
 
 test("the direct door adds the way to the origin, and the record of the run says that it does", async () => {
   const sentAt = performance.now();
-  await cdn.ask(`${cdn.cluster.addresses.direct}/near`, { headers: { "meridian-from": "PT" } });
+  await cdn.request(`${cdn.cluster.addresses.direct}/near`, { headers: { "meridian-from": "PT" } });
   expect(performance.now() - sentAt).toBeGreaterThan(away("PT", ORIGIN_PLACE) / 2);
   const run = JSON.parse(await readFile(join(cdn.cluster.stateFolder, "run.json"), "utf8"));
   expect(run.distantOrigin).toEqual({ hostname: "127.0.0.1" });
@@ -160,6 +160,6 @@ test("an explanation names the data centre, and knows that a changed URL is not 
   const url = `${cdn.cluster.frontDoor}/counted`;
   const explained = async () => (await cdn.api(`/v1/explain?live=true&from=JP&url=${encodeURIComponent(url)}`)).json;
   expect(await explained()).toMatchObject({ client: { dataCentre: centreOf("JP").code }, edge: { copies: true } });
-  await cdn.ask(url, { method: "POST", body: "change" });
+  await cdn.request(url, { method: "POST", body: "change" });
   expect(await explained()).toMatchObject({ edge: { copies: false, because: "changed" } });
 });

@@ -23,8 +23,8 @@ interface Page {
 let cdn: Running;
 let price = 10;
 let served = 0;
-const asked: string[] = [];
-const askedAsUser = new Set<string>();
+const requests: string[] = [];
+const requestedAsUser = new Set<string>();
 const languageOf = (headers: IncomingHttpHeaders): string => headers["accept-language"]?.slice(0, 2) ?? "en";
 const guestOf = ({ cookie = "" }: IncomingHttpHeaders): string | undefined => /guest=([\w-]+)/.exec(cookie)?.[1];
 const guestCookie = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
@@ -62,7 +62,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   noisy: () => ({
     fields: { "content-encoding": "gzip" },
     body: gzipSync(
-      `<script nonce="${randomBytes(16).toString("base64")}"></script> ${new Date()} view ${asked.length}`,
+      `<script nonce="${randomBytes(16).toString("base64")}"></script> ${new Date()} view ${requests.length}`,
     ),
   }),
   timed: () => ({ fields: { "content-type": "application/json" }, body: `{"took":${served++}}` }),
@@ -71,9 +71,9 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
     body: `Hi ${guestOf(headers)?.slice(0, 6)}`,
   }),
   translated: (headers) => ({ fields: { vary: "Accept-Language" }, body: `<html lang="${languageOf(headers)}">` }),
-  growing: () => ({ body: "news ".repeat(asked.length) }),
+  growing: () => ({ body: "news ".repeat(requests.length) }),
   huge: () => ({ fields: { "content-encoding": "gzip" }, body: gzipSync("x".repeat(3 * COMPARED_BYTES)) }),
-  endless: () => redirect(`/${asked.length}/endless`),
+  endless: () => redirect(`/${requests.length}/endless`),
   wiki: () => redirect("/index.php?title=Main_Page"),
   agent: (headers) => ({ status: headers["user-agent"]?.includes("Chrome") ? 200 : 404 }),
   offer: (headers) => ({
@@ -130,8 +130,8 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
 };
 
 const origin = createServer(({ url = "", headers }, response) => {
-  asked.push(headers["x-key"] === undefined ? url : `${url} with ${headers["x-key"]}`);
-  if (isAlice(headers)) askedAsUser.add(url);
+  requests.push(headers["x-key"] === undefined ? url : `${url} with ${headers["x-key"]}`);
+  if (isAlice(headers)) requestedAsUser.add(url);
   const { status = 200, fields, body = url } = PAGES[url.split("/").at(-1) ?? ""]?.(headers) ?? {};
   response.writeHead(status, { "content-type": "text/html", "cache-control": "public, max-age=600", ...fields });
   response.end(body);
@@ -176,8 +176,8 @@ afterAll(async () => {
 
 /** The results of a comparison that begins at `page`, one on each line. */
 async function report(page: string, cookies?: readonly string[], tops?: TopsAnswer): Promise<string[]> {
-  asked.length = 0;
-  askedAsUser.clear();
+  requests.length = 0;
+  requestedAsUser.clear();
   const client = new ApiClient(cdn.cluster.control, cdn.cluster.token);
   const configuration = { kind: "unusable", lines: [] } as const;
   const environment = { SITE_KEY: "s3cret" };
@@ -295,7 +295,7 @@ test.each(["/trap", "/missing", "/endless", "/growing", "/huge"])(
 
 test("the first page's redirect is followed whatever its parameters are", async () => {
   expect((await report("/wiki"))[0]).toMatch(/^ok site: compared 2 URLs .*no difference/);
-  expect(asked).toContain("/index.php?title=Main_Page");
+  expect(requests).toContain("/index.php?title=Main_Page");
 });
 
 test("the remedy for a cached page that the origin has changed is a purge, even if the page is translated", async () => {
@@ -314,7 +314,7 @@ test("a long lifetime on a URL without a version is a warning until something pu
 
 test("a logged-in user gets their own page, and follows only links that gave guests a page", async () => {
   expect((await report("/home", [LOGIN])).join("\n")).toMatch(/no difference.*\nok site login: \/home: /);
-  expect([...askedAsUser]).toEqual(["/home", "/about"]);
+  expect([...requestedAsUser]).toEqual(["/home", "/about"]);
 });
 
 test.each([
@@ -327,7 +327,7 @@ test.each([
 
 test("a cookie is not sent to an origin from which the route withholds it", async () => {
   expect(await findings("/shared/home", [LOGIN])).toMatch(/not compared as a logged-in user: .*removes Cookie/);
-  expect(askedAsUser.size).toBe(0);
+  expect(requestedAsUser.size).toBe(0);
 });
 
 test("a cookie's value is not reported, even if the site repeats it", async () => {
@@ -337,13 +337,13 @@ test("a cookie's value is not reported, even if the site repeats it", async () =
 });
 
 /** The requested paths, without the one that probes for better-auth. */
-const comparedPaths = (): ReadonlySet<string> => new Set(asked).difference(new Set(["/api/auth/ok"]));
+const comparedPaths = (): ReadonlySet<string> => new Set(requests).difference(new Set(["/api/auth/ok"]));
 
 test("only a few links are requested, and no action or other site among them", async () => {
   await findings("/portal");
   expect(comparedPaths().size).toBe(1 + COMPARED_PAGES + COMPARED_FILES);
-  expect(asked).toContain("/trap");
-  expect(asked.join()).not.toMatch(/logout|foreign/);
+  expect(requests).toContain("/trap");
+  expect(requests.join()).not.toMatch(/logout|foreign/);
 });
 
 test("redirects to ever new URLs end at the limit", async () => {
@@ -353,5 +353,5 @@ test("redirects to ever new URLs end at the limit", async () => {
 
 test("a secret that only the control API names is not sent", async () => {
   expect(await findings("/locked/page")).toMatch(/not compared: the origin locked expects a secret/);
-  expect(asked.join()).not.toContain("s3cret");
+  expect(requests.join()).not.toContain("s3cret");
 });

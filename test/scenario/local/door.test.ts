@@ -83,9 +83,9 @@ describe("the bytes of headers", () => {
     ["POST", () => port, post],
     ["GET over a distance", () => portOf(delayed), get],
     ["POST over a distance", () => portOf(delayed), post],
-  ] as const)("pass as they are, there and back, with a %s", async (_name, to, ask) => {
+  ] as const)("pass as they are, there and back, with a %s", async (_name, to, requestOf) => {
     answerWith(LINES);
-    const answer = await exchange(ask(LINES), to());
+    const answer = await exchange(requestOf(LINES), to());
     expect(statusOf(answer)).toBe(200);
     for (const line of LINES) {
       expect(answer).toContain(`\r\n${line}\r\n`);
@@ -156,8 +156,8 @@ describe("heads", () => {
   it.each([
     ["GET", get],
     ["POST", post],
-  ] as const)("of a %s beyond the door's limit get a 431 that says the limit", async (_name, ask) => {
-    const answer = await exchange(ask(filler(DOOR_REQUEST_HEAD_BYTES / 1024 + 2)));
+  ] as const)("of a %s beyond the door's limit get a 431 that says the limit", async (_name, requestOf) => {
+    const answer = await exchange(requestOf(filler(DOOR_REQUEST_HEAD_BYTES / 1024 + 2)));
     expect(statusOf(answer)).toBe(431);
     expect(answer).toContain(String(DOOR_REQUEST_HEAD_BYTES));
     expect(answer).toContain("application/problem+json");
@@ -166,9 +166,9 @@ describe("heads", () => {
   it.each([
     ["GET", get],
     ["POST", post],
-  ] as const)("of a response to a %s beyond the limit become a 502 that says the limit", async (_name, ask) => {
+  ] as const)("of a response to a %s beyond the limit become a 502 that says the limit", async (_name, requestOf) => {
     answerWith(filler(LOCAL_LIMITS.doorAnswerHeadBytes / 1024 + 2));
-    const answer = await exchange(ask([]));
+    const answer = await exchange(requestOf([]));
     expect(statusOf(answer)).toBe(502);
     expect(answer).toContain(String(LOCAL_LIMITS.doorAnswerHeadBytes));
   });

@@ -60,7 +60,7 @@ interface Answer {
   readonly headers: Record<string, string>;
   readonly size: number;
 }
-const ask = async (path = "/", from?: string, init: RequestInit = {}): Promise<Answer> => {
+const send = async (path = "/", from?: string, init: RequestInit = {}): Promise<Answer> => {
   const headers = {
     ...(init.headers as Record<string, string>),
     ...(from === undefined ? {} : { "Meridian-From": from }),
@@ -79,7 +79,7 @@ describe("the front door", () => {
     ["40.71,-74.01", "enam"],
     [undefined, "weur"],
   ] as const)("takes a client from %s to %s", async (from, region) => {
-    expect((await ask("/", from)).region).toBe(region);
+    expect((await send("/", from)).region).toBe(region);
   });
 
   it("asserts the client's address, and trusts none that a client sends", async () => {
@@ -88,7 +88,7 @@ describe("the front door", () => {
       "Meridian-Internal-Node": "hub",
       "Meridian-Internal-Scheme": "https",
     };
-    const seen = (await ask("/", "NL", { headers })).headers;
+    const seen = (await send("/", "NL", { headers })).headers;
     expect(seen["meridian-internal-client"]).toMatch(/^v1;127\.0\.0\.1;\d{13};/);
     expect(seen["meridian-internal-client"]).not.toContain(";https;");
     expect(seen["meridian-internal-node"]).toBeUndefined();
@@ -96,14 +96,14 @@ describe("the front door", () => {
   });
 
   it("names the client's nearest data centre, whichever the client names", async () => {
-    const { headers } = await ask("/", "-31.95,115.86", { headers: { "Meridian-Internal-Data-Centre": "AMS" } });
+    const { headers } = await send("/", "-31.95,115.86", { headers: { "Meridian-Internal-Data-Centre": "AMS" } });
     expect(headers["meridian-internal-data-centre"]).toBe("PER");
   });
 
   it("takes at least the round trip to the data centre for a response", async () => {
     const before = performance.now();
     // The South Pole lies 5,200 km from the nearest: 39 ms one way by the model.
-    await ask("/", "-90,0");
+    await send("/", "-90,0");
     expect(performance.now() - before).toBeGreaterThan(70);
   });
 
@@ -114,7 +114,7 @@ describe("the front door", () => {
         controller.close();
       },
     });
-    const answer = await ask("/upload", "JP", { method: "POST", body, duplex: "half" } as RequestInit);
+    const answer = await send("/upload", "JP", { method: "POST", body, duplex: "half" } as RequestInit);
     expect(answer).toMatchObject({ region: "apac", size: 32 * 32_768 });
   });
 
@@ -214,11 +214,11 @@ describe("a region", () => {
     const pid = cluster.region("apac").pid ?? 0;
     process.kill(pid, "SIGKILL");
     // Another region responds, at whatever moment the request arrives.
-    expect((await ask("/", "JP")).region).not.toBe("apac");
+    expect((await send("/", "JP")).region).not.toBe("apac");
     await expect.poll(() => heard("lost", "region apac")).toBe(true);
     await expect.poll(() => heard("restarted", "region apac")).toBe(true);
     expect(isAlive(pid)).toBe(false);
-    expect((await ask("/", "JP")).region).toBe("apac");
+    expect((await send("/", "JP")).region).toBe("apac");
     expect(await count("apac")).toBe("2");
     expect(await (await fetch(`${cluster.edges.weur}/peer/APAC`)).text()).toBe("internal apac");
   });
@@ -228,7 +228,7 @@ describe("a region", () => {
     expect(cluster.regions().find(({ region }) => region === "enam")).toMatchObject({ state: "down" });
     expect(heard("lost", "region enam")).toBe(false);
     await cluster.startRegion("enam");
-    expect((await ask("/", "US")).region).toBe("enam");
+    expect((await send("/", "US")).region).toBe("enam");
   });
 
   it("shows which of its links are cut", async () => {

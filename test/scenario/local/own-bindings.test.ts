@@ -48,7 +48,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const ask = async (path: string, from = "DE") =>
+const get = async (path: string, from = "DE") =>
   (await fetch(`http://127.0.0.1:${port}${path}`, { headers: { "meridian-from": from } })).json();
 const serverPid = (): number => JSON.parse(readFileSync(join(folder, "state/run.json"), "utf8")).bindingServer.pid;
 
@@ -59,13 +59,13 @@ test("the regions read what wrangler has stored, and git ignores it", async () =
     env,
   });
   await up("weur,apac");
-  expect([await ask("/note?a"), await ask("/note?a", "JP")]).toEqual(["seeded", "seeded"]);
+  expect([await get("/note?a"), await get("/note?a", "JP")]).toEqual(["seeded", "seeded"]);
   expect(readFileSync(join(folder, ".wrangler/state/v3/.gitignore"), "utf8")).toBe("*\n");
   expect(said).toMatch(/lacks these bindings.*: SEARCH \(vectorize\)\n/);
 });
 
 test("a service is the Worker of that name that runs on this machine", async ({ onTestFinished }) => {
-  expect(await ask("/account")).toContain('Worker "tea-accounts" not found');
+  expect(await get("/account")).toContain('Worker "tea-accounts" not found');
   const script = 'export default { fetch: () => new Response("ada") }';
   const options = {
     name: "tea-accounts",
@@ -77,15 +77,15 @@ test("a service is the Worker of that name that runs on this machine", async ({ 
   };
   const accounts = new Miniflare(convertV4MiniflareOptions(options));
   onTestFinished(() => accounts.dispose());
-  await expect.poll(() => ask("/account", "JP")).toBe("ada");
+  await expect.poll(() => get("/account", "JP")).toBe("ada");
 });
 
 test("a binding server that has crashed comes back with its objects", async () => {
-  expect([await ask("/enter?a"), await ask("/write?b")]).toEqual([1, null]);
+  expect([await get("/enter?a"), await get("/write?b")]).toEqual([1, null]);
   process.kill(serverPid(), "SIGKILL");
   await expect.poll(() => said).toContain("the server of your bindings is running again");
-  expect([await ask("/enter?a", "JP"), await ask("/enter?a")]).toEqual([2, 3]);
-  await expect.poll(() => ask("/note?b")).toBe("written");
+  expect([await get("/enter?a", "JP"), await get("/enter?a")]).toEqual([2, 3]);
+  await expect.poll(() => get("/note?b")).toBe("written");
 });
 
 test("after a killed run, the next one ends its binding server, and has all data at once in any region", async () => {
@@ -93,7 +93,7 @@ test("after a killed run, the next one ends its binding server, and has all data
   await stop("SIGKILL");
   writeFileSync(join(folder, ".wrangler/state/v3/.miniflare-startup.lock"), "left");
   await up("apac");
-  expect([isAlive(left), await ask("/note?b"), await ask("/enter?a")]).toEqual([false, "written", 4]);
+  expect([isAlive(left), await get("/note?b"), await get("/enter?a")]).toEqual([false, "written", 4]);
 });
 
 test("code without bindings has no binding server", async () => {

@@ -41,8 +41,8 @@ let said = "";
 /** Saves a file as Windows does. */
 const save = (name: string, text: string): void =>
   writeFileSync(join(folder, name), `\ufeff${text.replaceAll("\n", "\r\n")}`);
-const ask = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
-const textOf = async (path: string): Promise<string> => (await ask(path)).text();
+const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
+const textOf = async (path: string): Promise<string> => (await get(path)).text();
 const hears = (text: string | RegExp) => expect.poll(() => said).toMatch(text);
 
 async function meridian(...words: readonly string[]): Promise<string> {
@@ -102,7 +102,7 @@ test("a flag that the runtime refuses is left out, and that restart keeps the ca
   await expect.poll(isOnDisk).toMatch(/memory, (?:disk|shelf)/);
   save("wrangler.toml", WRANGLER.replace("nodejs_compat", "of_next_year"));
   await hears(/running without the flags of_next_year.*wrangler.toml: changed/s);
-  expect((await ask("/page")).headers.get("cache-status")).toContain("hit");
+  expect((await get("/page")).headers.get("cache-status")).toContain("hit");
   expect(said).not.toContain("emptied");
 });
 

@@ -37,7 +37,7 @@ async function doorBefore(others: RegionId[], waits: Waits = "as-deployed") {
   onTestFinished(async () => void (await Promise.all([door, silent, answering].map(closeDoor))));
   return {
     silent,
-    ask: async (init?: RequestInit) => (await fetch(url, init)).text(),
+    send: async (init?: RequestInit) => (await fetch(url, init)).text(),
     received: () => held.filter(({ req }) => req.method !== "M-SEARCH").length,
     /** Responds, long after a door that gives up would have. */
     async wake() {
@@ -49,18 +49,18 @@ async function doorBefore(others: RegionId[], waits: Waits = "as-deployed") {
 }
 
 test("a GET goes to the next edge, and later clients do not try the silent one", async () => {
-  const { ask, received } = await doorBefore(["enam"]);
-  expect(await ask()).toBe("other");
+  const { send, received } = await doorBefore(["enam"]);
+  expect(await send()).toBe("other");
   const before = received();
-  expect(await ask({ method: "POST", body: "once" })).toBe("other");
+  expect(await send({ method: "POST", body: "once" })).toBe("other");
   expect(received()).toBe(before);
 });
 
 test("POSTs that were sent wait for the silent edge, and one that is still at the door goes to the next", async () => {
-  const { ask, received, wake } = await doorBefore(["enam"]);
-  const sent = Array.from({ length: REGION_REQUESTS }, () => ask({ method: "POST", body: "once" }));
+  const { send, received, wake } = await doorBefore(["enam"]);
+  const sent = Array.from({ length: REGION_REQUESTS }, () => send({ method: "POST", body: "once" }));
   await expect.poll(received).toBe(REGION_REQUESTS);
-  expect(await ask({ method: "POST", body: "once" })).toBe("other");
+  expect(await send({ method: "POST", body: "once" })).toBe("other");
   await wake();
   expect(new Set(await Promise.all(sent))).toEqual(new Set(["weur"]));
 });
@@ -69,16 +69,16 @@ test.each([
   ["the last edge", [], "as-deployed"],
   ["any edge of a run without a fault", ["enam"], "endless"],
 ] as [string, RegionId[], Waits][])("%s is waited for, at the door too", async (_name, others, waits) => {
-  const { ask, received, wake } = await doorBefore(others, waits);
-  const answers = Array.from({ length: 2 * REGION_REQUESTS }, () => ask());
+  const { send, received, wake } = await doorBefore(others, waits);
+  const answers = Array.from({ length: 2 * REGION_REQUESTS }, () => send());
   await expect.poll(received).toBe(REGION_REQUESTS);
   await wake();
   expect(new Set(await Promise.all(answers))).toEqual(new Set(["weur"]));
 });
 
 test("a GET is sent once more if the last edge closes the connection instead of responding", async () => {
-  const { silent, ask, wake } = await doorBefore([]);
+  const { silent, send, wake } = await doorBefore([]);
   await wake();
   silent.prependOnceListener("request", ({ socket }) => socket.destroy());
-  expect(await ask()).toBe("weur");
+  expect(await send()).toBe("weur");
 });

@@ -31,7 +31,7 @@ const statuses = (text: string): Promise<number[]> =>
     REGIONS.map(async (region) => {
       const { control } = cdn.cluster.region(region).options.ports;
       const headers = { authorization: `Bearer ${text}` };
-      return (await cdn.ask(`http://127.0.0.1:${control}/v1/regions`, { headers })).status;
+      return (await cdn.request(`http://127.0.0.1:${control}/v1/regions`, { headers })).status;
     }),
   );
 
@@ -71,7 +71,7 @@ it("tokens and the audit log survive restarts, and tokens.json of release 539236
 }, 240_000);
 
 it("only the launcher can import a token", async () => {
-  const { status, text } = await cdn.ask(`${cdn.cluster.control}${TOKEN_IMPORT_PATH}?command=1&mac=AAAA`, {
+  const { status, text } = await cdn.request(`${cdn.cluster.control}${TOKEN_IMPORT_PATH}?command=1&mac=AAAA`, {
     method: "POST",
   });
   expect([status, text]).toEqual([401, "not from the launcher\n"]);

@@ -14,16 +14,16 @@ import { addSite, cdn, listen } from "./cdn.node.ts";
 
 /** Every request that the origin got, as a line. */
 const received: string[] = [];
-const origin = createServer(async (asked, response) => {
+const origin = createServer(async (incoming, response) => {
   const chunks: Buffer[] = [];
-  for await (const chunk of asked) chunks.push(chunk);
+  for await (const chunk of incoming) chunks.push(chunk);
   const content = Buffer.concat(chunks);
   const digest = createHash("sha256").update(content).digest("hex");
   const shown = content.byteLength > 200 ? `${content.byteLength} ${digest}` : content.toString("latin1");
-  const line = [asked.method, asked.url, asked.headers["content-type"], shown].join(" ");
+  const line = [incoming.method, incoming.url, incoming.headers["content-type"], shown].join(" ");
   received.push(line);
-  if (asked.headers["if-none-match"] === '"1"') {
-    response.writeHead(asked.method === "POST" ? 412 : 304).end();
+  if (incoming.headers["if-none-match"] === '"1"') {
+    response.writeHead(incoming.method === "POST" ? 412 : 304).end();
     return;
   }
   response.writeHead(200, { "cache-control": "max-age=600", etag: '"1"', "cache-tag": "results" }).end(line);
@@ -179,12 +179,12 @@ test("a client that waits for 100 Continue, and one that sends slowly in chunks,
 test("GraphQL queries are cached, and a mutation reaches the origin each time and invalidates them", async () => {
   const query = JSON.stringify({ query: "{ products { name } }" });
   const mutation = JSON.stringify({ query: "mutation { buy(product: 7) }" });
-  const ask = async (body: string) => (await send("/graphql", body)).cacheStatus;
-  expect([await ask(query), await ask(query)].map((status) => status.includes("hit"))).toEqual([false, true]);
-  const bought = await Promise.all([ask(mutation), ask(mutation)]);
+  const statusOf = async (body: string) => (await send("/graphql", body)).cacheStatus;
+  expect([await statusOf(query), await statusOf(query)].map((status) => status.includes("hit"))).toEqual([false, true]);
+  const bought = await Promise.all([statusOf(mutation), statusOf(mutation)]);
   for (const status of bought) expect(status).toContain("detail=not-a-query");
   expect(received.filter((line) => line.includes("mutation")).length).toBe(2);
-  expect(await ask(query)).not.toContain("hit");
+  expect(await statusOf(query)).not.toContain("hit");
 });
 
 test("on other routes every POST reaches the origin", async () => {

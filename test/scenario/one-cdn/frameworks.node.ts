@@ -13,13 +13,13 @@ const { answer } = SITES.next;
 const plain = (path: string): string => path.replace(/^\/plain/, "");
 
 /** The site. Under /plain it exists a second time, on a route without the preset. */
-const origin = createServer((asked, response) => {
-  if (asked.method === "POST") {
-    const { "content-length": length, "transfer-encoding": encoding } = asked.headers;
+const origin = createServer((incoming, response) => {
+  if (incoming.method === "POST") {
+    const { "content-length": length, "transfer-encoding": encoding } = incoming.headers;
     return void response.end(JSON.stringify({ length, encoding }));
   }
-  const lines = Object.entries(asked.headers).map(([name, value]) => [name, String(value)] as const);
-  const said = answer({ method: "GET", path: plain(asked.url ?? ""), fields: Fields.from(lines) });
+  const lines = Object.entries(incoming.headers).map(([name, value]) => [name, String(value)] as const);
+  const said = answer({ method: "GET", path: plain(incoming.url ?? ""), fields: Fields.from(lines) });
   response.writeHead(200, said.fields).end(said.body);
 });
 
@@ -51,7 +51,7 @@ test.each([
 });
 
 test("a GET with empty content is an ordinary one where nothing is cached; one with content is refused", async () => {
-  const ask = (body: string) => cdn.ask(`${cdn.cluster.frontDoor}/posts/a`, { body });
-  expect((await ask("")).status).toBe(200);
-  expect((await ask("hello")).status).toBe(400);
+  const post = (body: string) => cdn.request(`${cdn.cluster.frontDoor}/posts/a`, { body });
+  expect((await post("")).status).toBe(200);
+  expect((await post("hello")).status).toBe(400);
 });

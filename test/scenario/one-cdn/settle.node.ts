@@ -57,8 +57,12 @@ describe("with a settle time", () => {
     expect(hits(await everywhere("/named"))).toEqual([false, false]);
     publish("/named", "new");
     expect(texts(await everywhere("/named"))).toEqual(["new", "new"]);
-    const asked = origin.requests("/named");
+    const requestCount = origin.requests("/named");
     const after = await everywhere("/named");
-    expect([texts(after), hits(after), origin.requests("/named")]).toEqual([["new", "new"], [true, true], asked]);
+    expect([texts(after), hits(after), origin.requests("/named")]).toEqual([
+      ["new", "new"],
+      [true, true],
+      requestCount,
+    ]);
   });
 });

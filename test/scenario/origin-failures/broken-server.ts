@@ -63,7 +63,7 @@ export class BrokenServer {
   }
 
   /** Resolves when `path` has been requested. */
-  asked(path: string): Promise<void> {
+  untilRequested(path: string): Promise<void> {
     if (this.counts.has(path)) return Promise.resolve();
     return new Promise((done) => this.#waiters.push({ path, done }));
   }

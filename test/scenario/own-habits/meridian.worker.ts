@@ -35,7 +35,7 @@ const HABITS = {
 
 export default {
   fetch(request, env, ctx) {
-    const cache = (asked) => meridian.fetch(asked, env, ctx);
+    const cache = (forwarded) => meridian.fetch(forwarded, env, ctx);
     const habit = HABITS[new URL(request.url).pathname.split("/")[1]];
     return habit === undefined ? cache(request) : habit(request, cache, env, ctx);
   },

@@ -16,7 +16,7 @@ export interface Purge {
   readonly via: string;
   /** The origin's versions before the purge was requested. */
   readonly versions: ReadonlyMap<Page, number>;
-  readonly askedAt: string;
+  readonly requestedAt: string;
   acceptedAfterMillis: number;
   /** When the client learned that the purge is complete, and the time that this took. */
   completeAt?: string;
@@ -115,14 +115,14 @@ export class Book {
     const copy = copyIn(seen.cacheStatus);
     if (copy !== undefined) this.copies[copy].checked += 1;
     if (copy !== undefined && hard !== undefined) this.copies[copy].bounded += 1;
-    const isUnasked = isHitWithoutLease(seen.cacheStatus);
-    if (isUnasked) this.counts.cutOff += 1;
+    const isCutOff = isHitWithoutLease(seen.cacheStatus);
+    if (isCutOff) this.counts.cutOff += 1;
     if (version === "mixed") return void this.breaches.push({ promise: "one version", seen, bound: undefined });
     if (isOlder(version, demanded)) {
       this.breaches.push({ promise: "nothing older than Meridian-Min-Purge", seen, bound: demanded });
     } else if (isOlder(version, hard)) {
       this.breaches.push({ promise: "nothing older after complete", seen, bound: hard });
-    } else if (isUnasked && seen.page.policy !== "serve") {
+    } else if (isCutOff && seen.page.policy !== "serve") {
       this.breaches.push({ promise: "only who chose to serve does so when cut off", seen, bound: undefined });
     } else if (isOlder(version, soft) && hasFreshHit(seen.cacheStatus)) {
       this.breaches.push({ promise: "no fresh hit after soft", seen, bound: soft });

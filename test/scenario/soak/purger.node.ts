@@ -41,7 +41,7 @@ export class Purger {
   readonly accepted = new Map<string, Purge>();
   /** Purges that no hub accepted, by reason. */
   readonly refused = new Map<string, number>();
-  asked = 0;
+  requested = 0;
   /** Requests repeated with the same key that became a second purge, which may happen while hubs are cut off. */
   twice = 0;
   #isOver = false;
@@ -92,16 +92,16 @@ export class Purger {
     wait: "accepted" | "complete",
     timeoutSeconds: number,
   ): Promise<Purge | undefined> {
-    this.asked += 1;
+    this.requested += 1;
     const versions = this.#book.publish(pagesOf(scope).filter((page) => severity === "hard" || mayPurgeSoftly(page)));
     const startedAt = performance.now();
-    const askedAt = new Date().toISOString();
+    const requestedAt = new Date().toISOString();
     const body = {
       ...scope,
       soft: severity === "soft",
-      idempotencyKey: `soak ${this.asked} ${askedAt}`.replaceAll(" ", "-"),
+      idempotencyKey: `soak ${this.requested} ${requestedAt}`.replaceAll(" ", "-"),
     };
-    const { id, state, code } = await this.#ask(via, "/v1/purges", { ...body, wait: "accepted" }, 20_000);
+    const { id, state, code } = await this.#call(via, "/v1/purges", { ...body, wait: "accepted" }, 20_000);
     if (id === undefined || state === undefined) {
       this.#count(this.refused, code ?? "no answer");
       // If no hub accepts purges, requests without a pause would only slow down the machine's recovery.
@@ -115,13 +115,13 @@ export class Purger {
       severity,
       via,
       versions,
-      askedAt,
+      requestedAt,
       acceptedAfterMillis,
       wasPartial: state === "partial",
     };
     this.accepted.set(id, purge);
     if (wait === "accepted") return purge;
-    const later = await this.#ask(via, "/v1/purges", { ...body, wait, timeoutSeconds }, (timeoutSeconds + 20) * 1_000);
+    const later = await this.#call(via, "/v1/purges", { ...body, wait, timeoutSeconds }, (timeoutSeconds + 20) * 1_000);
     if (later.id !== undefined && later.id !== id) this.twice += 1;
     this.#hear(later);
     return purge;
@@ -134,7 +134,7 @@ export class Purger {
     const oldest = purges.findIndex(isOpen);
     if (oldest < 0) return [];
     const live = regions.filter((region) => this.#cdn.cluster.region(region).pid !== undefined);
-    const via = live[this.asked % live.length];
+    const via = live[this.requested % live.length];
     // Newest first, and one more page, because hubs' clocks determine the order of the list.
     const pages = Math.ceil((purges.length - oldest) / 100) + 1;
     if (via !== undefined) for (const receipt of await this.#list(via, pages)) this.#hear(receipt);
@@ -144,7 +144,7 @@ export class Purger {
   /** Accepted purges that some region's hub does not have, according to the vectors in one region's response. */
   async unheld(via: RegionId, regions: readonly RegionId[]): Promise<readonly string[]> {
     const ids = [...this.accepted.keys()];
-    const answer = (await this.#ask(via, "/v1/regions", undefined, 10_000)) as { regions?: RegionAnswer[] };
+    const answer = (await this.#call(via, "/v1/regions", undefined, 10_000)) as { regions?: RegionAnswer[] };
     return regions.flatMap((region) => {
       const vector = answer.regions?.find(({ id }) => id === region)?.hub?.vector;
       if (vector === undefined) return [`${region} does not answer`];
@@ -160,7 +160,7 @@ export class Purger {
 
   /** A purge's receipt from one region. */
   receipt(via: RegionId, id: string): Promise<ReceiptAnswer> {
-    return this.#ask(via, `/v1/purges/${id}`, undefined, 10_000);
+    return this.#call(via, `/v1/purges/${id}`, undefined, 10_000);
   }
 
   async #list(via: RegionId, pages: number): Promise<readonly ReceiptAnswer[]> {
@@ -168,7 +168,7 @@ export class Purger {
     let cursor: string | undefined;
     for (let page = 0; page < pages; page += 1) {
       const more = cursor === undefined ? "" : `&cursor=${encodeURIComponent(cursor)}`;
-      const answer = (await this.#ask(via, `/v1/purges?limit=100${more}`, undefined, 15_000)) as {
+      const answer = (await this.#call(via, `/v1/purges?limit=100${more}`, undefined, 15_000)) as {
         purges?: ReceiptAnswer[];
         cursor?: string;
       };
@@ -192,20 +192,23 @@ export class Purger {
 
   #complete(purge: Purge): void {
     purge.completeAt = new Date().toISOString();
-    purge.completeAfterMillis = Date.parse(purge.completeAt) - Date.parse(purge.askedAt);
+    purge.completeAfterMillis = Date.parse(purge.completeAt) - Date.parse(purge.requestedAt);
     this.#book.complete(purge);
   }
 
   /** Calls one region's control API. Returns an empty response if the region cannot be reached. */
-  async #ask(region: RegionId, path: string, body: unknown, timeoutMillis: number): Promise<ReceiptAnswer> {
+  async #call(region: RegionId, path: string, body: unknown, timeoutMillis: number): Promise<ReceiptAnswer> {
     const { cluster } = this.#cdn;
     try {
-      const answer = await this.#cdn.ask(`http://127.0.0.1:${cluster.region(region).options.ports.control}${path}`, {
-        method: body === undefined ? "GET" : "POST",
-        headers: { authorization: `Bearer ${cluster.token}`, "content-type": "application/json" },
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-        timeoutMillis,
-      });
+      const answer = await this.#cdn.request(
+        `http://127.0.0.1:${cluster.region(region).options.ports.control}${path}`,
+        {
+          method: body === undefined ? "GET" : "POST",
+          headers: { authorization: `Bearer ${cluster.token}`, "content-type": "application/json" },
+          ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+          timeoutMillis,
+        },
+      );
       return JSON.parse(answer.text) as ReceiptAnswer;
     } catch {
       // The region was killed or is down. This is expected here, and the caller counts it.

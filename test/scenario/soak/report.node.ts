@@ -37,7 +37,7 @@ export function soakTable(outcome: SoakOutcome): string {
   const copies = (how: keyof typeof book.copies): string =>
     `${book.copies[how].checked}, of which a complete purge bounded ${book.copies[how].bounded}`;
   const rows: readonly (readonly [string, string])[] = [
-    ["purges asked for", `${purger.asked} in ${outcome.seconds} s`],
+    ["purges asked for", `${purger.requested} in ${outcome.seconds} s`],
     ["accepted", `${purger.accepted.size} (${soft} of them soft)`],
     ["not taken", told(purger.refused)],
     ["complete", `${complete.length}`],
@@ -74,10 +74,10 @@ export function breachText({ promise, seen, bound }: Breach): string {
     `  Cache-Status: ${seen.cacheStatus}`,
   ];
   if (bound === undefined) return lines.join("\n");
-  const { id, scope, severity, via, askedAt, completeAt, wasPartial } = bound.purge;
+  const { id, scope, severity, via, requestedAt, completeAt, wasPartial } = bound.purge;
   lines.push(
     `  receipt ${id}: ${severity}, ${JSON.stringify(scope)}, by ${via}`,
-    `  asked for at ${askedAt}, complete at ${completeAt ?? "(not yet)"}${wasPartial ? ", after it was partial" : ""}`,
+    `  asked for at ${requestedAt}, complete at ${completeAt ?? "(not yet)"}${wasPartial ? ", after it was partial" : ""}`,
   );
   return lines.join("\n");
 }

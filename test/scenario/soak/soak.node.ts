@@ -94,10 +94,10 @@ async function run(options: SoakOptions, { cdn, site, book, chances }: World): P
   const seconds = (): number => Math.round((performance.now() - startedAt) / 1000);
   const said = (what: string): void =>
     say(
-      `${String(seconds()).padStart(5)} s  ${purger.asked} purges, ${purger.purges.filter(({ completeAt }) => completeAt).length} complete, ${book.counts.checked} answers checked, ${book.breaches.length} old  ${what}`,
+      `${String(seconds()).padStart(5)} s  ${purger.requested} purges, ${purger.purges.filter(({ completeAt }) => completeAt).length} complete, ${book.counts.checked} answers checked, ${book.breaches.length} old  ${what}`,
     );
   const isOver = (): boolean =>
-    book.breaches.length > 0 || (seconds() >= options.minutes * 60 && purger.asked >= options.purges);
+    book.breaches.length > 0 || (seconds() >= options.minutes * 60 && purger.requested >= options.purges);
   const chanceOf = (name: string): Chance => chances.of(name);
 
   clients.start(regions, options.clientsEach, chanceOf);
@@ -152,9 +152,9 @@ async function afterHealing(
   const problems: string[] = [];
   for (const { region, state } of cdn.cluster.regions()) if (state !== "live") problems.push(`${region} is ${state}`);
   await isWithin(REST_MILLIS, async () => (await purger.follow(regions)).length === 0);
-  for (const { id, askedAt } of await purger.follow(regions)) {
+  for (const { id, requestedAt } of await purger.follow(regions)) {
     const receipt = JSON.stringify(await purger.receipt(regions[0] as RegionId, id));
-    problems.push(`a purge of ${askedAt} was accepted and does not become complete: ${receipt}`);
+    problems.push(`a purge of ${requestedAt} was accepted and does not become complete: ${receipt}`);
   }
   await isWithin(REST_MILLIS, async () => (await heldBy(purger, regions)).length === 0);
   problems.push(...(await heldBy(purger, regions)));

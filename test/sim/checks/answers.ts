@@ -28,7 +28,7 @@ export interface Journey {
   readonly id: string;
   readonly object: number;
   readonly visitor: VisitorKind;
-  readonly askedAt: number;
+  readonly requestedAt: number;
   readonly demandsPurge: boolean;
   readonly isolate: VersionArrival;
   readonly dataCentre: VersionArrival;
@@ -113,7 +113,7 @@ export class AnswerChecks {
   /** A client gets the header of a response that the origin has made. */
   answered(journey: Journey): void {
     if (this.#isClosed(journey)) this.#report("closed-path-open", journey, "is let in");
-    const delay = this.#scheduler.now - journey.askedAt - (this.#origin.timeFor(journey.object) ?? 0);
+    const delay = this.#scheduler.now - journey.requestedAt - (this.#origin.timeFor(journey.object) ?? 0);
     if (delay > (this.#plan.maxDelay ?? delay)) this.#report("answered-late", journey, `is delayed by ${delay} ms`);
   }
 
@@ -132,15 +132,16 @@ export class AnswerChecks {
 
   #mayRefuse(journey: Journey, code: string): boolean {
     const { residency, whenCutOff, closed } = this.#plan;
-    const { object, askedAt } = journey;
-    if (code === "origin-connection-refused") return askedAt - this.#origin.refusedAt <= TRAVEL_MILLIS;
+    const { object, requestedAt } = journey;
+    if (code === "origin-connection-refused") return requestedAt - this.#origin.refusedAt <= TRAVEL_MILLIS;
     if (code === "origin-body-broken")
       return (
-        askedAt - this.#shardLostAt <= TRAVEL_MILLIS ||
+        requestedAt - this.#shardLostAt <= TRAVEL_MILLIS ||
         this.#origin.fetches.some((one) => one.object === object && one.breaks)
       );
-    if (code === OPEN_BREAKER) return this.#load?.wasFailingSince(askedAt - TRAVEL_MILLIS) === true;
-    if (FULL_LIMITER.includes(code)) return this.#load !== undefined && askedAt - this.#load.fullAt <= TRAVEL_MILLIS;
+    if (code === OPEN_BREAKER) return this.#load?.wasFailingSince(requestedAt - TRAVEL_MILLIS) === true;
+    if (FULL_LIMITER.includes(code))
+      return this.#load !== undefined && requestedAt - this.#load.fullAt <= TRAVEL_MILLIS;
     if (code === "purge-unknown") return journey.demandsPurge;
     // The origin would not deliver a file that it has dropped either (docs/reference/consistency.md#files-that-are-not-kept).
     if (code === "cut-off") return whenCutOff === "refuse" || this.#origin.dropped.has(object);
@@ -160,12 +161,12 @@ export class AnswerChecks {
   }
 
   /** A data centre that has missed a version goes by the one before (docs/reference/operating.md#while-no-region-answers). */
-  #isClosed({ object, askedAt, isolate, dataCentre }: Journey): boolean {
+  #isClosed({ object, requestedAt, isolate, dataCentre }: Journey): boolean {
     const { closed } = this.#plan;
     if (!closed?.objects.includes(object)) return false;
-    if (closed.at === undefined || isolate.closedAt < askedAt) return true;
-    if (askedAt < closed.at + ROLLOUT_MILLIS) return false;
-    return this.isStoreReliable && dataCentre.closedAt < askedAt;
+    if (closed.at === undefined || isolate.closedAt < requestedAt) return true;
+    if (requestedAt < closed.at + ROLLOUT_MILLIS) return false;
+    return this.isStoreReliable && dataCentre.closedAt < requestedAt;
   }
 
   #report(check: Check, { id, visitor, object }: Journey, detail: string): void {

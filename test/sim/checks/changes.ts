@@ -77,10 +77,10 @@ export class ChangeChecks {
   }
 
   /**
-   * A client that sent its request at `askedAt` gets these first bytes. `longLease`: in milliseconds, if an edge has
+   * A client that sent its request at `requestedAt` gets these first bytes. `longLease`: in milliseconds, if an edge has
    * served the request on a route with one.
    */
-  delivered({ dataCentre, region, isNewIsolate }: Reader, askedAt: number, bytes: Uint8Array, longLease = 0): void {
+  delivered({ dataCentre, region, isNewIsolate }: Reader, requestedAt: number, bytes: Uint8Array, longLease = 0): void {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
     // A change does not wait for long leases, which another isolate's clock may lengthen (docs/reference/consistency.md#long-leases).
@@ -90,13 +90,13 @@ export class ChangeChecks {
         (to.region ?? region) === region &&
         (to.dataCentre ?? dataCentre) === dataCentre &&
         object === content.object &&
-        since + (isNewIsolate && to.dataCentre !== undefined ? 0 : leasedFor) < askedAt &&
+        since + (isNewIsolate && to.dataCentre !== undefined ? 0 : leasedFor) < requestedAt &&
         version > content.version,
     );
     if (change === undefined) return;
     this.#findings.report(
       "old-after-change",
-      `${region} answers a request of ${askedAt} with ${pathOf(content.object)} v${content.version} of fetch ` +
+      `${region} answers a request of ${requestedAt} with ${pathOf(content.object)} v${content.version} of fetch ` +
         `${content.fetch.id}, although the change to v${change.version} was confirmed at ${change.since}`,
     );
   }

@@ -25,7 +25,7 @@ export class ReplicaChecks {
   }
 
   /** A client gets a response, whose body begins with `bytes`. */
-  delivered({ id, region, askedAt }: Visit, status: number, bytes: Uint8Array): void {
+  delivered({ id, region, requestedAt }: Visit, status: number, bytes: Uint8Array): void {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
     const { fetch, object, version } = content;
@@ -34,7 +34,7 @@ export class ReplicaChecks {
         check,
         `${id} gets ${pathOf(object)} v${version} of fetch ${fetch.id} from ${fetch.server}`,
       );
-    if (this.#plan.asksNearest && askedAt < this.#plan.lasts && fetch.server !== NEAREST[region])
+    if (this.#plan.asksNearest && requestedAt < this.#plan.lasts && fetch.server !== NEAREST[region])
       report("not-from-nearest");
     if (fetch.server === PRIMARY || this.#origin.kindOf(object) === "private") return;
     if (status === 404 && version < this.#origin.versionAt(object, fetch.startedAt)) report("missing-at-replica");

@@ -58,10 +58,10 @@ interface MapFrame {
 
 /** The lines, and the origins' markers. */
 export function missLayer({ origins, flows }: Misses, { project, width, points }: MapFrame): JSX.Element {
-  const asked = new Set(flows.flatMap((flow) => (flow.kind === "unknown" ? [] : flow.servers)));
+  const requested = new Set(flows.flatMap((flow) => (flow.kind === "unknown" ? [] : flow.servers)));
   const placed = origins
     .flatMap(({ name, place }) => (place ? [{ name, place: project(place) }] : []))
-    .sort((a, b) => Number(asked.has(b.name)) - Number(asked.has(a.name)));
+    .sort((a, b) => Number(requested.has(b.name)) - Number(requested.has(a.name)));
   const markers = originMarkers(placed, [...points.values()], width);
   const lines = new Map<string, JSX.Element>();
   const draw = (kind: "to-shield" | "to-origin", start: MapPoint | undefined, end: MapPoint | undefined): void => {
@@ -87,9 +87,9 @@ export function missLayer({ origins, flows }: Misses, { project, width, points }
     <>
       {[...lines.values()]}
       {markers.map(({ names, place, at, label, room }) => {
-        const isAsked = names.some((name) => asked.has(name));
-        const labelRoom = isAsked || markers.length <= MAX_LABELLED_MARKERS ? room : "none";
-        const classes = ["origin", `room-${labelRoom}`, names.every(isAssumed) && "assumed", !isAsked && "unasked"];
+        const isRequested = names.some((name) => requested.has(name));
+        const labelRoom = isRequested || markers.length <= MAX_LABELLED_MARKERS ? room : "none";
+        const classes = ["origin", `room-${labelRoom}`, names.every(isAssumed) && "assumed", !isRequested && "unasked"];
         return (
           <g key={names[0]} class={classes.filter(Boolean).join(" ")} transform={`translate(${at.join(" ")})`}>
             <title>{`${names.length === 1 ? "Origin" : "Origins"} ${names.join(", ")}`}</title>

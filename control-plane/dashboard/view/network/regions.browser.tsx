@@ -53,9 +53,9 @@ function drainButton({ draining }: PageState, { id, drained }: Region, controls:
   const busy = draining.includes(id);
   const kind = drained ? "undrain" : "drain";
   const verb = drained ? "Undrain" : "Drain";
-  const ask = () => busy || controls.dispatch({ kind: "asked", question: { kind, region: id } });
+  const askToConfirm = () => busy || controls.dispatch({ kind: "asked", question: { kind, region: id } });
   return (
-    <button type="button" class="small" aria-disabled={busy} onClick={ask} aria-label={`${verb} ${id}`}>
+    <button type="button" class="small" aria-disabled={busy} onClick={askToConfirm} aria-label={`${verb} ${id}`}>
       {busy ? "Wait" : verb}
     </button>
   );

@@ -53,9 +53,9 @@ test("networks contain the same addresses as in Node", () => {
       const text = parsed.kind === "network" ? `${base}/${bits}` : (/"(.*)"/.exec(parsed.detail)?.[1] ?? "");
       const list = new BlockList();
       list.addSubnet(text.split("/")[0] ?? "", bits, family);
-      for (const asked of [base, other]) {
-        const expected = asked.includes(":") === (family === "ipv6") && list.check(asked, family);
-        expect(networkSet([text]).has(asked)).toBe(expected);
+      for (const candidate of [base, other]) {
+        const expected = candidate.includes(":") === (family === "ipv6") && list.check(candidate, family);
+        expect(networkSet([text]).has(candidate)).toBe(expected);
       }
     }),
   );

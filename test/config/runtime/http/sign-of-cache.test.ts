@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { signOfCache } from "../../../../config/runtime/http/sign-of-cache.ts";
 
-const signOf = (name: string, value: string) => signOfCache({ get: (asked) => (asked === name ? value : undefined) });
+const signOf = (name: string, value: string) =>
+  signOfCache({ get: (requestedName) => (requestedName === name ? value : undefined) });
 
 test.each([
   ["cf-cache-status", "HIT"],

@@ -59,7 +59,7 @@ test("a flood of refused requests costs few entries and few requests to hubs", a
   const world = await Deployment.start();
   for (let count = 0; count < 200; count++) await world.request("/v1/stats", { bearer: `guess-${count}` });
   expect(await entries(world)).toHaveLength(REFUSAL_BURST);
-  expect(world.hub("weur").asked.filter((path) => path === "POST /requests")).toHaveLength(REFUSAL_BURST);
+  expect(world.hub("weur").requests.filter((path) => path === "POST /requests")).toHaveLength(REFUSAL_BURST);
 });
 
 test("warming that cannot be logged does not begin", async () => {

@@ -20,18 +20,18 @@ const membersOf = (field: string | null): Record<string, Record<string, number>>
 
 test("as many requests are admitted as the first response announces, and the next is refused with a time that suffices", async () => {
   const world = await Deployment.start();
-  const ask = () => world.request("/v1/top", { as: "read" });
-  const first = await ask();
+  const getTop = () => world.request("/v1/top", { as: "read" });
+  const first = await getTop();
   expect(first.headers.get("ratelimit-policy")).toBe('"requests";q=300;w=6');
   const { r = 0 } = membersOf(first.headers.get("ratelimit"))['"requests"'] ?? {};
   expect(r).toBe(API_REQUEST_BURST - 1);
-  for (let count = 0; count < r; count++) expect((await ask()).status).toBe(200);
-  const refused = await ask();
+  for (let count = 0; count < r; count++) expect((await getTop()).status).toBe(200);
+  const refused = await getTop();
   expect([refused.status, refused.headers.get("ratelimit")]).toEqual([429, '"requests";r=0;t=6']);
   world.time = epochMillis(world.time + Number(refused.headers.get("retry-after")) * 1000);
-  expect((await ask()).status).toBe(200);
+  expect((await getTop()).status).toBe(200);
   world.time = epochMillis(world.time + 6_000);
-  expect(membersOf((await ask()).headers.get("ratelimit"))['"requests"']).toEqual({ r: 299, t: 1 });
+  expect(membersOf((await getTop()).headers.get("ratelimit"))['"requests"']).toEqual({ r: 299, t: 1 });
 });
 
 test("a purge is counted by requests and by scopes", async () => {

@@ -30,10 +30,10 @@ beforeAll(async () => {
 
 async function start(): Promise<Deployment> {
   if (config.kind === "invalid") throw new Error(JSON.stringify(config.errors));
-  const asked: string[] = [];
+  const requests: string[] = [];
   const checker = new TokenChecker(
     async (url) => {
-      asked.push(url);
+      requests.push(url);
       expect(url).toBe(`${TEAM}/cdn-cgi/access/certs`);
       return { keys: [{ ...(await exportJWK(keys.publicKey)), kid: "1", alg: "RS256" }] };
     },
@@ -47,7 +47,7 @@ const assertion = (claims: JWTPayload): Promise<string> =>
     .setProtectedHeader({ alg: "RS256", kid: "1" })
     .sign(keys.privateKey);
 
-async function ask(world: Deployment, claims: JWTPayload, path = "/v1/top", init: RequestInit = {}) {
+async function callAs(world: Deployment, claims: JWTPayload, path = "/v1/top", init: RequestInit = {}) {
   const headers = { ...init.headers, "cf-access-jwt-assertion": await assertion(claims) };
   const response = await world.request(path, { ...init, headers });
   const answer = response.headers.get("content-type")?.includes("json") ? await response.json() : {};
@@ -66,7 +66,7 @@ test.each<[string, JWTPayload, number]>([
   ["another team", { email: "ann@shop.example", iss: "https://evil.cloudflareaccess.com" }, 401],
   ["a session that is over", { email: "ann@shop.example", exp: Date.parse("2026-11-20T10:14:00Z") / 1000 }, 401],
 ])("%s reads with status %#", async (_, claims, status) => {
-  expect((await ask(await start(), claims)).status).toBe(status);
+  expect((await callAs(await start(), claims)).status).toBe(status);
 });
 
 test.each<[string, JWTPayload, string, number]>([
@@ -75,20 +75,20 @@ test.each<[string, JWTPayload, string, number]>([
   ["has a grant, and the bearer token is unknown", { email: "ann@shop.example" }, "unknown", 401],
 ])("a bearer token decides alone if the caller whom Access names %s", async (_, claims, token, status) => {
   const headers = { authorization: `Bearer ${token}` };
-  expect((await ask(await start(), claims, "/v1/top", { headers })).status).toBe(status);
+  expect((await callAs(await start(), claims, "/v1/top", { headers })).status).toBe(status);
 });
 
 test("the audit log and receipts name the person in a form that no token's name can have", async () => {
   const world = await start();
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: '{"tags":["a"]}' };
-  expect((await ask(world, { email: "Ann@shop.example" }, "/v1/purges", init)).status).toBe(200);
+  expect((await callAs(world, { email: "Ann@shop.example" }, "/v1/purges", init)).status).toBe(200);
   expect(world.hub("weur").commands).toMatchObject([{ by: "access:ann@shop.example" }]);
 });
 
 test("a page of another site cannot change anything with a person's session", async () => {
   const world = await start();
   const drain = (headers: Record<string, string>) =>
-    ask(world, { email: "ann@shop.example" }, "/v1/regions/weur/drain", { method: "POST", headers });
+    callAs(world, { email: "ann@shop.example" }, "/v1/regions/weur/drain", { method: "POST", headers });
   for (const [name, value] of [
     ["sec-fetch-site", "cross-site"],
     ["sec-fetch-site", "same-site"],
@@ -110,5 +110,5 @@ test("while the keys cannot be fetched, the response calls for a retry and not f
 
 test("without its configuration, an assertion is worth nothing", async () => {
   const world = await Deployment.start();
-  expect(await ask(world, { email: "ann@shop.example" })).toEqual({ status: 401, code: "token-missing" });
+  expect(await callAs(world, { email: "ann@shop.example" })).toEqual({ status: 401, code: "token-missing" });
 });

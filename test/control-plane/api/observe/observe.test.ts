@@ -74,7 +74,7 @@ test("health describes the own region's hub, and queries it at most once a secon
   expect(await health()).toEqual({ status: "ok", region: "weur", mode: "local" });
   world.hub("weur").mood = "down";
   expect((await health()).status).toBe("ok");
-  expect(world.hub("weur").asked).toHaveLength(1);
+  expect(world.hub("weur").requests).toHaveLength(1);
   world.time = (world.time + 1000) as typeof world.time;
   expect(await health()).toMatchObject({ status: "degraded", detail: "the hub cannot be reached" });
 });

@@ -19,7 +19,7 @@ type Answering = (query: WarmQuery) => Partial<Omit<Answered, "kind">> | Exclude
 
 class World {
   time = 1_000_000;
-  readonly asked: WarmQuery[] = [];
+  readonly queries: WarmQuery[] = [];
   readonly lines: PrefetchLine[] = [];
   mostAtOnce = 0;
   isConnected = true;
@@ -28,9 +28,9 @@ class World {
   siteOf = (url: string): string => url;
   #under = 0;
 
-  async run(asked: Partial<Prefetch>, concurrency = 4): Promise<Extract<PrefetchLine, { kind: "ended" }>> {
+  async run(options: Partial<Prefetch>, concurrency = 4): Promise<Extract<PrefetchLine, { kind: "ended" }>> {
     await prefetch(
-      { urls: [], regions: ["weur"], ...asked },
+      { urls: [], regions: ["weur"], ...options },
       {
         warm: (query) => this.#warm(query),
         textOf,
@@ -61,7 +61,7 @@ class World {
   }
 
   async #warm(query: WarmQuery): Promise<Warmed> {
-    this.asked.push(query);
+    this.queries.push(query);
     this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#under);
     await Promise.resolve();
     this.#under -= 1;
@@ -88,7 +88,7 @@ describe("visits", () => {
     const world = new World();
     const ended = await world.run({ urls: numbered(3), regions: ["weur", "apac"], after: "weur.abcd12.7" });
     expect(world.lines[0]).toEqual({ kind: "began", urls: 3, regions: 2, visits: 6 });
-    expect(world.asked.map(({ url, region, after }) => `${url} ${region} ${after}`).sort()).toEqual(
+    expect(world.queries.map(({ url, region, after }) => `${url} ${region} ${after}`).sort()).toEqual(
       numbered(3).flatMap((url) => [`${url} apac weur.abcd12.7`, `${url} weur weur.abcd12.7`]),
     );
     expect(world.of("visited")).toHaveLength(6);
@@ -127,14 +127,14 @@ describe("visits", () => {
   test("without regions go to the region that would serve the client", async () => {
     const world = new World();
     await world.run({ urls: numbered(1), regions: undefined, from: "JP" });
-    expect(world.asked).toEqual([{ url: "https://a.example/0", from: "JP" }]);
+    expect(world.queries).toEqual([{ url: "https://a.example/0", from: "JP" }]);
   });
 
   test("beyond the limit of one request are returned as whole URLs", async () => {
     const world = new World();
     const urls = numbered(PREFETCH_VISITS / 2 + 3);
     const ended = await world.run({ urls, regions: ["weur", "apac"] });
-    expect(world.asked).toHaveLength(PREFETCH_VISITS);
+    expect(world.queries).toHaveLength(PREFETCH_VISITS);
     expect(ended.left).toEqual(urls.slice(-3));
   });
 
@@ -145,7 +145,7 @@ describe("visits", () => {
       return {};
     };
     const ended = await world.run({ urls: numbered(5) }, 1);
-    expect(world.asked).toHaveLength(2);
+    expect(world.queries).toHaveLength(2);
     expect(ended.left).toEqual(numbered(5).slice(2));
   });
 
@@ -157,7 +157,7 @@ describe("visits", () => {
       return {};
     };
     await world.run({ urls: numbered(50) }, 1);
-    expect(world.asked).toHaveLength(4);
+    expect(world.queries).toHaveLength(4);
   });
 });
 
@@ -169,7 +169,7 @@ describe("a sitemap", () => {
     world.answering = (query) =>
       query.keep === undefined ? {} : text(urlset("https://a.example/1", "https://a.example/9"))(query);
     const ended = await world.run({ urls: numbered(2), sitemap, from: "JP" });
-    expect(world.asked[0]).toEqual({ url: sitemap, keep: true, from: "JP" });
+    expect(world.queries[0]).toEqual({ url: sitemap, keep: true, from: "JP" });
     expect(world.of("began")).toEqual([{ kind: "began", urls: 3, regions: 1, visits: 3 }]);
     expect(ended.warm).toBe(3);
   });
@@ -182,7 +182,7 @@ describe("a sitemap", () => {
         ? {}
         : text(urlset("https://a.example/1", "http://10.0.0.1/admin", "https://a.example/secret", "/relative"))(query);
     await world.run({ sitemap });
-    expect(world.asked.map(({ url }) => url)).toEqual([sitemap, "https://a.example/1"]);
+    expect(world.queries.map(({ url }) => url)).toEqual([sitemap, "https://a.example/1"]);
     expect(world.of("passed-over").map(({ url, reason }) => [url, reason])).toEqual([
       ["http://10.0.0.1/admin", "other-host"],
       ["https://a.example/secret", "token"],
@@ -196,7 +196,7 @@ describe("a sitemap", () => {
     world.answering = (query) =>
       query.keep === undefined ? {} : text(urlset("https://www.a.example/1", "https://a.example/1"))(query);
     await world.run({ sitemap });
-    expect(world.asked.map(({ url }) => url)).toEqual([sitemap, "https://a.example/1"]);
+    expect(world.queries.map(({ url }) => url)).toEqual([sitemap, "https://a.example/1"]);
   });
 
   const index = (...urls: readonly string[]): string =>
@@ -212,7 +212,7 @@ describe("a sitemap", () => {
     };
     return world;
   }
-  const pagesOf = (world: World): string[] => world.asked.flatMap(({ url, keep }) => (keep ? [] : [url]));
+  const pagesOf = (world: World): string[] => world.queries.flatMap(({ url, keep }) => (keep ? [] : [url]));
 
   test.each<[string, string[], string[]]>([
     ["the origin", ["http://origin.example/1?a", "https://a.example/2"], ["/1?a", "/2"]],
@@ -263,7 +263,7 @@ describe("a sitemap", () => {
     const world = new World();
     world.answering = ({ url }) => ({ status: 302, redirect: `${url}x` });
     await world.run({ sitemap });
-    expect(world.asked).toHaveLength(PREFETCH_REDIRECTS + 1);
+    expect(world.queries).toHaveLength(PREFETCH_REDIRECTS + 1);
   });
 
   test("in nested indexes is read once, even if they form a cycle", async () => {
@@ -273,7 +273,7 @@ describe("a sitemap", () => {
       "/posts": urlset(...numbered(2)),
     });
     expect(await world.run({ sitemap })).toMatchObject({ warm: 2 });
-    expect([world.asked.length, world.of("no-sitemap")]).toEqual([5, []]);
+    expect([world.queries.length, world.of("no-sitemap")]).toEqual([5, []]);
   });
 
   test.each([
@@ -291,7 +291,7 @@ describe("a sitemap", () => {
       return text(query.url === sitemap ? index(...parts) : urlset(...pagesIn(query.url)))(query);
     };
     expect((await world.run({ sitemap })).unread).toBeDefined();
-    world.lines.length = world.asked.length = 0;
+    world.lines.length = world.queries.length = 0;
     const urls = count * urlsEach;
     expect(await world.runAll(sitemap)).toMatchObject({ urls, warm: urls, omitted: 0, failures: [] });
     expect(pagesOf(world)).toEqual(parts.flatMap(pagesIn));

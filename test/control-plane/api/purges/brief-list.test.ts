@@ -24,5 +24,5 @@ test("a limited token is checked against the omitted scopes too, which are read 
   await world.purge({ urls: [...URLS, "https://travel.example/"] }, "admin");
   expect(await listed(world, "shop")).toMatchObject([{ id: "weur.abcd12.1" }]);
   expect(await listed(world, "shop")).toMatchObject([{ id: "weur.abcd12.1" }]);
-  expect(world.hub("weur").asked.filter((line) => line.startsWith("GET /purges/"))).toHaveLength(2);
+  expect(world.hub("weur").requests.filter((line) => line.startsWith("GET /purges/"))).toHaveLength(2);
 });

@@ -29,7 +29,7 @@ test("a purge goes to the own region's hub, in the hub's format, with the token'
       timeoutSeconds: 30,
     },
   ]);
-  expect(world.hub("enam").asked).toEqual([]);
+  expect(world.hub("enam").requests).toEqual([]);
   expect(await bodyOf(response)).toEqual({
     id: "weur.abcd12.1",
     state: "accepted",
@@ -48,7 +48,7 @@ test("a purge goes to the own region's hub, in the hub's format, with the token'
 test("?via selects the hub that is tried first", async () => {
   const world = await Deployment.start();
   expect(await bodyOf(await world.purge({ tags: ["a"] }, "purge", "?via=apac"))).toMatchObject({ hub: "apac" });
-  expect(world.hub("weur").asked).toEqual([]);
+  expect(world.hub("weur").requests).toEqual([]);
 });
 
 test.each<[Mood]>([["down"], ["silent"], ["broken"], ["not-joined"]])(
@@ -107,7 +107,7 @@ describe("a dry run", () => {
       regions: REGIONS_OF_TEST.map((region) => ({ region, entries: 2, bytes: 1000 })),
       missing: [],
     });
-    expect([...world.hubs.values()].flatMap(({ asked }) => asked)).toEqual(new Array(3).fill("POST /dry-run"));
+    expect([...world.hubs.values()].flatMap(({ requests }) => requests)).toEqual(new Array(3).fill("POST /dry-run"));
   });
 
   test("names the regions that it could not count", async () => {

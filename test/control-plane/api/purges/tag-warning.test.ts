@@ -19,9 +19,9 @@ async function warningsOf(answering: Promise<Response>): Promise<unknown> {
 function answering(world: Deployment, region: (typeof REGIONS_OF_TEST)[number], answer: () => Promise<Response>) {
   const meter = world.meter(region);
   const own = meter.fetch.bind(meter);
-  const asked: string[] = [];
-  meter.fetch = (url, init) => (url.endsWith("/tags") && asked.push(url) ? answer() : own(url, init));
-  return asked;
+  const requests: string[] = [];
+  meter.fetch = (url, init) => (url.endsWith("/tags") && requests.push(url) ? answer() : own(url, init));
+  return requests;
 }
 
 test("a purge by tag warns if no region has had a tag, and the signature covers the warning", async () => {
@@ -46,9 +46,9 @@ test("a dry run and Cloudflare's call warn too, and a purge without tags does no
 test.each(REGIONS_OF_TEST)("the first tag in %s ends the warnings, and the questions", async (region) => {
   const world = await Deployment.start();
   expect(await warningsOf(world.purge(BY_TAG))).toEqual(WARNED);
-  const asked = answering(world, region, async () => Response.json({ v: 1, tags: "seen" }));
+  const requests = answering(world, region, async () => Response.json({ v: 1, tags: "seen" }));
   for (const _ of [1, 2]) expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
-  expect(asked).toHaveLength(1);
+  expect(requests).toHaveLength(1);
 });
 
 test.each<[string, () => Promise<Response>]>([

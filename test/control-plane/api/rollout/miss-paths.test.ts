@@ -21,16 +21,16 @@ test("the paths of misses follow an applied version, which is read from a hub on
   const deployment = await Deployment.start();
   expect(await originsIn(deployment)).not.toContain("moved");
   await moveOrigin(deployment);
-  const asked = vi.spyOn(deployment.rollout, "answer");
+  const respond = vi.spyOn(deployment.rollout, "answer");
   expect([await originsIn(deployment), await originsIn(deployment)]).toEqual([["moved"], ["moved"]]);
-  expect(asked.mock.calls.filter((call) => JSON.stringify(call).includes("/versions/"))).toHaveLength(1);
+  expect(respond.mock.calls.filter((call) => JSON.stringify(call).includes("/versions/"))).toHaveLength(1);
 });
 
 test("the paths of misses do not wait a second time for a silent hub", async () => {
   const deployment = await Deployment.start();
   await moveOrigin(deployment);
   deployment.hub("weur").mood = "silent";
-  const askedAt = deployment.time;
+  const requestedAt = deployment.time;
   expect(await originsIn(deployment)).toEqual(["moved"]);
-  expect(deployment.time - askedAt).toBe(LIMITS.gatherTimeoutMillis);
+  expect(deployment.time - requestedAt).toBe(LIMITS.gatherTimeoutMillis);
 });

@@ -66,7 +66,7 @@ describe("meridian config", () => {
         ? { status: 202, body: { ...EXAMPLES.configState, written: ID } }
         : { status: 200, body: { ...state, regions: [], changes } };
     const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "weur", "--watch", "30");
-    expect(api.asked[0]).toMatchObject({ method: "POST", url: "/v1/config/versions" });
+    expect(api.requests[0]).toMatchObject({ method: "POST", url: "/v1/config/versions" });
     expect(shown.err).toContain(`Canary of ${ID} in weur for ${exampleCanary.seconds} s: 310 requests, 0.3 % errors`);
     expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0 after the canary of ${ID} in weur: ${reason}` });
   });
@@ -97,7 +97,7 @@ describe("meridian config", () => {
       body: bodies[url] ?? state,
     });
     expect(await run(answering, "apply", fileWith(file), ...options)).toMatchObject({ exit: 0 });
-    const posted = api.asked.filter(({ method }) => method === "POST");
+    const posted = api.requests.filter(({ method }) => method === "POST");
     expect(posted.map(({ body }) => (body as { canary?: string }).canary)).toEqual([canary]);
   });
 
@@ -119,7 +119,7 @@ describe("meridian config", () => {
     });
     const shown = await run(() => problemReply("internal", ""), "apply", file);
     expect(shown).toMatchObject({ exit: 2, err: expect.stringContaining("redirect.paths: must be a list of 20000") });
-    expect(api.asked).toEqual([]);
+    expect(api.requests).toEqual([]);
   });
 
   test("apply fails if somebody else has applied another version meanwhile", async () => {
@@ -157,7 +157,7 @@ describe("meridian config", () => {
 
   test("apply --dry-run lists URLs that would change, and changes nothing", async () => {
     const shown = await run(() => ({ status: 200, body: EXAMPLES.preview }), "apply", fileWith(SETTINGS), "--dry-run");
-    expect(api.asked).toMatchObject([{ url: "/v1/config/preview" }]);
+    expect(api.requests).toMatchObject([{ url: "/v1/config/preview" }]);
     expect(shown.out).toMatch(/shop\.example\/a\?x=1 +key +\/a\?x=1 +\/a\n\n1 of 1 URLs would change\.$/);
   });
 
@@ -254,6 +254,6 @@ describe("meridian config", () => {
   ])("refuses %j before it calls the API", async (args, message) => {
     const shown = await run(() => ({ status: 200, body: state }), ...args);
     expect(shown).toMatchObject({ exit: 2, err: expect.stringContaining(message) });
-    expect(api.asked).toEqual([]);
+    expect(api.requests).toEqual([]);
   });
 });

@@ -68,13 +68,13 @@ describe("a sitemap in a file", () => {
       ["text", "https://h/a?b=1&c=2\n"],
     ])("is read as %s", async (_, content) => {
       const { exit } = await prefetch(() => told(began, ended), option, saved(content), "--wait");
-      expect([exit, api.asked.map(({ body }) => body)]).toEqual([0, [{ urls: ["https://h/a?b=1&c=2"] }]]);
+      expect([exit, api.requests.map(({ body }) => body)]).toEqual([0, [{ urls: ["https://h/a?b=1&c=2"] }]]);
     });
 
     it("has the API read each sitemap of an index", async () => {
       const entries = ["a", "b"].map((name) => `<sitemap><loc>https://h/${name}.xml</loc></sitemap>`).join("");
       await prefetch(() => told(began, ended), option, saved(`<sitemapindex>${entries}</sitemapindex>`), "--wait");
-      expect(api.asked.map(({ body }) => body?.sitemap)).toEqual(["https://h/a.xml", "https://h/b.xml"]);
+      expect(api.requests.map(({ body }) => body?.sitemap)).toEqual(["https://h/a.xml", "https://h/b.xml"]);
     });
 
     it.each([
@@ -86,7 +86,7 @@ describe("a sitemap in a file", () => {
       ["more than 64 MiB", gzipSync(Buffer.alloc(2 ** 26 + 1), { level: 1 })],
     ])("is refused before any request: %s", async (why, content) => {
       const shown = await prefetch(() => told(began, ended), option, saved(content));
-      expect([shown.exit, shown.err, api.asked]).toEqual([2, expect.stringContaining(why), []]);
+      expect([shown.exit, shown.err, api.requests]).toEqual([2, expect.stringContaining(why), []]);
     });
   });
 
@@ -97,7 +97,7 @@ describe("a sitemap in a file", () => {
       saved("<!-- pages -->\nhttps://h/a\n"),
       "--wait",
     );
-    expect([exit, api.asked.map(({ body }) => body)]).toEqual([0, [{ urls: ["https://h/a"] }]]);
+    expect([exit, api.requests.map(({ body }) => body)]).toEqual([0, [{ urls: ["https://h/a"] }]]);
   });
 });
 
@@ -109,7 +109,7 @@ it("sends a country's name as its code, and refuses a city before any request", 
   });
   api.stop();
   await prefetch(answering, "https://h/a", "--from", "Brazil");
-  expect(api.asked.map(({ body }) => body?.from)).toEqual(["BR"]);
+  expect(api.requests.map(({ body }) => body?.from)).toEqual(["BR"]);
 });
 
 describe("a list", () => {
@@ -125,12 +125,12 @@ describe("a list", () => {
 
   it("is read like that of a purge, and a line is requested in its likeliest reading and as written", async () => {
     await listed(warmsAll, 'URL\r\n"https://h/a"\r\nhttps://h/b,\r\n', "--wait");
-    expect(api.asked.map(({ body }) => body)).toEqual([{ urls: ["https://h/a", "https://h/b", "https://h/b,"] }]);
+    expect(api.requests.map(({ body }) => body)).toEqual([{ urls: ["https://h/a", "https://h/b", "https://h/b,"] }]);
   });
 
   it("is requested in parts if it is long, with one result", async () => {
     const run = await listed(warmsAll, long, "--wait", "--json");
-    expect([run.exit, api.asked.length, JSON.parse(run.out)]).toMatchObject([0, 3, { urls: 6_000, warm: 6_000 }]);
+    expect([run.exit, api.requests.length, JSON.parse(run.out)]).toMatchObject([0, 3, { urls: 6_000, warm: 6_000 }]);
   });
 
   it("says what is left without --wait, and exits with 3", async () => {
@@ -147,8 +147,8 @@ describe("the request", () => {
       ...["--from", "JP", "--after", "weur.k3f9x2.17", "--wait"],
     );
     expect(run.exit).toBe(0);
-    expect(api.asked).toMatchObject([{ method: "POST", url: "/v1/prefetch", token: "Bearer secret" }]);
-    expect(api.asked[0]?.body).toEqual({
+    expect(api.requests).toMatchObject([{ method: "POST", url: "/v1/prefetch", token: "Bearer secret" }]);
+    expect(api.requests[0]?.body).toEqual({
       urls: ["https://h/a", "https://h/b"],
       sitemap: "https://h/s.xml",
       regions: ["weur", "apac"],
@@ -160,11 +160,11 @@ describe("the request", () => {
 
   it("is repeated for the remaining URLs, without the sitemap", async () => {
     const run = await prefetch(
-      (_asked, count) =>
+      (_request, count) =>
         count === 1 ? told(began, visited, { ...ended, warm: 1, left: ["https://h/b"] }) : told(began, ended),
       ...["--sitemap", "https://h/s.xml", "--regions", "weur", "--wait", "--json"],
     );
-    expect(api.asked.map(({ body }) => body)).toEqual([
+    expect(api.requests.map(({ body }) => body)).toEqual([
       { urls: [], sitemap: "https://h/s.xml", regions: ["weur"] },
       { urls: ["https://h/b"], regions: ["weur"] },
     ]);
@@ -174,10 +174,10 @@ describe("the request", () => {
   it("is repeated for the rest of a sitemap, which then is not left out", async () => {
     const unread = [{ sitemap: "https://h/2.xml", skip: 2, locations: 2 }];
     const run = await prefetch(
-      (_asked, count) => told(began, count === 1 ? { ...ended, omitted: 2, unread } : ended),
+      (_request, count) => told(began, count === 1 ? { ...ended, omitted: 2, unread } : ended),
       ...["--sitemap", "https://h/s.xml", "--wait", "--json"],
     );
-    expect(api.asked[1]?.body).toEqual({ urls: [], sitemap: "https://h/2.xml", skip: 2 });
+    expect(api.requests[1]?.body).toEqual({ urls: [], sitemap: "https://h/2.xml", skip: 2 });
     expect([run.exit, JSON.parse(run.out)]).toMatchObject([0, { urls: 4, warm: 4, omitted: 0 }]);
   });
 
@@ -257,6 +257,6 @@ describe("the result", () => {
 
   it("is bad usage without anything to warm", async () => {
     expect((await prefetch(() => told(ended), "--wait")).exit).toBe(2);
-    expect(api.asked).toEqual([]);
+    expect(api.requests).toEqual([]);
   });
 });

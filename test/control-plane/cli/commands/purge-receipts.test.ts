@@ -66,7 +66,7 @@ describe("a receipt that holds", () => {
     const args = ["--receipt", fileOf("receipt.json", RECEIPT), "--key", fileOf("keys.json", KEYS)];
     const run = await verify(answering("nothing"), args);
     expect(run.exit).toBe(0);
-    expect(api.asked).toEqual([]);
+    expect(api.requests).toEqual([]);
     expect(run.out).not.toContain("came from the same API");
     expect(run.out).toContain("they were not queried");
   });
@@ -74,7 +74,7 @@ describe("a receipt that holds", () => {
   it("is also checked against the hubs if only the receipt comes from a file", async () => {
     const run = await verify(answering("nothing"), ["--receipt", fileOf("receipt.json", RECEIPT), "--json"]);
     expect(run.exit).toBe(0);
-    expect(api.asked.map(({ url }) => url).sort()).toEqual(["/v1/keys", "/v1/regions"]);
+    expect(api.requests.map(({ url }) => url).sort()).toEqual(["/v1/keys", "/v1/regions"]);
     expect(JSON.parse(run.out)).toMatchObject({ id: RECEIPT.id, key: signature.kid, holds: true });
   });
 });
@@ -153,7 +153,7 @@ describe("usage", () => {
   ])("is wrong with %s, without any request", async (_what, args) => {
     const run = await verify(answering(RECEIPT), args());
     expect(run.exit).toBe(2);
-    expect(api.asked).toEqual([]);
+    expect(api.requests).toEqual([]);
   });
 
   it("fails if the hub cannot be queried", async () => {

@@ -40,7 +40,7 @@ it("prints aligned lines, what is not shown, and regions that do not respond", a
   const run = await runCommand(register, ["tail", "--status", "5xx", "--method", "get,post", "--api", address]);
   // The stream ends without saying where to continue, as it does when its token is revoked.
   expect(run).toMatchObject({ exit: 3, err: expect.stringContaining("The API has ended the stream") });
-  expect(Object.fromEntries(new URL(api.asked[0]?.url ?? "", "http://h").searchParams)).toEqual({
+  expect(Object.fromEntries(new URL(api.requests[0]?.url ?? "", "http://h").searchParams)).toEqual({
     status: "5xx",
     method: "GET,POST",
   });
@@ -78,7 +78,7 @@ it("hides optional columns in a narrow terminal, and keeps a long URL whole", as
 it("continues where a stream has ended, and stops after the given number of requests", async () => {
   const address = await api.start((_, count) => stream(LISTENING, REQUEST, { kind: "ended", after: `end ${count}` }));
   const run = await runCommand(register, ["tail", "--count", "3", "--json", "--api", address]);
-  const after = api.asked.map(({ url }) => new URL(url, "http://h").searchParams.get("after"));
+  const after = api.requests.map(({ url }) => new URL(url, "http://h").searchParams.get("after"));
   expect(after).toEqual([null, "end 1", "end 2"]);
   const lines = run.out.split("\n").map((line) => JSON.parse(line) as TailEvent);
   expect(lines.filter(({ kind }) => kind === "request")).toEqual([REQUEST, REQUEST, REQUEST]);
@@ -91,7 +91,7 @@ it("requests a lost stream again, and fails if the API never responded", async (
   const run = await runCommand(register, ["tail", "--count", "2", "--api", address]);
   expect(run).toMatchObject({ exit: 0, err: expect.stringContaining("The connection was lost.") });
   expect(await runCommand(register, ["tail", "--api", address])).toMatchObject({ exit: 1 });
-  expect(api.asked).toHaveLength(4);
+  expect(api.requests).toHaveLength(4);
 });
 
 it("prints only lines about requests and regions as JSON", async () => {

@@ -35,7 +35,7 @@ async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {
     target,
     { worker: "cdn", version: "v", hosts },
     {
-      ask: async (url, fields) =>
+      fetchHost: async (url, fields) =>
         fields["meridian-deployment"] === "v" ? next() : url.startsWith("http:") ? plain : page,
       now: () => waited,
       pause: async (time) => {
@@ -142,9 +142,9 @@ test.each([
   ["", false],
   ["http://proxy.test:3128", false],
   ["http://127.0.0.1:3128", true],
-])("with an API on this machine and the proxy %j, whether hosts are contacted is %s", (proxy, isAsked) => {
+])("with an API on this machine and the proxy %j, whether hosts are contacted is %s", (proxy, isChecked) => {
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1").stubEnv("https_proxy", proxy).stubEnv("HTTPS_PROXY", "");
-  expect(arrivalPorts().ask !== undefined).toBe(isAsked);
+  expect(arrivalPorts().fetchHost !== undefined).toBe(isChecked);
 });
 
 test("a host is contacted through the proxy, whose refusal is a reported failure, not an exception", async () => {
@@ -156,7 +156,7 @@ test("a host is contacted through the proxy, whose refusal is a reported failure
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1");
   vi.stubEnv("https_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
-  const answer = await arrivalPorts().ask?.("https://localhost:1/", {});
+  const answer = await arrivalPorts().fetchHost?.("https://localhost:1/", {});
   proxy.close();
   expect(wanted).toEqual(["localhost:1"]);
   expect(answer).toMatchObject({ error: { kind: "connection" } });
@@ -173,7 +173,7 @@ test.each([
   const site = createServer((_request, response) => response.writeHead(503, fields).end("error code: 1102"));
   await once(site.listen(0, "127.0.0.1"), "listening");
   vi.stubEnv("no_proxy", "*");
-  const answer = await arrivalPorts().ask?.(`http://127.0.0.1:${(site.address() as AddressInfo).port}/`, {});
+  const answer = await arrivalPorts().fetchHost?.(`http://127.0.0.1:${(site.address() as AddressInfo).port}/`, {});
   site.close();
   expect(answer).toMatchObject({ status: 503, body });
 });

@@ -9,14 +9,14 @@ const PAGE =
 
 /** Each URL's responses in order, of which the last repeats: `hit`, the cause of a miss, a status, or a redirect's target. */
 async function report(responses: Readonly<Record<string, readonly (string | number)[]>>) {
-  const asked: string[] = [];
+  const requestedPaths: string[] = [];
   const lines = await reportHit(`${SITE}/`, {
     pause: async () => undefined,
     async visit({ href }) {
       const path = href.replace(SITE, "");
       const own = responses[path] ?? [];
-      const word = own[asked.filter((one) => one === path).length] ?? own.at(-1) ?? 404;
-      asked.push(path);
+      const word = own[requestedPaths.filter((one) => one === path).length] ?? own.at(-1) ?? 404;
+      requestedPaths.push(path);
       const isRedirect = `${word}`.includes("/");
       const status = typeof word === "number" ? word : isRedirect ? 302 : 200;
       const member = word === "hit" || status !== 200 ? "hit" : `fwd=uri-miss;detail=${word}`;
@@ -24,7 +24,7 @@ async function report(responses: Readonly<Record<string, readonly (string | numb
       return { status, fields, setCookies: [], body: PAGE, isWhole: true };
     },
   });
-  return { lines, asked };
+  return { lines, requestedPaths };
 }
 
 test("the first page is requested until it is a hit, also while the new regions are cut off", async () => {
@@ -33,15 +33,15 @@ test("the first page is requested until it is a hit, also while the new regions 
 });
 
 test("a page that cannot be cached is reported with its reason, and a file of the same site shows the hit", async () => {
-  const { lines, asked } = await report({ "/": ["private"], "/a.css": ["scout", "hit"] });
+  const { lines, requestedPaths } = await report({ "/": ["private"], "/a.css": ["scout", "hit"] });
   expect(lines[0]).toContain(`${SITE}/ gave no hit: the origin marks it as private.`);
   expect(lines[1]).toContain(`Its file ${SITE}/a.css is a hit`);
-  expect([...new Set(asked)]).toEqual(["/", "/a.css"]);
+  expect([...new Set(requestedPaths)]).toEqual(["/", "/a.css"]);
 });
 
 test("a redirect is followed only within the site", async () => {
   expect((await report({ "/": ["/en/"], "/en/": ["hit"] })).lines.join()).toContain(`${SITE}/en/ is a hit`);
-  expect((await report({ "/": ["https://other.example/"] })).asked).toEqual(["/"]);
+  expect((await report({ "/": ["https://other.example/"] })).requestedPaths).toEqual(["/"]);
 });
 
 test.each([["cut-off"], ["no-store"], [404], ["/"]])(

@@ -26,7 +26,7 @@ async function check(instead) {
   const result = await awaitTrial(
     { site: SITE, control: CONTROL, version: "1" },
     {
-      ask: (url, headers) => send(url, "meridian-deployment" in headers ? "version" : "page"),
+      fetchHost: (url, headers) => send(url, "meridian-deployment" in headers ? "version" : "page"),
       visit: ({ href }) => send(href, "hit"),
       now: () => now,
       async pause(time) {

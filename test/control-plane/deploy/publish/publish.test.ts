@@ -87,7 +87,7 @@ async function deployed(situation: Situation) {
       wanted.map(({ pattern }) => pattern),
     );
   };
-  const ask = async (url: string, fields: Readonly<Record<string, string>>): Promise<HostAnswer> => {
+  const fetchHost = async (url: string, fields: Readonly<Record<string, string>>): Promise<HostAnswer> => {
     const { hostname } = new URL(url);
     const isCheck = "meridian-deployment" in fields;
     if (isCheck) step(`check ${hostname.split(".")[0]}`);
@@ -113,7 +113,7 @@ async function deployed(situation: Situation) {
       return step("routes") === undefined && !situation.isLate ? "set" : "failed";
     },
     portsFor: (signal) => ({
-      ask,
+      fetchHost,
       now: () => now,
       async pause(time) {
         now += time;
@@ -143,7 +143,7 @@ async function deployed(situation: Situation) {
     ...situation.config,
   });
   const settings = { name: "cdn", routes: written(routes), workers_dev: false, ...situation.settings };
-  const asked = {
+  const options = {
     config,
     settings,
     hook: undefined,
@@ -152,7 +152,7 @@ async function deployed(situation: Situation) {
     audience: "pipeline",
   } as const;
   const say = (line: string): void => void said.push(line);
-  const outcome = await publish(asked, { out: say, err: say }, ports);
+  const outcome = await publish(options, { out: say, err: say }, ports);
   const checkedFor = now - Math.max(0, ...checkedAt.values());
   return {
     outcome,

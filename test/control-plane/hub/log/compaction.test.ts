@@ -124,19 +124,19 @@ describe("a purge whose event is gone", () => {
     const network = await met(THREE, 1, SHORT);
     const [first] = (await purgeMany(network, ["weur"], 30)) as [Dot];
     for (const region of THREE) {
-      const asked = network.hub(region).receipt(first, { wait: "applied", timeoutSeconds: 1 });
-      expect(refusalOf(await network.finish(asked)).code).toBe("purge-forgotten");
+      const pending = network.hub(region).receipt(first, { wait: "applied", timeoutSeconds: 1 });
+      expect(refusalOf(await network.finish(pending)).code).toBe("purge-forgotten");
     }
     const never = { hub: first.hub, counter: 1_000 };
-    const asked = network.hub("weur").receipt(never, { wait: "accepted", timeoutSeconds: 0 });
-    expect(refusalOf(await network.finish(asked)).code).toBe("no-such-purge");
+    const pending = network.hub("weur").receipt(never, { wait: "accepted", timeoutSeconds: 0 });
+    expect(refusalOf(await network.finish(pending)).code).toBe("no-such-purge");
   });
 
   test("still becomes applied and complete for waiting clients", async () => {
     const network = await met(THREE, 1, { events: 6, bytes: 1_000_000 });
     await network.sync("apac", 0);
     shard(network, "apac", 0).answering = false;
-    const waiting = network.askToPurge("weur", { wait: "complete", timeoutSeconds: 30 });
+    const waiting = network.startPurge("weur", { wait: "complete", timeoutSeconds: 30 });
     await network.run(300);
     await purgeMany(network, ["weur", "enam"], 30);
     const receipt = receiptOf(await network.finish(waiting));
@@ -216,8 +216,8 @@ describe("a hub that was away", () => {
     network.isolate("apac", false);
     for (const index of [0, 1]) shard(network, "apac", index).answering = false;
     while (network.notes.length === 0) await network.run(10);
-    const asked = network.hub("apac").await({ v: 1, dots: [first], timeoutMillis: millis(0) });
-    const [state] = (await network.finish(asked)).states;
+    const pending = network.hub("apac").await({ v: 1, dots: [first], timeoutMillis: millis(0) });
+    const [state] = (await network.finish(pending)).states;
     expect(state?.held).toBe(true);
     expect(state?.completeIn).toBeGreaterThan(LIMITS.leaseMillis);
     // From this moment on, the purge is on the hub's disk.
@@ -242,8 +242,8 @@ describe("a hub that was away", () => {
     await network.run(10);
     expect(shard(network, "apac", 0).purges.verdict(PAGE, vector)).toBe("hard");
     const dots = [{ hub: "oc.zzzz", counter: 1 }];
-    const asked = network.hub("apac").await({ v: 1, dots, timeoutMillis: millis(0) });
-    expect((await network.finish(asked)).states).toMatchObject([{ held: true, waitingFor: [1] }]);
+    const pending = network.hub("apac").await({ v: 1, dots, timeoutMillis: millis(0) });
+    expect((await network.finish(pending)).states).toMatchObject([{ held: true, waitingFor: [1] }]);
     await network.run(LEASES_EXPIRE_AFTER);
     const later = network.hub("apac").await({ v: 1, dots, timeoutMillis: millis(0) });
     const [state] = (await network.finish(later)).states;
@@ -302,7 +302,7 @@ describe("a hub that was away", () => {
     network.start("apac");
     const old = network.hub("apac").state().hub;
     network.isolate("apac");
-    for (let count = 0; count < 8; count++) void network.askToPurge("apac", { idempotencyKey: `again-${count}` });
+    for (let count = 0; count < 8; count++) void network.startPurge("apac", { idempotencyKey: `again-${count}` });
     await network.run(5_000);
     network.isolate("apac", false);
     await network.run(SETTLING);
@@ -385,7 +385,7 @@ test("hubs that lose messages, disks and links while compacting have the same st
       else if (chance < 0.3) await network.sync(region, 0);
       else {
         const { life } = network.site(region);
-        void network.askToPurge(region, { ...tagged(step % 50), wait: "accepted" }).then((outcome) => {
+        void network.startPurge(region, { ...tagged(step % 50), wait: "accepted" }).then((outcome) => {
           if (outcome.kind === "receipt" && network.site(region).life === life)
             acknowledged.push(dotOf(outcome.receipt));
         });

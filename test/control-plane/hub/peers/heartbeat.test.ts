@@ -44,25 +44,25 @@ test.each([
   [3, 1, THREE],
   [5, 2, FIVE],
   [9, 4, NINE],
-])("among %i regions, a beat queries %i hubs", async (_, asked, regions) => {
+])("among %i regions, a beat queries %i hubs", async (_, hubsPerBeat, regions) => {
   const network = await visited(regions);
   await network.run(10 * HEARTBEAT_MILLIS + 5_000);
-  expect(network.delivered.get("exchange") ?? 0).toBe(10 * asked);
-  expect(network.isIdle).toBe(asked === 0);
+  expect(network.delivered.get("exchange") ?? 0).toBe(10 * hubsPerBeat);
+  expect(network.isIdle).toBe(hubsPerBeat === 0);
 });
 
 test("a beat queries the nearest hubs, and the next for one that is lost", async () => {
   const network = await visited(FIVE);
-  const asked = new Set();
+  const called = new Set();
   network.delay = (from, to) => {
-    if (from === "weur") asked.add(to);
+    if (from === "weur") called.add(to);
     return 10;
   };
   await network.run(5 * MINUTE);
-  expect([...asked]).toEqual(["enam", "wnam"]);
+  expect([...called]).toEqual(["enam", "wnam"]);
   network.kill("enam");
   await network.run(5 * MINUTE);
-  expect([...asked]).toEqual(["enam", "wnam", "apac"]);
+  expect([...called]).toEqual(["enam", "wnam", "apac"]);
   expect(await isServedAtOnce(network)).toBe(true);
 });
 

@@ -308,7 +308,7 @@ describe("a hub permits long leases", () => {
 
 describe("a version of the configuration", () => {
   /** Hubs permit what a route requests, and the difference of clocks. */
-  const ASKED_SECONDS = (LONG - LIMITS.dataCentreSkewMillis) / 1_000;
+  const REQUESTED_SECONDS = (LONG - LIMITS.dataCentreSkewMillis) / 1_000;
 
   async function apply(network: Network, edgeLeaseSeconds: number, how: Partial<VersionCommand> = {}): Promise<void> {
     const { rollout } = network.hub("weur");
@@ -321,7 +321,7 @@ describe("a version of the configuration", () => {
 
   test("raises and removes the lease, and is in force only once no edge can use the one before", async () => {
     const network = await met(THREE);
-    await apply(network, ASKED_SECONDS);
+    await apply(network, REQUESTED_SECONDS);
     expect(await permitted(network, "apac")).toBe(LONG);
     await network.run(8_000);
     expect(own(network).isInForce).toBe(true);
@@ -338,7 +338,7 @@ describe("a version of the configuration", () => {
 
   test("in a canary has long leases in that region only, and purges wait for them after it has failed", async () => {
     const network = await met(THREE);
-    await apply(network, ASKED_SECONDS, { trial: { region: "apac", seconds: seconds(600) } });
+    await apply(network, REQUESTED_SECONDS, { trial: { region: "apac", seconds: seconds(600) } });
     expect([await permitted(network, "weur"), await permitted(network, "apac")]).toEqual([undefined, LONG]);
     const from = network.now;
     await network.finish(network.hub("weur").rollout.endCanary({ by: "tester", reason: "errors" }));

@@ -60,10 +60,10 @@ describe("a shard", () => {
     const network = await met(THREE);
     await network.sync("apac", 1);
     shard(network, "apac", 1).answering = false;
-    const askedAt = network.now;
+    const requestedAt = network.now;
     const { state } = receiptOf(await network.purge("weur", { wait: "complete" }));
     expect(state).toBe("complete");
-    expect(network.now - askedAt).toBeLessThan(LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + 500);
+    expect(network.now - requestedAt).toBeLessThan(LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + 500);
   });
 
   test("that is idle delays `complete` if it does not respond, because it may be fetching without a lease", async () => {
@@ -93,11 +93,11 @@ describe("a shard", () => {
       const network = await met(THREE);
       if (each.hasLease) await network.sync(each.region, 1);
       shard(network, each.region, 1).answering = false;
-      for (let second = 1; second <= 8; second++) network.at(second * 1000, () => void network.askToPurge("enam"));
+      for (let second = 1; second <= 8; second++) network.at(second * 1000, () => void network.startPurge("enam"));
       const dot = dotOf(receiptOf(await network.purge("weur")));
       await network.run(LEASES_EXPIRE_AFTER + 500);
-      const asked = network.hub(each.region).receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
-      const { regions } = receiptOf(await network.finish(asked));
+      const pending = network.hub(each.region).receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
+      const { regions } = receiptOf(await network.finish(pending));
       expect(regions.find(({ region }) => region === each.region)?.appliedAt).toBeDefined();
     },
   );
@@ -165,7 +165,7 @@ describe("a receipt", () => {
     await network.run(600_000);
     network.kill("apac");
     const { id, acceptedAt } = receiptOf(await network.purge("weur"));
-    const ask = (): Promise<Receipt> =>
+    const queryReceipt = (): Promise<Receipt> =>
       network
         .finish(network.hub("weur").receipt(dotOf({ id }), { wait: "accepted", timeoutSeconds: 0 }))
         .then(receiptOf);
@@ -173,10 +173,10 @@ describe("a receipt", () => {
     while (network.now + 8_000 < acceptedAt + longest) {
       receiptOf(await network.purge("weur", { scopes: [{ kind: "tag", tag: `later ${network.now}` }] }));
       await network.run(1_000);
-      expect((await ask()).state).toBe("partial");
+      expect((await queryReceipt()).state).toBe("partial");
     }
     await network.run(9_000);
-    expect(await ask()).toMatchObject({ state: "complete", missing: ["apac"] });
+    expect(await queryReceipt()).toMatchObject({ state: "complete", missing: ["apac"] });
   });
 
   test("can be read from a hub that did not have the purge yet, and from none if there is no such purge", async () => {
@@ -234,8 +234,8 @@ describe("a purge that was complete", () => {
       network.start(region);
     }
     for (const region of THREE) {
-      const asked = network.hub(region).receipt(dotOf(done), { wait: "accepted", timeoutSeconds: 1 });
-      const { state, completeAt, regions } = receiptOf(await network.finish(asked));
+      const pending = network.hub(region).receipt(dotOf(done), { wait: "accepted", timeoutSeconds: 1 });
+      const { state, completeAt, regions } = receiptOf(await network.finish(pending));
       expect([region, state, completeAt]).toEqual([region, "complete", done.completeAt]);
       expect(regions.map((one) => one.state)).toEqual(["complete", "complete", "complete"]);
     }
@@ -246,8 +246,8 @@ describe("a purge that was complete", () => {
     const network = await met(THREE);
     const accepted = receiptOf(await network.purge("weur"));
     const look = async () => {
-      const asked = network.hub("weur").receipt(dotOf(accepted), { wait: "accepted", timeoutSeconds: 1 });
-      const { state } = receiptOf(await network.finish(asked));
+      const pending = network.hub("weur").receipt(dotOf(accepted), { wait: "accepted", timeoutSeconds: 1 });
+      const { state } = receiptOf(await network.finish(pending));
       await network.run(millis(10_000));
       for (const region of THREE) {
         network.kill(region);
@@ -265,8 +265,8 @@ describe("a purge that was complete", () => {
     const done = receiptOf(await network.purge("weur", { wait: "complete", timeoutSeconds: 10 }));
     for (const region of THREE) network.kill(region);
     network.start("weur");
-    const asked = network.hub("weur").receipt(dotOf(done), { wait: "accepted", timeoutSeconds: 1 });
-    const { state, completeAt, regions } = receiptOf(await network.finish(asked));
+    const pending = network.hub("weur").receipt(dotOf(done), { wait: "accepted", timeoutSeconds: 1 });
+    const { state, completeAt, regions } = receiptOf(await network.finish(pending));
     expect([state, completeAt]).toEqual(["complete", done.completeAt]);
     expect(regions.find(({ region }) => region === "weur")?.state).toBe("complete");
   });
@@ -286,10 +286,10 @@ describe("a client that waits for `complete`", () => {
       network.delay = () => 10;
       await network.sync(busy, 0);
       shard(network, busy, 0).appliesIn = millis(edgesFor);
-      const askedAt = network.now;
+      const requestedAt = network.now;
       expect(receiptOf(await network.purge("weur", { wait: "complete" })).state).toBe("complete");
-      expect(network.now - askedAt).toBeGreaterThanOrEqual(edgesFor);
-      expect(network.now - askedAt).toBeLessThan(edgesFor + HUB_LIMITS.sentMarginMillis + 50);
+      expect(network.now - requestedAt).toBeGreaterThanOrEqual(edgesFor);
+      expect(network.now - requestedAt).toBeLessThan(edgesFor + HUB_LIMITS.sentMarginMillis + 50);
     },
   );
 
@@ -299,9 +299,9 @@ describe("a client that waits for `complete`", () => {
     network.cut.add("weur>apac");
     const dot = dotOf(receiptOf(await network.purge("weur", { wait: "applied", timeoutSeconds: 5 })));
     network.cut.clear();
-    const askedAt = network.now;
+    const requestedAt = network.now;
     const waiting = network.hub("weur").receipt(dot, { wait: "complete", timeoutSeconds: 10 });
     expect(receiptOf(await network.finish(waiting)).state).toBe("complete");
-    expect(network.now - askedAt).toBeLessThan(AWAIT_SLICE_MILLIS / 2);
+    expect(network.now - requestedAt).toBeLessThan(AWAIT_SLICE_MILLIS / 2);
   });
 });

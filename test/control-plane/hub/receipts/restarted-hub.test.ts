@@ -17,8 +17,8 @@ async function withSilentShard(): Promise<Network> {
 }
 
 async function weurOf(network: Network, dot: Dot) {
-  const asked = network.hub("weur").receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
-  return receiptOf(await network.finish(asked)).regions.find(({ region }) => region === "weur");
+  const pending = network.hub("weur").receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
+  return receiptOf(await network.finish(pending)).regions.find(({ region }) => region === "weur");
 }
 
 describe("after a restart of its hub, a purge", () => {

@@ -9,7 +9,7 @@ import * as z from "zod";
 import { millis } from "../../../../config/runtime/units.ts";
 import { measureByGlobalping } from "../../../../control-plane/latency/probes/globalping.node.ts";
 
-interface Asked {
+interface ApiRequest {
   readonly method: string;
   readonly url: string;
   readonly body: unknown;
@@ -50,23 +50,23 @@ function refusalOf(body: unknown): Answer | undefined {
 }
 
 /** Starts a fake API that refuses invalid measurements, and else sends these responses, the last one repeatedly. */
-async function fakeApi(...answers: Answer[]): Promise<{ api: string; asked: Asked[] }> {
-  const asked: Asked[] = [];
+async function fakeApi(...answers: Answer[]): Promise<{ api: string; requests: ApiRequest[] }> {
+  const requests: ApiRequest[] = [];
   server = createServer(async (request, response) => {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk);
     const text = Buffer.concat(chunks).toString();
-    asked.push({
+    requests.push({
       method: request.method ?? "",
       url: request.url ?? "",
       body: text === "" ? undefined : JSON.parse(text),
     });
     const refusal = request.method === "POST" ? refusalOf(JSON.parse(text)) : undefined;
-    const [status, body, headers] = refusal ?? (answers[Math.min(asked.length, answers.length) - 1] as Answer);
+    const [status, body, headers] = refusal ?? (answers[Math.min(requests.length, answers.length) - 1] as Answer);
     response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body));
   });
   await new Promise<void>((resolve) => server?.listen(0, "127.0.0.1", resolve));
-  return { api: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  return { api: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
 }
 
 const created = (id: string): Answer => [202, { id, probesCount: 3 }, { location: `/v1/measurements/${id}` }];
@@ -120,7 +120,7 @@ const measure = (api: string, url = "https://cdn.example/a.css?v=2") =>
   });
 
 it("fills the caches with a first measurement, and reports a second one with the same probes", async () => {
-  const { api, asked } = await fakeApi(
+  const { api, requests } = await fakeApi(
     created("first"),
     measurementOf("in-progress", []),
     measurementOf("finished", []),
@@ -137,21 +137,21 @@ it("fills the caches with a first measurement, and reports a second one with the
     target: "cdn.example",
     measurementOptions: { protocol: "HTTPS", port: 443, request: { method: "GET", path: "/a.css", query: "v=2" } },
   };
-  expect(asked.map(({ method, url }) => `${method} ${url}`)).toEqual([
+  expect(requests.map(({ method, url }) => `${method} ${url}`)).toEqual([
     "POST /v1/measurements",
     "GET /v1/measurements/first",
     "GET /v1/measurements/first",
     "POST /v1/measurements",
     "GET /v1/measurements/second",
   ]);
-  expect(asked[0]?.body).toEqual({
+  expect(requests[0]?.body).toEqual({
     ...request,
     locations: [
       { country: "JP", limit: 2 },
       { country: "DE", limit: 2 },
     ],
   });
-  expect(asked[3]?.body).toEqual({ ...request, locations: "first" });
+  expect(requests[3]?.body).toEqual({ ...request, locations: "first" });
   expect(measured).toMatchObject({
     kind: "measured",
     report: {
@@ -218,7 +218,7 @@ it.each<[string, Answer[], string]>([
 });
 
 it("polls for results at most twice a second, and no longer than a minute", async () => {
-  const { api, asked } = await fakeApi(created("slow"), measurementOf("in-progress", []));
+  const { api, requests } = await fakeApi(created("slow"), measurementOf("in-progress", []));
   await measure(api);
-  expect(asked.length - 1).toBe(120);
+  expect(requests.length - 1).toBe(120);
 });

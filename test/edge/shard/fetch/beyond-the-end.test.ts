@@ -22,6 +22,6 @@ test("a range beyond the end with only If-Modified-Since gets 416 without a seco
   const answer = world.send("/a", { range: "bytes=9000000-", "if-modified-since": "Wed, 31 Dec 2025 00:00:00 GMT" });
   (await world.only()).answer(416, { "content-range": "bytes */3" }, "");
   await world.settle();
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
   expect(await answer).toMatchObject({ status: 416 });
 });

@@ -159,7 +159,7 @@ test("a reload gets a large file", async () => {
   const reload = world.send("/film", { "cache-control": "no-cache" });
   (await world.only()).answer(404, {});
   expect((await untilDone(world, origin, reload.then(bodyOf))).byteLength).toBe(origin.total);
-  expect(origin.asked).toEqual(["whole"]);
+  expect(origin.requests).toEqual(["whole"]);
 });
 
 test("a shard without a lease does not take its file for the origin's response", async () => {

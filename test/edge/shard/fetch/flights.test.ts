@@ -35,7 +35,7 @@ function begin() {
     hold: () => undefined,
   };
   const flights = new Flights(ports, new ReuseCheck(ports));
-  const asked = (path: string, fields: Record<string, string> = {}): ShardRequest => {
+  const requestFor = (path: string, fields: Record<string, string> = {}): ShardRequest => {
     const context = {
       v: 1,
       tier: "shard",
@@ -54,13 +54,13 @@ function begin() {
     return shardRequestOf(world.config, { request, route, leaseState: { kind: "leased" }, arrivedAt: world.now });
   };
   const join = (request: ShardRequest) => flights.joinOrBegin(request, SHARED) ?? expect.unreachable();
-  return { world, flights, asked, join };
+  return { world, flights, requestFor, join };
 }
 
 describe("a request", () => {
   test("joins the flight for its key, and the next tier gets one request", async () => {
-    const { world, flights, asked, join } = begin();
-    const [first, second] = [join(asked("/a")), join(asked("/a"))];
+    const { world, flights, requestFor, join } = begin();
+    const [first, second] = [join(requestFor("/a")), join(requestFor("/a"))];
     expect([first.isLeader, second.isLeader]).toEqual([true, false]);
     expect(second.flight).toBe(first.flight);
     (await world.only()).answer(200, { "cache-control": "max-age=60" }, "body");
@@ -73,52 +73,52 @@ describe("a request", () => {
     ["a request that insists on a new answer", "/a", { "cache-control": "no-cache" }],
     ["a field that may select a variant", "/a", { "accept-encoding": "br" }],
   ])("begins a flight of its own for %s", async (_what, path, fields) => {
-    const { asked, join } = begin();
-    join(asked("/a"));
-    expect(join(asked(path, fields as Record<string, string>)).isLeader).toBe(true);
+    const { requestFor, join } = begin();
+    join(requestFor("/a"));
+    expect(join(requestFor(path, fields as Record<string, string>)).isLeader).toBe(true);
   });
 
   test("does not join a flight from before a purge of its URL, but joins one from before another purge", async () => {
-    const { world, asked, join } = begin();
-    join(asked("/a"));
+    const { world, requestFor, join } = begin();
+    join(requestFor("/a"));
     world.purge({ kind: "url", url: "http://site.test/b" });
     world.push();
-    expect(join(asked("/a")).isLeader).toBe(false);
+    expect(join(requestFor("/a")).isLeader).toBe(false);
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
-    expect(join(asked("/a")).isLeader).toBe(true);
+    expect(join(requestFor("/a")).isLeader).toBe(true);
   });
 
   test("does not join a flight whose resource an unsafe method has changed, and that flight stores nothing", async () => {
-    const { world, flights, asked, join } = begin();
-    const first = join(asked("/a"));
+    const { world, flights, requestFor, join } = begin();
+    const first = join(requestFor("/a"));
     flights.invalidate({ urls: ["http://site.test/a"], site: "http://site.test/", groups: [] });
-    expect(join(asked("/a")).isLeader).toBe(true);
+    expect(join(requestFor("/a")).isLeader).toBe(true);
     await world.settle();
-    world.asked[0]?.answer(200, { "cache-control": "max-age=60" }, "old");
+    world.requests[0]?.answer(200, { "cache-control": "max-age=60" }, "old");
     await flights.wait(first, TIMEOUT);
     await world.settle();
     expect([...world.entries.of("shard:weur:0")]).toEqual([]);
   });
 
   test("that must not share gets its own flight, even if one for its key exists", () => {
-    const { flights, asked, join } = begin();
-    join(asked("/a"));
-    expect(flights.joinOrBegin(asked("/a"), { confirm: undefined, flightKind: "own-fill" })?.isLeader).toBe(true);
+    const { flights, requestFor, join } = begin();
+    join(requestFor("/a"));
+    expect(flights.joinOrBegin(requestFor("/a"), { confirm: undefined, flightKind: "own-fill" })?.isLeader).toBe(true);
     expect(flights.size).toBe(2);
   });
 
   test("that has already passed through here cannot join a flight, which may be waiting for it", () => {
-    const { flights, asked, join } = begin();
-    join(asked("/a"));
-    expect(flights.joinOrBegin(asked("/a", { "cdn-loop": "meridian" }), SHARED)).toBeUndefined();
+    const { flights, requestFor, join } = begin();
+    join(requestFor("/a"));
+    expect(flights.joinOrBegin(requestFor("/a", { "cdn-loop": "meridian" }), SHARED)).toBeUndefined();
   });
 });
 
 describe("a flight without a response header yet", () => {
   test("is cancelled, with its request, some time after its last client has left", async () => {
-    const { world, flights, asked, join } = begin();
-    const joined = join(asked("/a"));
+    const { world, flights, requestFor, join } = begin();
+    const joined = join(requestFor("/a"));
     const { request } = await world.only();
     const gone = new Cancellation();
     const waiting = flights.wait(joined, TIMEOUT, gone);
@@ -128,25 +128,25 @@ describe("a flight without a response header yet", () => {
     expect(request.signal?.aborted).toBe(false);
     await world.pass(1);
     expect(request.signal?.aborted).toBe(true);
-    expect(join(asked("/a")).isLeader).toBe(true);
+    expect(join(requestFor("/a")).isLeader).toBe(true);
   });
 
   test("continues if a client tries again within that time", async () => {
-    const { world, flights, asked, join } = begin();
-    const joined = join(asked("/a"));
+    const { world, flights, requestFor, join } = begin();
+    const joined = join(requestFor("/a"));
     const { request } = await world.only();
     const gone = new Cancellation();
     const waiting = flights.wait(joined, TIMEOUT, gone);
     gone.abort();
     await waiting;
-    expect(join(asked("/a")).isLeader).toBe(false);
+    expect(join(requestFor("/a")).isLeader).toBe(false);
     await world.pass(2 * ABANDONED_AFTER_MILLIS);
     expect(request.signal?.aborted).toBe(false);
   });
 
   test("continues without clients if it is a refresh for all", async () => {
-    const { world, flights, asked } = begin();
-    flights.refresh(asked("/a"));
+    const { world, flights, requestFor } = begin();
+    flights.refresh(requestFor("/a"));
     const { request } = await world.only();
     await world.pass(10 * ABANDONED_AFTER_MILLIS);
     expect(request.signal?.aborted).toBe(false);
@@ -155,8 +155,8 @@ describe("a flight without a response header yet", () => {
 });
 
 test("fails if the next tier rejects against its contract, and cannot be joined any more", async () => {
-  const { world, flights, asked, join } = begin();
-  const joined = join(asked("/a"));
+  const { world, flights, requestFor, join } = begin();
+  const joined = join(requestFor("/a"));
   (await world.only()).break();
   expect(await flights.wait(joined, TIMEOUT)).toMatchObject({ kind: "failed", failure: { code: "fill-broken" } });
   await world.settle();
@@ -167,13 +167,13 @@ test.each(["the last scout", "a bounded time"])("in a burst of cold pages, fills
   const world = new ShardWorld();
   for (let page = 0; page <= BURST_SCOUTS; page += 1) void world.send(`/${page}`, navigationFields(page));
   await world.settle();
-  const [last, ...others] = world.asked.splice(0);
+  const [last, ...others] = world.requests.splice(0);
   for (const scout of others) {
     scout.answer(200, { "cache-control": "max-age=60" });
     await world.settle();
   }
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
   if (end === "the last scout") last?.answer(200, { "cache-control": "private" });
   await world.pass(end === "the last scout" ? 0 : POSTPONED_MILLIS);
-  expect(world.asked).toHaveLength(others.length);
+  expect(world.requests).toHaveLength(others.length);
 });

@@ -30,7 +30,7 @@ async function head(world: ShardWorld, status: number, fields: Record<string, st
 async function isHit(world: ShardWorld): Promise<boolean> {
   const answer = world.send("/a");
   await world.settle();
-  for (const asked of world.asked.splice(0)) asked.answer(200, FRESH, "new");
+  for (const call of world.requests.splice(0)) call.answer(200, FRESH, "new");
   const response = await answer;
   await textOf(response);
   return statusOf(response).includes(";hit");
@@ -58,10 +58,10 @@ describe("a HEAD with the stored validators", () => {
   test("does not revive a response that a purge known only to the shield has invalidated", async () => {
     const world = await worldWith({ "cache-control": "max-age=60", "last-modified": DATE });
     const answer = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
-    const asked = await world.only();
+    const call = await world.only();
     const seen = world.purge({ kind: "url", url: "http://site.test/a" });
     const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, seen } as const;
-    asked.answer(200, { "cache-control": "max-age=60", "last-modified": DATE }, "", { meta });
+    call.answer(200, { "cache-control": "max-age=60", "last-modified": DATE }, "", { meta });
     await answer;
     await world.settle();
     world.push();
@@ -71,10 +71,10 @@ describe("a HEAD with the stored validators", () => {
   test("does not revive a response that a purge has invalidated in the meantime", async () => {
     const world = await worldWith(FRESH);
     const answer = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
-    const asked = await world.only();
+    const call = await world.only();
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
-    asked.answer(200, FRESH);
+    call.answer(200, FRESH);
     await answer;
     expect(await isHit(world)).toBe(false);
   });

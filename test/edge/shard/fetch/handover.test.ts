@@ -12,7 +12,7 @@ import {
 } from "../../../../edge/shard/fetch/handover.ts";
 import type { UpstreamRequest } from "../../../../edge/tier/tier.ts";
 
-interface Asked {
+interface FetchOptions {
   readonly purpose?: FetchPurpose;
   readonly visitors?: number;
   readonly takesSlot?: boolean;
@@ -22,7 +22,14 @@ interface Asked {
 }
 
 /** By default, a lone visitor's shared fill of an image, from Sydney. */
-function requestOf({ purpose = "fill", visitors = 1, takesSlot = true, method = "GET", fields, context }: Asked) {
+function requestOf({
+  purpose = "fill",
+  visitors = 1,
+  takesSlot = true,
+  method = "GET",
+  fields,
+  context,
+}: FetchOptions) {
   return {
     method,
     fields: Fields.from(Object.entries({ "user-agent": "Mozilla/5.0", ...fields })),
@@ -33,7 +40,7 @@ function requestOf({ purpose = "fill", visitors = 1, takesSlot = true, method = 
 
 const PAGE = { fields: { "sec-fetch-mode": "navigate" }, context: { url: "https://site.test/news" } };
 
-test.each<[string, Asked, number]>([
+test.each<[string, FetchOptions, number]>([
   ["a lone visitor's file", {}, 0],
   ["a file for two visitors", { visitors: 2 }, 800],
   ["a page", PAGE, 200],
@@ -41,15 +48,15 @@ test.each<[string, Asked, number]>([
   ["a HEAD", { method: "HEAD" }, 200],
   ["a fill with credentials", { context: { fill: undefined } }, 200],
   ["a refresh", { visitors: 0, takesSlot: false }, 200],
-])("the wait for a connection to the shield: %s", (_, asked, timeout) => {
-  expect(urgencyToShield(requestOf(asked))?.().queueTimeout).toBe(timeout);
+])("the wait for a connection to the shield: %s", (_, options, timeout) => {
+  expect(urgencyToShield(requestOf(options))?.().queueTimeout).toBe(timeout);
 });
 
 /** A scout's timeout at the shield, if the origin's last response has come `movedAfter` milliseconds after it. */
-function timeoutOf(asked: Asked, movedAfter: number): number | undefined {
+function timeoutOf(options: FetchOptions, movedAfter: number): number | undefined {
   let now = 1_000;
   const queue = new OriginQueue("enam", () => epochMillis(now));
-  const urgency = queue.urgencyOf(requestOf({ purpose: "own", ...asked }));
+  const urgency = queue.urgencyOf(requestOf({ purpose: "own", ...options }));
   now += movedAfter;
   queue.moved();
   return urgency?.().queueTimeout;
@@ -69,12 +76,12 @@ test("a near visitor's file hardly waits, but a fill keeps its usual timeout", (
   expect(timeoutOf({ context: { colo: "IAD" }, purpose: "fill" }, 60_000)).toBe(200);
 });
 
-test.each<[string, Asked]>([
+test.each<[string, FetchOptions]>([
   ["a page", PAGE],
   ["a file from an edge of an earlier release", { context: { colo: undefined } }],
   ["a file from an unknown data centre", { context: { colo: "???" } }],
-])("the scout for %s leaves the shield at once", (_, asked) => {
-  expect(timeoutOf(asked, 100)).toBe(0);
+])("the scout for %s leaves the shield at once", (_, options) => {
+  expect(timeoutOf(options, 100)).toBe(0);
 });
 
 test("a shard fetches 64 files after their handovers, and then two a minute", () => {

@@ -11,9 +11,9 @@ const ALL = { ...CONFIG, routes: [{ name: "pages", origin: "shop", forward: "all
 async function withPart(range: string, contentRange: string, body: string, fields: Record<string, string> = {}) {
   const world = new ShardWorld(ALL);
   const first = world.send("/a", { range });
-  const asked = await world.only();
-  expect(asked.request.fields.get("range")).toBe(range);
-  asked.answer(206, { ...FRESH, "content-range": contentRange, ...fields }, body);
+  const call = await world.only();
+  expect(call.request.fields.get("range")).toBe(range);
+  call.answer(206, { ...FRESH, "content-range": contentRange, ...fields }, body);
   const answer = await first;
   expect([answer.status, await textOf(answer)]).toEqual([206, body]);
   await world.settle();
@@ -34,14 +34,14 @@ describe("a stored part", () => {
       contentRange,
       text,
     ]);
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("responds with 416 and serves HEAD, because its total length is known", async () => {
     const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
     expect((await world.send("/a", { range: "bytes=10-" })).status).toBe(416);
     expect((await world.send("/a", {}, {}, "HEAD")).fields.get("content-length")).toBe("10");
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("does not serve requests beyond its bytes", async () => {
@@ -98,9 +98,9 @@ describe("the missing bytes", () => {
   ])("after %s are fetched alone, under the same tag", async (range, where, held, rest, whereRest, came) => {
     const world = await withPart(range, where, held, { etag: '"1"' });
     const whole = world.send("/a");
-    const asked = await world.only();
-    expect([asked.request.fields.get("range"), asked.request.fields.get("if-range")]).toEqual([rest, '"1"']);
-    asked.answer(206, { ...FRESH, "content-range": whereRest, etag: '"1"' }, came);
+    const call = await world.only();
+    expect([call.request.fields.get("range"), call.request.fields.get("if-range")]).toEqual([rest, '"1"']);
+    call.answer(206, { ...FRESH, "content-range": whereRest, etag: '"1"' }, came);
     const answer = await whole;
     expect([answer.status, await textOf(answer), answer.fields.has("content-range")]).toEqual([
       200,
@@ -109,7 +109,7 @@ describe("the missing bytes", () => {
     ]);
     await world.settle();
     expect(await textOf(await world.send("/a", { range: "bytes=3-6" }))).toBe("3456");
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test.each([

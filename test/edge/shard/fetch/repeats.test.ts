@@ -34,6 +34,6 @@ describe.each([
       void world.send("/a", fields, CONTEXTS[kind]);
       await world.settle();
     }
-    expect(world.asked).toHaveLength(fetches);
+    expect(world.requests).toHaveLength(fetches);
   });
 });

@@ -300,10 +300,10 @@ describe("a request header that responses vary by and that shared fills do not s
   });
 
   test("that an origin names only in its second response is sent with all other headers, and no further request follows", async () => {
-    let asked = 0;
+    let requestCount = 0;
     const world = new TwoTiers({}, () => {
-      asked += 1;
-      return { fields: { ...PUBLIC, vary: ["Accept", "Accept-Language", "Origin"].slice(0, asked).join() } };
+      requestCount += 1;
+      return { fields: { ...PUBLIC, vary: ["Accept", "Accept-Language", "Origin"].slice(0, requestCount).join() } };
     });
     const fields = { accept: "text/css", "accept-language": "de", origin: "http://site.test" };
     const answer = world.shield.send("/a.css", fields, { tier: "shield", fill: { cookies: [] } });
@@ -388,13 +388,14 @@ describe("for any requests", () => {
         const origin = (seen: Seen): Said => ({ ...echo(fields)(seen), status });
         const world = new TwoTiers(route, origin);
         for (const [theirs, how] of before) await world.get("/a", theirs, how);
-        const asked = world.seen.length;
+        const requestsBefore = world.seen.length;
         const got = await world.get("/a", mine);
         const alone = new TwoTiers(route, origin);
         const possible = [await alone.get("/a", mine), await alone.get("/a", mine)].map((each) => each.text);
         if (got.cache.includes("meridian-shard;hit")) stored += 1;
         if (got.status === 304) expect(got.text).toBe("");
-        else if (got.isOwn) expect(world.seen.slice(asked).map((seen) => origin(seen).body)).toContain(got.text);
+        else if (got.isOwn)
+          expect(world.seen.slice(requestsBefore).map((seen) => origin(seen).body)).toContain(got.text);
         else expect([...possible, ...alone.seen.map((seen) => origin(seen).body)]).toContain(got.text);
       }),
       { numRuns: 400, seed: 1 },

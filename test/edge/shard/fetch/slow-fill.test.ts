@@ -13,16 +13,16 @@ async function revalidating(directive: string) {
   await textOf(await first);
   await world.pass(2_000);
   const again = world.send("/page", {}, { budgetMillis: millis(LIMITS.requestBudgetMillis) });
-  return { world, again, asked: await world.only() };
+  return { world, again, call: await world.only() };
 }
 
 test("the client gets the stale response after ten seconds, and the fill is still stored", async () => {
-  const { world, again, asked } = await revalidating("stale-if-error=600");
+  const { world, again, call } = await revalidating("stale-if-error=600");
   await world.pass(STALE_AFTER_MILLIS);
   expect(await textOf(await again)).toBe("old");
   await world.pass(30_000);
-  expect(asked.request.signal?.aborted).toBe(false);
-  asked.answer(200, { "cache-control": "max-age=600" }, "new");
+  expect(call.request.signal?.aborted).toBe(false);
+  call.answer(200, { "cache-control": "max-age=600" }, "new");
   await world.settle();
   expect(await textOf(await world.send("/page"))).toBe("new");
 });
@@ -31,9 +31,9 @@ test.each([
   ["must be revalidated", "must-revalidate", "other"],
   ["was purged meanwhile", "stale-if-error=600", "a"],
 ])("the client keeps waiting if the stale response %s", async (_, directive, tag) => {
-  const { world, again, asked } = await revalidating(directive);
+  const { world, again, call } = await revalidating(directive);
   world.purge({ kind: "tag", tag });
   await world.pass(STALE_AFTER_MILLIS);
-  asked.answer(200, { "cache-control": "max-age=600" }, "new");
+  call.answer(200, { "cache-control": "max-age=600" }, "new");
   expect(await textOf(await again)).toBe("new");
 });

@@ -21,7 +21,7 @@ async function post(world: ShardWorld, fields: Record<string, string>, status = 
 async function get(world: ShardWorld): Promise<string> {
   const answer = world.send("/a");
   await world.settle();
-  for (const asked of world.asked.splice(0)) asked.answer(200, { "cache-control": "max-age=60" }, "got");
+  for (const call of world.requests.splice(0)) call.answer(200, { "cache-control": "max-age=60" }, "got");
   return textOf(await answer);
 }
 

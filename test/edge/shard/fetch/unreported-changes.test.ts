@@ -44,5 +44,5 @@ test.each([
   (await world.only()).answer(200, FRESH, "page");
   await textOf(await visit);
   await world.settle();
-  expect(world.asked).toHaveLength(fills);
+  expect(world.requests).toHaveLength(fills);
 });

@@ -39,7 +39,7 @@ describe("the error of a shared fill", () => {
     pipe.write("soon");
     pipe.end();
     await world.settle();
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
     for (const answer of await Promise.all(all)) {
       expect([answer.status, await textOf(answer)]).toEqual([status, "back soon"]);
     }
@@ -67,7 +67,7 @@ describe("the error of a shared fill", () => {
     pipe.write(start);
     await world.settle();
     await world.pass(pause);
-    expect(world.asked).toHaveLength(2);
+    expect(world.requests).toHaveLength(2);
     pipe.write("end");
     pipe.end();
     expect((await textOf(await all[0])) === `${start}end`).toBe(true);
@@ -92,7 +92,7 @@ describe("the error of a shared fill", () => {
     const { world, fill } = await waitingForFill(route);
     fill.answer(503, fields, "yours");
     await world.settle();
-    expect(world.asked.length).toBeGreaterThanOrEqual(2);
+    expect(world.requests.length).toBeGreaterThanOrEqual(2);
   });
 });
 

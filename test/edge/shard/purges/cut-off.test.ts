@@ -61,12 +61,12 @@ describe("a route that revalidates while it is cut off", () => {
     world.hubReachable = false;
     await world.pass(5_000);
     const again = world.send("/page");
-    return { world, again, asked: await world.only() };
+    return { world, again, call: await world.only() };
   };
 
   test("revalidates responses with a strong tag", async () => {
-    const { asked } = await revalidating({ etag: '"1"' });
-    expect(asked.request.fields.get("if-none-match")).toBe('"1"');
+    const { call } = await revalidating({ etag: '"1"' });
+    expect(call.request.fields.get("if-none-match")).toBe('"1"');
   });
 
   // A purge that is unknown here may have invalidated the stored body, and two versions can have the same date or weak
@@ -75,12 +75,12 @@ describe("a route that revalidates while it is cut off", () => {
     ["a date", { "last-modified": "Wed, 31 Dec 2025 00:00:00 GMT" }],
     ["a weak tag", { etag: 'W/"1"' }],
   ])("does not take %s for proof", async (_what, fields) => {
-    const { world, again, asked } = await revalidating(fields);
-    expect(asked.request.fields.has("if-modified-since")).toBe(false);
-    expect(asked.request.fields.has("if-none-match")).toBe(false);
-    asked.answer(200, { "cache-control": "max-age=60", ...fields }, "new");
+    const { world, again, call } = await revalidating(fields);
+    expect(call.request.fields.has("if-modified-since")).toBe(false);
+    expect(call.request.fields.has("if-none-match")).toBe(false);
+    call.answer(200, { "cache-control": "max-age=60", ...fields }, "new");
     expect(await textOf(await again)).toBe("new");
-    expect(world.asked).toHaveLength(0);
+    expect(world.requests).toHaveLength(0);
   });
 
   test("fetches again if only a date was revalidated by an earlier request", async () => {
@@ -92,11 +92,11 @@ describe("a route that revalidates while it is cut off", () => {
     // Late enough for the lease to expire before the response, and early enough not to renew it.
     await world.pass(900);
     const again = world.send("/page");
-    const asked = await world.only();
-    expect(asked.request.fields.has("if-modified-since")).toBe(true);
+    const call = await world.only();
+    expect(call.request.fields.has("if-modified-since")).toBe(true);
     world.hubReachable = false;
     await world.pass(1_200);
-    asked.answer(304, { "cache-control": "max-age=60", ...dated });
+    call.answer(304, { "cache-control": "max-age=60", ...dated });
     const anew = await world.only();
     expect(anew.request.fields.has("if-modified-since")).toBe(false);
     anew.answer(200, { "cache-control": "max-age=60", ...dated }, "new");
@@ -110,42 +110,42 @@ describe("a route that revalidates while it is cut off", () => {
     await first;
     await world.pass(900);
     const again = world.send("/page");
-    const asked = await world.only();
+    const call = await world.only();
     world.hubReachable = false;
     await world.pass(5_000);
-    asked.fail({ status: 503 });
+    call.fail({ status: 503 });
     expect((await again).status).toBe(503);
   });
 
   // Found by the simulator: a distant edge released such a response after a purge that it ignored was complete.
   test("reports for how long a just fetched response may be released", async () => {
-    const { world, again, asked } = await revalidating({ etag: '"1"' });
+    const { world, again, call } = await revalidating({ etag: '"1"' });
     await world.pass(700);
-    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new");
+    call.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new");
     expect((await again).meta.validFor).toBe(700 + SHARD_LIMITS.sentValidMillis);
   });
 
   test("relays a shield's response only as long as the shield's own lease lasts", async () => {
-    const { world, again, asked } = await revalidating({ etag: '"1"' });
+    const { world, again, call } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     const validFor = millis(900);
-    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new", { meta: { ...SHIELDED, validFor } });
+    call.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new", { meta: { ...SHIELDED, validFor } });
     expect((await again).meta.validFor).toBe(validFor);
   });
 
   test("fetches again if a response arrived after the shield's lease", async () => {
-    const { world, again, asked } = await revalidating({ etag: '"1"' });
+    const { world, again, call } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     const validFor = millis(600);
-    asked.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "old", { meta: { ...SHIELDED, validFor } });
+    call.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "old", { meta: { ...SHIELDED, validFor } });
     (await world.only()).answer(200, { "cache-control": "max-age=60", etag: '"3"' }, "new");
     expect(await textOf(await again)).toBe("new");
   });
 
   // Found by the simulator: a request that arrived during such a fill joined it three times, and then got a 503.
   test("joins no fill that is too old to be released", async () => {
-    const { world, again, asked } = await revalidating({ etag: '"1"' });
-    const pipe = asked.stream(200, { "cache-control": "max-age=60", etag: '"2"' });
+    const { world, again, call } = await revalidating({ etag: '"1"' });
+    const pipe = call.stream(200, { "cache-control": "max-age=60", etag: '"2"' });
     await again;
     await world.pass(LIMITS.leaseMillis + 1);
     const later = world.send("/page");
@@ -178,9 +178,9 @@ test("purges missing behind a gap are given up once a hub that grants leases has
   expect(world.purgeState.vector[lost.hub]).toBeUndefined();
   await world.pass(LIMITS.hearingMillis + LIMITS.leaseMillis + 1);
   const answer = world.send("/page");
-  const asked = await world.only();
-  expect(asked.request.vector[lost.hub]).toBe(lost.counter);
+  const call = await world.only();
+  expect(call.request.vector[lost.hub]).toBe(lost.counter);
   expect(world.purgeState.vector[lost.hub]).toBe(lost.counter);
-  asked.answer(200, { "cache-control": "max-age=60" }, "page");
+  call.answer(200, { "cache-control": "max-age=60" }, "page");
   expect(await textOf(await answer)).toBe("page");
 });

@@ -27,10 +27,10 @@ async function filled(world: ShardWorld, fields: Record<string, string>, body: s
 async function isStored(world: ShardWorld, path = "/a"): Promise<boolean> {
   const answer = world.send(path);
   await world.settle();
-  const asked = world.asked.splice(0);
-  for (const one of asked) one.fail();
+  const calls = world.requests.splice(0);
+  for (const one of calls) one.fail();
   await answer;
-  return asked.length === 0;
+  return calls.length === 0;
 }
 function purge(world: ShardWorld, ...how: Parameters<ShardWorld["purge"]>): void {
   world.purge(...how);

@@ -110,6 +110,6 @@ describe("while the lease is pending", () => {
     world.leases = false;
     heard();
     expect((await answer).status).toBe(503);
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
   });
 });

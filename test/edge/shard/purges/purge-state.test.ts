@@ -47,7 +47,7 @@ class World {
 }
 
 describe("a hub that refuses", () => {
-  const asksAfter = async (cause: Error | undefined): Promise<number> => {
+  const callsAfter = async (cause: Error | undefined): Promise<number> => {
     const world = new World();
     const first = world.purgeState.ensure({});
     world.questions.pop()?.refuse(cause);
@@ -63,8 +63,8 @@ describe("a hub that refuses", () => {
   };
 
   test("is called again in the background, but not while it is overloaded", async () => {
-    expect(await asksAfter(undefined)).toBe(1);
-    expect(await asksAfter(Object.assign(new Error("too many requests"), { overloaded: true }))).toBe(0);
+    expect(await callsAfter(undefined)).toBe(1);
+    expect(await callsAfter(Object.assign(new Error("too many requests"), { overloaded: true }))).toBe(0);
   });
 });
 

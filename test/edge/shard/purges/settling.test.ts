@@ -28,20 +28,20 @@ async function filled(
   tier: "shard" | "shield" = "shard",
 ) {
   const sent = world.send("/a", {}, { tier });
-  const asked = await world.only();
-  asked.answer(body === "" ? 304 : 200, fields, body);
+  const call = await world.only();
+  call.answer(body === "" ? 304 : 200, fields, body);
   const answer = await sent;
   const text = await textOf(answer);
   await world.settle();
-  return { answer, text, status: statusOf(answer), asked };
+  return { answer, text, status: statusOf(answer), call };
 }
 const isStored = async (world: ShardWorld): Promise<boolean> => {
   const answer = world.send("/a");
   await world.settle();
-  const asked = world.asked.splice(0);
-  for (const one of asked) one.fail();
+  const calls = world.requests.splice(0);
+  for (const one of calls) one.fail();
   await answer;
-  return asked.length === 0;
+  return calls.length === 0;
 };
 
 test("without a settle time the old bytes are stored again", async () => {
@@ -91,10 +91,10 @@ test("all waiting requests share the one fetch, and requests that arrive after i
 test("a shard whose own settle time is over, or that does not know the purge, follows the shield", async () => {
   const world = new ShardWorld();
   const sent = world.send("/a");
-  const asked = await world.only();
+  const call = await world.only();
   const shield = await purged({ settleSeconds: 10 });
   const above = (await filled(shield, old, "old", "shield")).answer;
-  asked.answer(200, old, "old", { meta: above.meta });
+  call.answer(200, old, "old", { meta: above.meta });
   expect(statusOf(await sent)).toContain("detail=settling");
   expect((await sent).meta).toMatchObject({ settling: true });
   expect(await isStored(world)).toBe(false);
@@ -119,7 +119,7 @@ test("or by their date", async () => {
 test("an origin that confirms old bytes after a soft purge does not make them fresh again", async () => {
   const world = await purged({ settleSeconds: 10 }, "soft");
   const confirmed = await filled(world, old, "");
-  expect([confirmed.text, confirmed.asked.request.fields.get("if-none-match")]).toEqual(["old", '"v1"']);
+  expect([confirmed.text, confirmed.call.request.fields.get("if-none-match")]).toEqual(["old", '"v1"']);
   expect(confirmed.status).toContain("detail=settling");
   expect((await filled(world, young, "new")).text).toBe("new");
 });
@@ -145,21 +145,21 @@ test("nothing of a large object is stored either, whole or in part", async () =>
   const origin = new LargeOrigin(5 * MiB);
   world.purge(URL, "hard", { settleSeconds: 10 });
   world.push();
-  const ask = async (fields: Record<string, string>) => {
+  const get = async (fields: Record<string, string>) => {
     const answer = await untilDone(world, origin, world.send("/a", fields));
     return { answer, bytes: await untilDone(world, origin, bodyOf(answer)) };
   };
-  const part = await ask({ range: "bytes=100-199" });
+  const part = await get({ range: "bytes=100-199" });
   expect(Buffer.from(part.bytes).equals(bytesOf(1, 100, 199))).toBe(true);
   expect(part.answer.meta).toMatchObject({ settling: true });
-  const whole = await ask({});
+  const whole = await get({});
   expect([whole.bytes.byteLength, whole.answer.meta.settling]).toEqual([5 * MiB, true]);
   origin.version = 2;
-  expect(Buffer.from((await ask({ range: "bytes=100-199" })).bytes).equals(bytesOf(2, 100, 199))).toBe(true);
-  expect(Buffer.from((await ask({})).bytes).equals(bytesOf(2, 0, 5 * MiB - 1))).toBe(true);
+  expect(Buffer.from((await get({ range: "bytes=100-199" })).bytes).equals(bytesOf(2, 100, 199))).toBe(true);
+  expect(Buffer.from((await get({})).bytes).equals(bytesOf(2, 0, 5 * MiB - 1))).toBe(true);
   await world.pass(10_000);
-  await ask({});
-  const before = origin.asked.length;
-  await ask({ range: "bytes=100-199" });
-  expect(origin.asked.length).toBe(before);
+  await get({});
+  const before = origin.requests.length;
+  await get({ range: "bytes=100-199" });
+  expect(origin.requests.length).toBe(before);
 });

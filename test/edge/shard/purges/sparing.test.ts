@@ -30,7 +30,7 @@ function purge(world: ShardWorld, options: { readonly keepImmutable?: true } = {
 async function isHit(world: ShardWorld, path: string): Promise<boolean> {
   const response = world.send(path);
   await world.settle();
-  for (const asked of world.asked.splice(0)) asked.fail();
+  for (const call of world.requests.splice(0)) call.fail();
   return statusOf(await response).includes(";hit");
 }
 
@@ -92,9 +92,9 @@ describe("the disk", () => {
     await download(before);
     purge(before, SPARING);
     const world = restarted(before);
-    expect([await download(before), await download(world), origin.asked]).toEqual([total, total, ["whole"]]);
+    expect([await download(before), await download(world), origin.requests]).toEqual([total, total, ["whole"]]);
     purge(world);
-    expect([await download(world), origin.asked]).toEqual([total, ["whole", "whole"]]);
+    expect([await download(world), origin.requests]).toEqual([total, ["whole", "whole"]]);
   });
 });
 
@@ -106,7 +106,7 @@ test("a file that is arriving during the purge is shared with later requests, an
   purge(world, SPARING);
   const second = world.send("/file");
   await world.settle();
-  expect(world.asked).toEqual([]);
+  expect(world.requests).toEqual([]);
   pipe.write("text");
   pipe.end();
   expect([await textOf(await first), await textOf(await second)]).toEqual(["text", "text"]);
@@ -133,7 +133,7 @@ test("an edge keeps its copy of a file, which the shard confirms without sending
   const { sentBytes } = world;
   expect(await world.visit()).toMatch(/200 old$/);
   expect(await world.visit()).toBe("edge 200 old");
-  expect([world.sentBytes, world.asked]).toEqual([sentBytes, []]);
+  expect([world.sentBytes, world.requests]).toEqual([sentBytes, []]);
 });
 
 test("receipts and dry runs count what is purged and what is spared", async () => {

@@ -15,7 +15,7 @@ import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "shoes" };
 
-/** A shard whose next tier is a shield. `shield.asked` has the requests to the origin. */
+/** A shard whose next tier is a shield. `shield.requests` has the requests to the origin. */
 function tiers(): { readonly shard: ShardWorld; readonly shield: ShardWorld } {
   const shield = new ShardWorld();
   const shard = new ShardWorld();
@@ -40,14 +40,14 @@ function fold({ shard, shield }: ReturnType<typeof tiers>): void {
 
 async function both({ shard, shield }: ReturnType<typeof tiers>, path: string): Promise<string> {
   const answer = shard.send(path);
-  for (const asked of await settled(shield)) asked.answer(200, FRESH, "page");
+  for (const call of await settled(shield)) call.answer(200, FRESH, "page");
   const response = await answer;
   return `${await textOf(response)} ${statusOf(response)}`;
 }
 
-async function settled(shield: ShardWorld): Promise<ShardWorld["asked"]> {
+async function settled(shield: ShardWorld): Promise<ShardWorld["requests"]> {
   await shield.settle();
-  return shield.asked.splice(0);
+  return shield.requests.splice(0);
 }
 
 describe("a shard that knows old purges only as a purge of everything", () => {
@@ -59,7 +59,7 @@ describe("a shard that knows old purges only as a purge of everything", () => {
     const answer = await world.shard.send("/page");
     expect(answer.status).toBe(200);
     expect(await textOf(answer)).toBe("page");
-    expect(world.shield.asked).toHaveLength(0);
+    expect(world.shield.requests).toHaveLength(0);
     expect(statusOf(await world.shard.send("/page"))).toContain("hit");
   });
 
@@ -69,9 +69,9 @@ describe("a shard that knows old purges only as a purge of everything", () => {
     world.shield.purge({ kind: "tag", tag: "shoes" });
     fold(world);
     const answer = world.shard.send("/page");
-    const [asked, ...more] = await settled(world.shield);
+    const [call, ...more] = await settled(world.shield);
     expect(more).toHaveLength(0);
-    asked?.answer(200, FRESH, "new");
+    call?.answer(200, FRESH, "new");
     expect(await textOf(await answer)).toBe("new");
     expect(statusOf(await world.shard.send("/page"))).toContain("hit");
   });
@@ -80,12 +80,12 @@ describe("a shard that knows old purges only as a purge of everything", () => {
     const world = tiers();
     world.shield.purge({ kind: "tag", tag: "hats" });
     const early = world.shield.send("/none", {}, { tier: "shield" });
-    const [asked] = await settled(world.shield);
+    const [call] = await settled(world.shield);
     world.shield.purge({ kind: "tag", tag: "caps" });
     fold(world);
     const late = world.shard.send("/none");
     expect(await settled(world.shield)).toHaveLength(0);
-    asked?.answer(503, { "cache-control": "max-age=0" }, "sorry");
+    call?.answer(503, { "cache-control": "max-age=0" }, "sorry");
     await world.shield.settle();
     expect([(await early).status, (await late).status]).toEqual([503, 503]);
   });
@@ -156,12 +156,12 @@ describe("a raised stamp", () => {
         fc.integer({ min: 1, max: 4 }),
         vectors,
         vectors,
-        (history, known, records, seen, asks) => {
+        (history, known, records, seen, requested) => {
           const events = eventsOf(history);
           const shieldPurges = setOf(events.slice(0, known), records);
           const exact = setOf(events, 1_000);
           for (const target of targets) {
-            const raised = stampFor({ tier: "shield", vector: asks }, shieldPurges, target, seen);
+            const raised = stampFor({ tier: "shield", vector: requested }, shieldPurges, target, seen);
             expect(coversAll(raised, seen)).toBe(true);
             expect(exact.verdict(target, raised)).toBe(exact.verdict(target, seen));
           }
@@ -176,11 +176,11 @@ describe("a raised stamp", () => {
       fc.property(histories, vectors, (history, seen) => {
         const shieldPurges = setOf(eventsOf(history), 1_000);
         const { vector } = shieldPurges;
-        const asker = new PurgeSet();
-        asker.merge({ v: 1, vector, records: [{ scope: { kind: "everything" }, soft: {}, hard: vector }] });
+        const shardPurges = new PurgeSet();
+        shardPurges.merge({ v: 1, vector, records: [{ scope: { kind: "everything" }, soft: {}, hard: vector }] });
         for (const target of targets) {
           const raised = stampFor({ tier: "shield", vector }, shieldPurges, target, seen);
-          if (shieldPurges.verdict(target, seen) === "alive") expect(asker.verdict(target, raised)).toBe("alive");
+          if (shieldPurges.verdict(target, seen) === "alive") expect(shardPurges.verdict(target, raised)).toBe("alive");
           else expect(raised).toEqual(seen);
         }
       }),
@@ -190,11 +190,11 @@ describe("a raised stamp", () => {
 
   test("covers nothing that the checking tier does not know without gaps", () => {
     fc.assert(
-      fc.property(histories, vectors, vectors, (history, seen, asks) => {
+      fc.property(histories, vectors, vectors, (history, seen, requested) => {
         const shieldPurges = setOf(eventsOf(history), 1_000);
         for (const target of targets) {
-          const raised = stampFor({ tier: "shield", vector: asks }, shieldPurges, target, seen);
-          if (beyond(shieldPurges, asks)) expect(raised).toEqual(seen);
+          const raised = stampFor({ tier: "shield", vector: requested }, shieldPurges, target, seen);
+          if (beyond(shieldPurges, requested)) expect(raised).toEqual(seen);
           for (const hub of HUBS) {
             const dot = { hub, counter: raised[hub] ?? 0 };
             expect(covers(seen, dot) || covers(shieldPurges.vector, dot)).toBe(true);

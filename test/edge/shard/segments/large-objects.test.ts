@@ -18,7 +18,7 @@ const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 function large(total = 4 * SIZE + 1) {
   const origin = new LargeOrigin(total);
   const world = new ShardWorld();
-  const ask = async (range?: string, fields: Record<string, string> = {}) => {
+  const get = async (range?: string, fields: Record<string, string> = {}) => {
     const sent = world.send("/a", range === undefined ? fields : { range, ...fields });
     const answer = await untilDone(world, origin, sent);
     const read = answer.body.kind === "none" ? Promise.resolve(new Uint8Array()) : bodyOf(answer);
@@ -27,7 +27,7 @@ function large(total = 4 * SIZE + 1) {
     await world.settle();
     return { answer, bytes, status: answer.status, contentRange: answer.fields.get("content-range") };
   };
-  return { origin, world, ask };
+  return { origin, world, get };
 }
 
 const sameBytes = (bytes: Uint8Array, version: number, first: number, last: number): boolean =>
@@ -35,56 +35,56 @@ const sameBytes = (bytes: Uint8Array, version: number, first: number, last: numb
 
 describe("the fetched bytes", () => {
   test("a range of a cold large object costs one segment and nothing else", async () => {
-    const { origin, ask } = large();
-    const got = await ask(`bytes=${2 * SIZE + 5}-${2 * SIZE + 9}`);
+    const { origin, get } = large();
+    const got = await get(`bytes=${2 * SIZE + 5}-${2 * SIZE + 9}`);
     expect([got.status, got.contentRange]).toEqual([206, `bytes ${2 * SIZE + 5}-${2 * SIZE + 9}/${origin.total}`]);
     expect(sameBytes(got.bytes, 1, 2 * SIZE + 5, 2 * SIZE + 9)).toBe(true);
-    expect(origin.asked).toEqual([`${2 * SIZE}-${3 * SIZE - 1}`]);
+    expect(origin.requests).toEqual([`${2 * SIZE}-${3 * SIZE - 1}`]);
     expect(origin.bytesTaken).toBe(SIZE);
   });
 
   test("fetched segments are stored, and an adjacent range costs only the missing ones", async () => {
-    const { origin, ask } = large();
-    await ask(`bytes=${SIZE}-${SIZE}`);
-    expect(statusOf((await ask(`bytes=${SIZE + 7}-${SIZE + 8}`)).answer)).toMatch(/hit/);
-    expect(origin.asked).toHaveLength(1);
-    const over = await ask(`bytes=${2 * SIZE - 2}-${2 * SIZE + 1}`);
+    const { origin, get } = large();
+    await get(`bytes=${SIZE}-${SIZE}`);
+    expect(statusOf((await get(`bytes=${SIZE + 7}-${SIZE + 8}`)).answer)).toMatch(/hit/);
+    expect(origin.requests).toHaveLength(1);
+    const over = await get(`bytes=${2 * SIZE - 2}-${2 * SIZE + 1}`);
     expect(sameBytes(over.bytes, 1, 2 * SIZE - 2, 2 * SIZE + 1)).toBe(true);
-    expect(origin.asked.slice(1)).toEqual([`${2 * SIZE}-${3 * SIZE - 1}`]);
+    expect(origin.requests.slice(1)).toEqual([`${2 * SIZE}-${3 * SIZE - 1}`]);
   });
 
   test("a stored head is not a hit if bytes had to be fetched", async () => {
-    const { ask } = large();
-    await ask("bytes=0-0");
-    expect(statusOf((await ask(`bytes=${SIZE}-${SIZE}`)).answer)).toMatch(/fwd=partial;fwd-status=206/);
+    const { get } = large();
+    await get("bytes=0-0");
+    expect(statusOf((await get(`bytes=${SIZE}-${SIZE}`)).answer)).toMatch(/fwd=partial;fwd-status=206/);
   });
 
   test("the whole object is fetched once, split as it streams through, and read from the store by the next client", async () => {
-    const { origin, ask, world } = large();
-    const first = await ask();
+    const { origin, get, world } = large();
+    const first = await get();
     expect([first.status, sameBytes(first.bytes, 1, 0, origin.total - 1)]).toEqual([200, true]);
-    expect(origin.asked).toEqual(["whole"]);
-    const second = await ask();
+    expect(origin.requests).toEqual(["whole"]);
+    const second = await get();
     expect(sameBytes(second.bytes, 1, 0, origin.total - 1)).toBe(true);
     expect(statusOf(second.answer)).toMatch(/hit;ttl=600/);
-    expect(origin.asked).toEqual(["whole"]);
+    expect(origin.requests).toEqual(["whole"]);
     // The head and five segments.
     expect(world.entries.held.items).toBe(6);
   });
 
   test("HEAD and conditions are served from the head alone", async () => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-0");
+    const { origin, get, world } = large();
+    await get("bytes=0-0");
     const head = await world.send("/a", {}, {}, "HEAD");
     expect([head.status, head.fields.get("content-length")]).toEqual([200, `${origin.total}`]);
     expect((await world.send("/a", { "if-none-match": '"v1"' })).status).toBe(304);
     expect((await world.send("/a", { range: `bytes=${origin.total}-` })).status).toBe(416);
-    expect(origin.asked).toHaveLength(1);
+    expect(origin.requests).toHaveLength(1);
   });
 
   test("several ranges are sent in one body, each from its own segment", async () => {
-    const { origin, ask } = large();
-    const got = await ask(`bytes=${3 * SIZE}-${3 * SIZE + 2},0-1,-1`);
+    const { origin, get } = large();
+    const got = await get(`bytes=${3 * SIZE}-${3 * SIZE + 2},0-1,-1`);
     expect(got.status).toBe(206);
     expect(got.answer.fields.get("content-type")).toMatch(/^multipart\/byteranges; boundary=/);
     const text = Buffer.from(got.bytes).toString("latin1");
@@ -95,7 +95,7 @@ describe("the fetched bytes", () => {
     ]);
     expect(text).toContain(Buffer.from(bytesOf(1, 3 * SIZE, 3 * SIZE + 2)).toString("latin1"));
     expect(got.bytes.byteLength).toBe(Number(got.answer.fields.get("content-length")));
-    expect(new Set(origin.asked)).toEqual(
+    expect(new Set(origin.requests)).toEqual(
       new Set([`0-${SIZE - 1}`, `${3 * SIZE}-${4 * SIZE - 1}`, `${4 * SIZE}-${4 * SIZE}`]),
     );
   });
@@ -104,37 +104,37 @@ describe("the fetched bytes", () => {
     ["a weak tag", { etag: 'W/"v1"' }],
     ["no ranges", { "accept-ranges": "none" }],
   ])("an object with %s passes through and is not cut", async (_name, fields) => {
-    const { origin, ask, world } = large(9 * MiB);
+    const { origin, get, world } = large(9 * MiB);
     origin.fields = fields;
-    const { bytes } = await ask();
+    const { bytes } = await get();
     expect(sameBytes(bytes, 1, 0, origin.total - 1)).toBe(true);
     await world.settle();
     expect(world.entries.held.items).toBe(0);
   });
 
   test("an object that must not be stored is forwarded in the part that the client requested", async () => {
-    const { origin, ask } = large();
+    const { origin, get } = large();
     origin.fields = { "cache-control": "no-store" };
-    const got = await ask("bytes=5-9");
+    const got = await get("bytes=5-9");
     expect([got.status, got.contentRange, got.bytes.byteLength]).toEqual([206, `bytes 5-9/${origin.total}`, 5]);
-    expect(origin.asked.at(-1)).toBe("5-9");
+    expect(origin.requests.at(-1)).toBe("5-9");
   });
 
   test("a small object is fetched whole, whichever range is requested first", async () => {
-    const { origin, ask } = large(WHOLE_BYTES);
-    const got = await ask(`bytes=${SIZE}-${SIZE + 3}`);
+    const { origin, get } = large(WHOLE_BYTES);
+    const got = await get(`bytes=${SIZE}-${SIZE + 3}`);
     expect(sameBytes(got.bytes, 1, SIZE, SIZE + 3)).toBe(true);
-    expect(origin.asked.at(-1)).toBe("whole");
-    const count = origin.asked.length;
-    expect((await ask()).bytes.byteLength).toBe(WHOLE_BYTES);
-    expect(origin.asked).toHaveLength(count);
+    expect(origin.requests.at(-1)).toBe("whole");
+    const count = origin.requests.length;
+    expect((await get()).bytes.byteLength).toBe(WHOLE_BYTES);
+    expect(origin.requests).toHaveLength(count);
   });
 });
 
 describe("boundaries", () => {
   const totals = [4 * SIZE - 1, 4 * SIZE, 4 * SIZE + 1];
   test.each(totals)("of %i bytes every range has its bytes, wherever the segments end", async (total) => {
-    const { ask } = large(total);
+    const { get } = large(total);
     const edge = fc
       .tuple(fc.integer({ min: 0, max: Math.ceil(total / SIZE) }), fc.integer({ min: -2, max: 2 }))
       .map(([index, offset]) => Math.max(0, index * SIZE + offset));
@@ -145,7 +145,7 @@ describe("boundaries", () => {
     );
     await fc.assert(
       fc.asyncProperty(range, async (field) => {
-        const { status, bytes, contentRange } = await ask(field);
+        const { status, bytes, contentRange } = await get(field);
         const [, from = "", to = ""] = /^bytes=(\d*)-(\d*)$/.exec(field) ?? [];
         const first = from === "" ? Math.max(0, total - Number(to)) : Number(from);
         const last = from === "" || to === "" ? total - 1 : Math.min(total - 1, Number(to));
@@ -170,8 +170,8 @@ describe("boundaries", () => {
     [1, 4],
   ])("an object %i bytes from the threshold is stored in one piece or in segments", async (beyond, items) => {
     const threshold = WHOLE_BYTES;
-    const { ask, world } = large(threshold + beyond);
-    await ask();
+    const { get, world } = large(threshold + beyond);
+    await get();
     expect(world.entries.held.items).toBe(beyond > 0 ? 1 + Math.ceil((threshold + beyond) / SIZE) : items);
   });
 });
@@ -186,8 +186,8 @@ describe("many at once", () => {
     const read = sent.map(async ({ first, last, answer }) => sameBytes(await bodyOf(await answer), 1, first, last));
     const same = await untilDone(world, origin, Promise.all(read));
     expect(same.every(Boolean)).toBe(true);
-    expect(new Set(origin.asked).size).toBe(origin.asked.length);
-    expect(origin.asked).toHaveLength(4);
+    expect(new Set(origin.requests).size).toBe(origin.requests.length);
+    expect(origin.requests).toHaveLength(4);
     expect(origin.bytesTaken).toBe(4 * SIZE);
   });
 
@@ -200,19 +200,19 @@ describe("many at once", () => {
     const late = await untilDone(world, origin, world.send("/a"));
     const all = await untilDone(world, origin, Promise.all([bodyOf(slow), reading, bodyOf(late)]));
     for (const bytes of all) expect(sameBytes(bytes, 1, 0, origin.total - 1)).toBe(true);
-    expect(origin.asked).toEqual(["whole"]);
+    expect(origin.requests).toEqual(["whole"]);
   });
 
   test("a reader that leaves ends the fetch after the current segment, and the next one continues there", async () => {
-    const { origin, world, ask } = large(8 * SIZE);
+    const { origin, world, get } = large(8 * SIZE);
     const answer = await untilDone(world, origin, world.send("/a"));
     if (answer.body.kind !== "stream") throw new Error("expected a stream");
     answer.body.open().cancel();
     for (let round = 0; round < 20; round += 1) await world.settle();
     expect(origin.bytesTaken).toBeLessThanOrEqual(3 * SIZE);
-    const { bytes } = await ask();
+    const { bytes } = await get();
     expect(sameBytes(bytes, 1, 0, origin.total - 1)).toBe(true);
-    expect(origin.asked.filter((range) => range === "whole")).toHaveLength(1);
+    expect(origin.requests.filter((range) => range === "whole")).toHaveLength(1);
   });
 
   test("a reader that stops uses only a few segments of memory, and leaves none behind", async () => {
@@ -237,30 +237,30 @@ function versionOf(bytes: Uint8Array, first: number): number {
 
 describe("an object that changes", () => {
   test("between two segments: before the first byte, the response is the new version", async () => {
-    const { origin, ask } = large();
-    await ask("bytes=0-0");
+    const { origin, get } = large();
+    await get("bytes=0-0");
     origin.version = 2;
-    const got = await ask(`bytes=${SIZE}-${SIZE + 9}`);
+    const got = await get(`bytes=${SIZE}-${SIZE + 9}`);
     expect([got.status, got.answer.fields.get("etag"), versionOf(got.bytes, SIZE)]).toEqual([206, '"v2"', 2]);
     // The old set is dropped, so its first segment is no longer served.
-    expect(versionOf((await ask("bytes=0-9")).bytes, 0)).toBe(2);
+    expect(versionOf((await get("bytes=0-9")).bytes, 0)).toBe(2);
   });
 
   test.each([
     ["a download", undefined, 4 * SIZE],
     ["a range", `bytes=0-${2 * SIZE}`, 2 * SIZE],
   ])("while it is stored in part: %s that begins in the stored part gets the new version", async (_, range, last) => {
-    const { origin, ask } = large();
-    await ask("bytes=0-99");
+    const { origin, get } = large();
+    await get("bytes=0-99");
     origin.version = 2;
-    expect(sameBytes((await ask(range)).bytes, 2, 0, last)).toBe(true);
-    expect(statusOf((await ask(range)).answer)).toContain(";hit");
+    expect(sameBytes((await get(range)).bytes, 2, 0, last)).toBe(true);
+    expect(statusOf((await get(range)).answer)).toContain(";hit");
   });
 
   test("is looked for without fetching a byte twice", async () => {
-    const { origin, ask } = large();
-    await ask("bytes=0-99");
-    await ask();
+    const { origin, get } = large();
+    await get("bytes=0-99");
+    await get();
     expect(origin.bytesTaken).toBe(origin.total);
   });
 
@@ -268,8 +268,8 @@ describe("an object that changes", () => {
     ["delays a player not at all", { range: "bytes=0-" }, 0],
     ["delays a download for a limited time", {}, VERSION_CHECK_MILLIS],
   ])("at a silent origin %s", async (_, fields, delay) => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-99");
+    const { origin, get, world } = large();
+    await get("bytes=0-99");
     const sent = world.send("/a", fields);
     await world.settle();
     await world.pass(delay);
@@ -281,20 +281,20 @@ describe("an object that changes", () => {
   });
 
   test("between two segments: after the first byte, the response fails, and the next reader gets the new version", async () => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-0");
+    const { origin, get, world } = large();
+    await get("bytes=0-0");
     const answer = await untilDone(world, origin, world.send("/a"));
     origin.version = 2;
     expect(answer.fields.get("etag")).toBe('"v1"');
     const got = await untilDone(world, origin, taken(answer));
     expect([got.broke, versionOf(got.bytes, 0)]).toEqual([true, 1]);
     expect(got.bytes.byteLength).toBeLessThan(origin.total);
-    expect(versionOf((await ask()).bytes, 0)).toBe(2);
+    expect(versionOf((await get()).bytes, 0)).toBe(2);
   });
 
   test("at every lookup still gives a response with one version", async () => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-0");
+    const { origin, get, world } = large();
+    await get("bytes=0-0");
     // Each request gets another version.
     let looks = 0;
     Object.defineProperty(origin, "version", {
@@ -347,8 +347,8 @@ describe("an object that changes", () => {
 
 describe("purges", () => {
   test("a purge between two segments invalidates head and segments; a current reader gets one version or an error", async () => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-0");
+    const { origin, get, world } = large();
+    await get("bytes=0-0");
     const answer = await untilDone(world, origin, world.send("/a"));
     world.purge(URL_A);
     world.push();
@@ -356,12 +356,12 @@ describe("purges", () => {
     const got = await untilDone(world, origin, taken(answer));
     expect(versionOf(got.bytes, 0)).toBe(1);
     expect(got.broke || got.bytes.byteLength === origin.total).toBe(true);
-    expect(versionOf((await ask()).bytes, 0)).toBe(2);
+    expect(versionOf((await get()).bytes, 0)).toBe(2);
   });
 
   test("a purge that arrives while the first segment is fetched keeps the head and those bytes from the client", async () => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-0");
+    const { origin, get, world } = large();
+    await get("bytes=0-0");
     const sent = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 9}` });
     origin.answer(await world.only());
     // The origin keeps its entity tag, so only the purge says that the response is outdated.
@@ -373,12 +373,12 @@ describe("purges", () => {
   });
 
   test("a purge that completes while the edge looks for a change keeps the stored start from the client", async () => {
-    const { origin, ask, world } = large();
-    await ask("bytes=0-0");
+    const { origin, get, world } = large();
+    await get("bytes=0-0");
     const sent = world.send("/a");
     await world.settle();
     // The origin is silent, the lease expires, and the purge is complete without this shard.
-    world.asked.length = 0;
+    world.requests.length = 0;
     origin.version = 2;
     world.purge(URL_A);
     await world.pass(Math.max(LIMITS.leaseMillis, VERSION_CHECK_MILLIS));
@@ -386,29 +386,29 @@ describe("purges", () => {
   });
 
   test("a purge by a tag that only the head has invalidates the segments, too", async () => {
-    const { origin, ask, world } = large();
+    const { origin, get, world } = large();
     origin.fields = { "cache-tag": "films" };
-    await ask();
+    await get();
     origin.fields = {};
     world.purge({ kind: "tag", tag: "films" });
     world.push();
-    const before = origin.asked.length;
-    await ask(`bytes=${SIZE}-${SIZE}`);
-    expect(origin.asked.slice(before)).toEqual([`${SIZE}-${2 * SIZE - 1}`]);
+    const before = origin.requests.length;
+    await get(`bytes=${SIZE}-${SIZE}`);
+    expect(origin.requests.slice(before)).toEqual([`${SIZE}-${2 * SIZE - 1}`]);
   });
 
   test("after a soft purge the head is revalidated and the segments are used again", async () => {
-    const { origin, ask, world } = large();
-    await ask();
+    const { origin, get, world } = large();
+    await get();
     world.purge(URL_A, "soft");
     world.push();
     const sent = world.send("/a", { range: "bytes=7-9" });
-    const asked = await world.only();
-    expect(asked.request.fields.get("if-none-match")).toBe('"v1"');
-    asked.answer(304, { etag: '"v1"', "cache-control": "max-age=600" });
+    const call = await world.only();
+    expect(call.request.fields.get("if-none-match")).toBe('"v1"');
+    call.answer(304, { etag: '"v1"', "cache-control": "max-age=600" });
     const got = await bodyOf(await sent);
     expect(sameBytes(got, 1, 7, 9)).toBe(true);
-    expect(origin.asked).toEqual(["whole"]);
+    expect(origin.requests).toEqual(["whole"]);
   });
 });
 
@@ -416,27 +416,27 @@ describe("a truncated body", () => {
   test.each(["breaks", "ends"] as const)(
     "the whole: one that %s breaks off for its reader, and what is missing is not stored",
     async (truncation) => {
-      const { origin, ask, world } = large();
+      const { origin, get, world } = large();
       Object.assign(origin, { truncation, truncateAfter: SIZE / 2 });
       const answer = await untilDone(world, origin, world.send("/a"));
       const got = await untilDone(world, origin, taken(answer));
       expect([got.broke, versionOf(got.bytes, 0)]).toEqual([true, 1]);
       expect(got.bytes.byteLength).toBeLessThanOrEqual(SIZE / 2);
       origin.truncateAfter = Number.POSITIVE_INFINITY;
-      expect(sameBytes((await ask()).bytes, 1, 0, origin.total - 1)).toBe(true);
+      expect(sameBytes((await get()).bytes, 1, 0, origin.total - 1)).toBe(true);
     },
   );
 
   test.each(["breaks", "ends"] as const)(
     "a segment: one that %s breaks off, and is fetched again by the next",
     async (truncation) => {
-      const { origin, ask, world } = large();
-      await ask("bytes=0-0");
+      const { origin, get, world } = large();
+      await get("bytes=0-0");
       Object.assign(origin, { truncation, truncateAfter: SIZE / 2 });
       const answer = await untilDone(world, origin, world.send("/a", { range: `bytes=${SIZE}-` }));
       expect((await untilDone(world, origin, taken(answer))).broke).toBe(true);
       origin.truncateAfter = Number.POSITIVE_INFINITY;
-      expect(sameBytes((await ask(`bytes=${SIZE}-`)).bytes, 1, SIZE, origin.total - 1)).toBe(true);
+      expect(sameBytes((await get(`bytes=${SIZE}-`)).bytes, 1, SIZE, origin.total - 1)).toBe(true);
     },
   );
 
@@ -451,19 +451,19 @@ describe("a truncated body", () => {
   });
 
   test("of the whole object: the missing bytes are fetched as segments, if the origin supports ranges", async () => {
-    const { origin, ask } = large();
+    const { origin, get } = large();
     origin.truncateAfter = 2 * SIZE + 100;
-    expect(sameBytes((await ask()).bytes, 1, 0, origin.total - 1)).toBe(true);
-    expect(origin.asked).toContain(`${3 * SIZE}-${4 * SIZE - 1}`);
+    expect(sameBytes((await get()).bytes, 1, 0, origin.total - 1)).toBe(true);
+    expect(origin.requests).toContain(`${3 * SIZE}-${4 * SIZE - 1}`);
   });
 
   test("a segment whose origin fails before its first byte is an error, not an empty response", async () => {
-    const { ask, world, origin } = large();
-    await ask("bytes=0-0");
+    const { get, world, origin } = large();
+    await get("bytes=0-0");
     const sent = world.send("/a", { range: `bytes=${SIZE}-${SIZE}` });
     (await world.only()).fail();
     expect((await sent).status).toBe(502);
-    expect(origin.asked).toHaveLength(1);
+    expect(origin.requests).toHaveLength(1);
   });
 });
 
@@ -475,12 +475,12 @@ describe("tiers", () => {
     const relay = async () => {
       for (let round = 0; round < 200; round += 1) {
         await world.settle();
-        for (const asked of world.asked.splice(0)) {
-          const { request } = asked;
+        for (const call of world.requests.splice(0)) {
+          const { request } = call;
           const below = shield.shard.handle({ ...request, context: { ...request.context, tier: "shield" } });
           void untilDone(shield, origin, below).then((response) => {
             if (!("status" in response)) throw new Error("behind");
-            asked.hand(response);
+            call.hand(response);
           });
         }
         await shield.settle();
@@ -489,7 +489,7 @@ describe("tiers", () => {
     const read = answer.then(bodyOf);
     await relay();
     expect(sameBytes(await read, 1, SIZE, SIZE + 3)).toBe(true);
-    expect(origin.asked).toEqual([`${SIZE}-${2 * SIZE - 1}`]);
+    expect(origin.requests).toEqual([`${SIZE}-${2 * SIZE - 1}`]);
     // Each has a head and a segment.
     expect([world.entries.held.items, shield.entries.held.items]).toEqual([2, 2]);
   });

@@ -32,15 +32,15 @@ const FORWARDING = { ...CONFIG, routes: [{ name: "pages", origin: "shop", forwar
 
 test("if the route forwards everything, the requests that waited for a refused segment share one more fetch", async () => {
   const world = new ShardWorld(FORWARDING);
-  const ask = () => world.raw("/big.mp4", {}, { segment: SEGMENT });
-  const first = ask();
+  const getSegment = () => world.raw("/big.mp4", {}, { segment: SEGMENT });
+  const first = getSegment();
   await world.settle();
-  const others = [ask(), ask()];
+  const others = [getSegment(), getSegment()];
   (await world.only()).answer(429, {}, "later");
   expect(await first).toMatchObject({ status: 502 });
   (await world.only()).answer(429, {}, "later");
   expect(await Promise.all(others)).toMatchObject([{ status: 502 }, { status: 502 }]);
-  expect(world.asked).toEqual([]);
+  expect(world.requests).toEqual([]);
 });
 
 test.each([

@@ -26,14 +26,14 @@ function large(tiers: "shard" | "shield", total = 4 * SIZE + 1) {
   const shield = new ShardWorld(CONFIG);
   const until = <Outcome>(outcome: Promise<Outcome>): Promise<Outcome> =>
     tiers === "shard" ? untilDone(world, origin, outcome) : untilDoneBehind(world, shield, origin, outcome);
-  const ask = async (range?: string, fields: Record<string, string> = {}) => {
+  const get = async (range?: string, fields: Record<string, string> = {}) => {
     const answer = await until(world.send("/a", range === undefined ? fields : { range, ...fields }));
     const got = await until(taken(answer));
     await world.settle();
     await shield.settle();
     return { answer, ...got };
   };
-  return { origin, world, shield, until, ask };
+  return { origin, world, shield, until, get };
 }
 
 /** The position in the object of a response's bytes, as the response states it. */
@@ -60,20 +60,20 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
   test.each(ranges.flatMap((range) => says.map((said) => [...range, said] as const)))(
     "bytes=%s has its bytes, and costs one request (%i to %i, Accept-Ranges: '%s')",
     async (range, first, last, said) => {
-      const { origin, ask } = large(behind);
+      const { origin, get } = large(behind);
       origin.manner = () => "ignores";
       origin.fields = { "accept-ranges": said };
-      const { answer, bytes, broke } = await ask(`bytes=${range}`);
+      const { answer, bytes, broke } = await get(`bytes=${range}`);
       expect([announced(answer, origin.total), broke]).toEqual([[first, last], false]);
       expect(Buffer.compare(bytes, bytesOf(1, first, last))).toBe(0);
-      expect(origin.asked).toHaveLength(1);
+      expect(origin.requests).toHaveLength(1);
     },
   );
 
   test("several ranges in one body have their bytes, in any order", async () => {
-    const { origin, ask } = large(behind);
+    const { origin, get } = large(behind);
     origin.manner = () => "ignores";
-    const { answer, bytes, broke } = await ask(`bytes=${3 * SIZE}-${3 * SIZE + 2},5-6`);
+    const { answer, bytes, broke } = await get(`bytes=${3 * SIZE}-${3 * SIZE + 2},5-6`);
     expect([answer.status, broke, bytes.byteLength]).toEqual([206, false, Number(answer.fields.get("content-length"))]);
     for (const [first, last] of [
       [3 * SIZE, 3 * SIZE + 2],
@@ -84,28 +84,28 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
   });
 
   test("bytes that streamed through are stored: earlier ranges and later clients cost nothing more", async () => {
-    const { origin, ask } = large(behind);
+    const { origin, get } = large(behind);
     origin.manner = () => "ignores";
-    await ask(`bytes=${2 * SIZE}-${2 * SIZE + 9}`);
-    const asked = origin.asked.length;
+    await get(`bytes=${2 * SIZE}-${2 * SIZE + 9}`);
+    const requestsBefore = origin.requests.length;
     for (const first of [0, SIZE - 3, 2 * SIZE - 3]) {
-      const { bytes } = await ask(`bytes=${first}-${first + 5}`);
+      const { bytes } = await get(`bytes=${first}-${first + 5}`);
       expect(Buffer.compare(bytes, bytesOf(1, first, first + 5))).toBe(0);
     }
-    expect(origin.asked).toHaveLength(asked);
+    expect(origin.requests).toHaveLength(requestsBefore);
   });
 
   test("a player's consecutive ranges cost the object once", async () => {
-    const { origin, ask } = large(behind, 12 * SIZE);
+    const { origin, get } = large(behind, 12 * SIZE);
     origin.manner = () => "ignores";
     for (let first = 0; first < origin.total; first += SIZE / 2) {
-      const { bytes } = await ask(`bytes=${first}-${first + SIZE - 1}`);
+      const { bytes } = await get(`bytes=${first}-${first + SIZE - 1}`);
       const last = Math.min(first + SIZE, origin.total) - 1;
       expect(Buffer.compare(bytes, bytesOf(1, first, last))).toBe(0);
     }
-    const all = await ask();
+    const all = await get();
     expect(Buffer.compare(all.bytes, bytesOf(1, 0, origin.total - 1))).toBe(0);
-    expect([origin.asked.length, origin.bytesTaken]).toEqual([1, origin.total]);
+    expect([origin.requests.length, origin.bytesTaken]).toEqual([1, origin.total]);
   });
 
   test("clients that request different ranges at once share one body", async () => {
@@ -117,13 +117,13 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
       return !broke && Buffer.compare(bytes, bytesOf(1, first, first + 99)) === 0;
     });
     expect(await until(Promise.all(reading))).toEqual(firsts.map(() => true));
-    expect(origin.asked.length).toBeLessThanOrEqual(3);
+    expect(origin.requests.length).toBeLessThanOrEqual(3);
   });
 
   test("a client that requests one byte and leaves does not cost the whole object", async () => {
-    const { origin, ask, world, shield } = large(behind, 9 * SIZE);
+    const { origin, get, world, shield } = large(behind, 9 * SIZE);
     origin.manner = () => "ignores";
-    await ask("bytes=0-0");
+    await get("bytes=0-0");
     for (let round = 0; round < 50; round += 1) {
       await world.settle();
       await shield.settle();
@@ -134,17 +134,17 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
   });
 
   test("after a purge, new requests do not get bytes from a body that began before it", async () => {
-    const { origin, world, shield, until, ask } = large(behind);
+    const { origin, world, shield, until, get } = large(behind);
     origin.manner = () => "ignores";
     await until(world.send("/a", { range: "bytes=0-9" }));
     for (const one of [world, shield]) {
       one.purge({ kind: "url", url: "http://site.test/a" });
       one.push();
     }
-    const before = origin.asked.length;
-    const { bytes } = await ask(`bytes=${SIZE}-${SIZE + 9}`);
+    const before = origin.requests.length;
+    const { bytes } = await get(`bytes=${SIZE}-${SIZE + 9}`);
     expect(Buffer.compare(bytes, bytesOf(1, SIZE, SIZE + 9))).toBe(0);
-    expect(origin.asked.length).toBeGreaterThan(before);
+    expect(origin.requests.length).toBeGreaterThan(before);
   });
 });
 
@@ -152,26 +152,26 @@ describe.each(tiers)("from an origin that stops honouring ranges, behind a %s", 
   test.each(["ignores", "widens", "shortens", "hides-length", "refuses"] as const)(
     "and %s them, what is missing comes in one piece from there on",
     async (manner) => {
-      const { origin, ask } = large(behind, 8 * SIZE);
-      await ask("bytes=0-0");
+      const { origin, get } = large(behind, 8 * SIZE);
+      await get("bytes=0-0");
       origin.manner = () => manner;
-      const { answer, bytes, broke } = await ask("bytes=0-");
+      const { answer, bytes, broke } = await get("bytes=0-");
       expect([announced(answer, origin.total), broke]).toEqual([[0, origin.total - 1], false]);
       expect(Buffer.compare(bytes, bytesOf(1, 0, origin.total - 1))).toBe(0);
-      expect(origin.asked.length).toBeLessThanOrEqual(behind === "shard" ? 6 : 8);
+      expect(origin.requests.length).toBeLessThanOrEqual(behind === "shard" ? 6 : 8);
     },
   );
 
   test("and has another version by then, a player's response fails without wrong bytes", async () => {
-    const { origin, until, world, ask } = large(behind, 8 * SIZE);
-    await ask("bytes=0-0");
+    const { origin, until, world, get } = large(behind, 8 * SIZE);
+    await get("bytes=0-0");
     origin.manner = () => "ignores";
     origin.version = 2;
     const answer = await until(world.send("/a", { range: "bytes=0-" }));
     const got = await until(taken(answer));
     expect([answer.fields.get("etag"), got.broke]).toEqual(['"v1"', true]);
     expect(Buffer.compare(got.bytes, bytesOf(1, 0, got.bytes.byteLength - 1))).toBe(0);
-    const next = await ask();
+    const next = await get();
     expect(Buffer.compare(next.bytes, bytesOf(2, 0, origin.total - 1))).toBe(0);
   });
 });
@@ -194,12 +194,12 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
         fc.array(range, { minLength: 1, maxLength: 4 }),
         fc.constantFrom("bytes", ""),
         async (total, manners, ranges, said) => {
-          const { origin, ask } = large(behind, total);
+          const { origin, get } = large(behind, total);
           let turn = 0;
           origin.manner = () => manners[turn++ % manners.length] as RangeManner;
           origin.fields = { "accept-ranges": said };
           for (const field of ranges) {
-            const { answer, bytes, broke } = await ask(field);
+            const { answer, bytes, broke } = await get(field);
             // If an origin refuses a range that it could serve, its client gets that response.
             if (answer.status === 416) continue;
             const [first, last] = announced(answer, total);
@@ -218,7 +218,7 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
         fc.array(fc.tuple(manner, fc.integer({ min: 1, max: 3 })), { minLength: 1, maxLength: 8 }),
         fc.array(range, { minLength: 1, maxLength: 4 }),
         async (turns, ranges) => {
-          const { origin, ask } = large(behind, 4 * SIZE + 5);
+          const { origin, get } = large(behind, 4 * SIZE + 5);
           let turn = 0;
           origin.manner = () => {
             const [next, version] = turns[turn++ % turns.length] as [RangeManner, number];
@@ -226,7 +226,7 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
             return next;
           };
           for (const field of ranges) {
-            const { answer, bytes, broke } = await ask(field);
+            const { answer, bytes, broke } = await get(field);
             if (answer.status !== 200 && answer.status !== 206) continue;
             const version = Number(/\d/.exec(answer.fields.get("etag") ?? "")?.[0]);
             const [first, last] = announced(answer, origin.total);

@@ -13,7 +13,7 @@ function site(servers: number) {
   const origin = new LargeOrigin(TOTAL);
   const [world, shield] = [new ShardWorld(), new ShardWorld()];
   origin.manner = () => {
-    if (servers > 1) origin.version = 1 + (origin.asked.length % servers);
+    if (servers > 1) origin.version = 1 + (origin.requests.length % servers);
     return "honours";
   };
   const run = <Outcome>(outcome: Promise<Outcome>) => untilDoneBehind(world, shield, origin, outcome);
@@ -35,9 +35,9 @@ describe("ranges of an object whose servers have different entity tags", () => {
   test.each([2, 3, 5])("break off twice with %i servers, and then cost one origin request each", async (servers) => {
     const { origin, play } = site(servers);
     expect([await play(), await play(MiB)]).toEqual(["broke", "broke"]);
-    const before = origin.asked.length;
+    const before = origin.requests.length;
     for (const first of [0, 2_000_000, TOTAL - 1]) expect(await play(first)).toBe(BYPASSED);
-    expect(origin.asked.slice(before)).toEqual(["0-", "2000000-", `${TOTAL - 1}-`]);
+    expect(origin.requests.slice(before)).toEqual(["0-", "2000000-", `${TOTAL - 1}-`]);
   });
 
   test.each(["an hour", "a purge"])("are cached again after %s", async (end) => {

@@ -20,18 +20,18 @@ class Region {
   ring = SETTLED;
   readonly shards: readonly [ShardWorld, ShardWorld] = [this.#world(0), this.#world(1)];
   /** How shards called each other. */
-  readonly asked: RequestContext["askedAs"][] = [];
+  readonly requests: RequestContext["askedAs"][] = [];
   reply: ShardReply | Promise<ShardReply> | undefined;
 
   #world(shard: number): ShardWorld {
     const { config } = new ShardWorld();
     const ring = new OwnRing({ config, region: "weur", shard }, () => this.ring);
-    const ask: OtherShards["ask"] = (to, request) => this.#ask(to, request);
-    return new ShardWorld(CONFIG, undefined, undefined, { ring, ask, tell: () => undefined });
+    const fetchFrom: OtherShards["fetchFrom"] = (to, request) => this.#fetchFrom(to, request);
+    return new ShardWorld(CONFIG, undefined, undefined, { ring, fetchFrom, tell: () => undefined });
   }
 
-  async #ask(to: number, request: TierRequest): Promise<ShardReply> {
-    this.asked.push(request.context.askedAs);
+  async #fetchFrom(to: number, request: TierRequest): Promise<ShardReply> {
+    this.requests.push(request.context.askedAs);
     if (this.reply !== undefined) return this.reply;
     const { shard, now } = this.shards[to] as ShardWorld;
     const answer = await shard.handle(request);
@@ -63,7 +63,7 @@ class Region {
 async function stored(world: ShardWorld, path: string): Promise<TierResponse> {
   const sent = world.send(path);
   await world.settle();
-  expect(world.asked).toHaveLength(0);
+  expect(world.requests).toHaveLength(0);
   return sent;
 }
 
@@ -79,7 +79,7 @@ test("a response moves to the new owner with its age when it is requested, and i
   ]);
   await region.shards[1].settle();
   expect(statusOf(await stored(region.shards[1], "/a"))).toBe("meridian-shard;hit;ttl=500");
-  expect(region.asked).toEqual(["earlier-owner"]);
+  expect(region.requests).toEqual(["earlier-owner"]);
 });
 
 test("a purge invalidates a response that has not moved yet, or is on its way", async () => {
@@ -120,14 +120,14 @@ test("an earlier owner gives away nothing that is stale, and fetches nothing", a
     (await region.shards[1].only()).answer(200, PAGE, "new page");
     expect(await textOf(await sent)).toBe("new page");
   }
-  expect(region.shards[0].asked).toHaveLength(0);
+  expect(region.shards[0].requests).toHaveLength(0);
 });
 
 test("a request for a key that the shard does not own any more gets the owner's response, with the new ring", async () => {
   const region = new Region();
   await region.moveWith("/a");
   const answer = await stored(region.shards[0], "/a");
-  expect(region.asked).toEqual(["owner", "earlier-owner"]);
+  expect(region.requests).toEqual(["owner", "earlier-owner"]);
   expect(answer.meta.ring).toEqual([0, 1]);
   expect(await textOf(answer)).toBe("page");
 });
@@ -171,11 +171,11 @@ test("the segments of a large object move like objects", async () => {
 
   const moved = region.shards[1].send("/film", {}, context);
   await region.shards[1].settle();
-  expect(region.shards[1].asked).toHaveLength(0);
+  expect(region.shards[1].requests).toHaveLength(0);
   expect((await textOf(await moved)).length).toBe(size);
   const next = region.shards[1].send("/film", {}, { segment: { ...set, index: 1 } });
   const range = { ...fields, "content-range": `bytes ${size}-${2 * size - 1}/${3 * size}` };
   (await region.shards[1].only()).answer(206, range, bytes);
   expect((await next).status).toBe(206);
-  expect(region.shards[0].asked).toHaveLength(0);
+  expect(region.shards[0].requests).toHaveLength(0);
 });

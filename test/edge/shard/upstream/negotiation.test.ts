@@ -33,7 +33,7 @@ class World extends ShardWorld {
       config: this.config,
       store: this.store,
       purgeState: this.purgeState,
-      origin: this.asking,
+      origin: this.heldUpstream,
       now: () => this.now,
       after: (delay, act) => this.after(delay, act),
       hold: flightMemory.hold,
@@ -41,7 +41,7 @@ class World extends ShardWorld {
       encode: (plain, encoding) => this.#work(`${encoding}`, encodedBody(plain, encoding, this.encodersEnd)),
       decode: (encoded, encoding) => this.#work(`un${encoding}`, unwrapped(encoded, encoding)),
     });
-    this.upstream = (request) => this.negotiation.ask(request, routeOf(this.config, request.context.route));
+    this.upstream = (request) => this.negotiation.fetch(request, routeOf(this.config, request.context.route));
   }
 
   async get(accepts: string, fields: Record<string, string> = {}, path = "/page"): Promise<TierResponse> {
@@ -52,8 +52,8 @@ class World extends ShardWorld {
 
   /** The origin responds to the only pending request. */
   async answer(status: number, fields: Record<string, string>, body = TEXT): Promise<void> {
-    const asked = await this.only();
-    asked.answer(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
+    const call = await this.only();
+    call.answer(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
     await this.settle();
   }
 
@@ -110,7 +110,7 @@ test("the head of a large plain text is not encoded in place of its body", async
   await world.settle();
   void world.get("br");
   await world.settle();
-  expect([world.worked, world.asked.length]).toEqual([[], 1]);
+  expect([world.worked, world.requests.length]).toEqual([[], 1]);
 });
 
 const IN = { br: `<br>${TEXT}</br>`, gzip: `<gzip>${TEXT}</gzip>`, zstd: `<zstd>${TEXT}</zstd>` } as const;
@@ -133,7 +133,7 @@ describe("requests in other encodings that wait for a fetch", () => {
     await world.answer(200, { ...PAGE, vary }, `b ${TEXT}`);
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual([`<br>a ${TEXT}</br>`, `<gzip>a ${TEXT}</gzip>`, `<zstd>b ${TEXT}</zstd>`, `b ${TEXT}`]);
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
   });
 
   test("do not get a response without a TTL, which may be made for one request", async () => {
@@ -178,7 +178,7 @@ describe("one plain object in several encodings", () => {
     ]);
     // A request that accepts only br selects another variant with the same bytes.
     expect(await textOf(await world.get("br"))).toBe(IN.br);
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
     expect(world.worked).toEqual(["br", "unbr", "gzip", "unbr", "zstd", "unbr"]);
   });
 
@@ -188,17 +188,17 @@ describe("one plain object in several encodings", () => {
     await world.answer(200, PAGE);
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual([IN.br, IN.gzip, TEXT, IN.zstd, IN.br]);
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
   });
 
   test.each(["text/html", "application/pdf"])("costs one request if the lease ends meanwhile (%s)", async (type) => {
     const world = new World();
     const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
-    const asked = await world.only();
+    const call = await world.only();
     await world.pass(LIMITS.leaseMillis + 1);
-    asked.answer(200, { ...PAGE, "content-type": type, "content-length": `${TEXT.length}` }, TEXT);
+    call.answer(200, { ...PAGE, "content-type": type, "content-length": `${TEXT.length}` }, TEXT);
     await world.settle();
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
     for (const response of all) expect(await textOf(await response)).toContain(TEXT);
   });
 
@@ -212,7 +212,7 @@ describe("one plain object in several encodings", () => {
     await world.settle();
     pipe.end();
     expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
   });
 
   test("costs the origin one request if a client arrives after the body, while its encoder still works", async () => {
@@ -227,7 +227,7 @@ describe("one plain object in several encodings", () => {
     await world.pass(1);
     const second = world.get("gzip");
     await world.settle();
-    expect(world.asked.length).toBe(0);
+    expect(world.requests.length).toBe(0);
     encoder.resolve();
     expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
   });
@@ -262,7 +262,7 @@ describe("one plain object in several encodings", () => {
     await world.settle();
     scoutBody.end();
     await world.settle();
-    expect(world.asked.length).toBe(0);
+    expect(world.requests.length).toBe(0);
     expect(await textOf(await second)).toBe(expected);
     for (const response of [scout, first]) expect(await textOf(await response)).toContain(TEXT);
   });
@@ -281,7 +281,7 @@ describe("one plain object in several encodings", () => {
     const made = await world.get("gzip");
     expect(statusOf(made)).toBe("meridian-shield;hit;ttl=60;detail=other-coding");
     expect(made.meta.answered).toEqual({ outcome: "hit", by: "shield" });
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
   });
 
   test("is encoded once for each: a hit encodes nothing", async () => {
@@ -301,16 +301,16 @@ describe("one plain object in several encodings", () => {
     await world.answer(200, picture);
     for (const response of all) expect(await textOf(await response)).toBe(TEXT);
     expect((await all[0])?.fields.get("vary")).toBe(undefined);
-    expect([world.asked, world.worked]).toEqual([[], []]);
+    expect([world.requests, world.worked]).toEqual([[], []]);
   });
 
   test("is requested separately for each if the origin negotiates itself", async () => {
     const world = new World();
     const all = ["br, gzip", "gzip"].map((accepts) => world.get(accepts));
     for (let question = 1; question <= 2; question += 1) {
-      const asked = await world.only();
-      const encoding = asked.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
-      asked.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": encoding }, `its own ${encoding}`);
+      const call = await world.only();
+      const encoding = call.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
+      call.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": encoding }, `its own ${encoding}`);
     }
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual(["its own br", "its own gzip"]);
@@ -368,13 +368,13 @@ describe("responses that must not be shared", () => {
   test("a converted sibling is released only within the lease under which it was made", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    const { request } = await world.only().then((asked) => {
-      asked.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
-      return asked;
+    const { request } = await world.only().then((call) => {
+      call.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+      return call;
     });
     await textOf(await first);
     await world.pass(LIMITS.leaseMillis - 300);
-    const answer = await world.negotiation.ask(request, routeOf(world.config, "pages"));
+    const answer = await world.negotiation.fetch(request, routeOf(world.config, "pages"));
     expect(answer).toMatchObject({ status: 200, meta: { validFor: 300 } });
   });
 
@@ -432,10 +432,10 @@ describe("responses that must not be shared", () => {
   test("a response made from another fetch has that fetch's stamp: a later purge invalidates it", async () => {
     const world = new World();
     const both = [world.get("br, gzip"), world.get("gzip")];
-    const asked = await world.only();
+    const call = await world.only();
     world.purge({ kind: "tag", tag: "a" });
     world.push();
-    asked.answer(200, { ...PAGE, "cache-tag": "a", "content-length": `${TEXT.length}` }, TEXT);
+    call.answer(200, { ...PAGE, "cache-tag": "a", "content-length": `${TEXT.length}` }, TEXT);
     await world.answer(200, { ...PAGE, etag: '"v2"' });
     for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
   });
@@ -443,12 +443,12 @@ describe("responses that must not be shared", () => {
   test("a response made from another fetch has the purges known when that fetch began", async () => {
     const world = new World();
     void world.get("br, gzip");
-    const asked = await world.only();
+    const call = await world.only();
     const known = world.purge({ kind: "url", url: "http://site.test/another" });
     world.push();
     const joined = world.get("gzip");
     await world.settle();
-    asked.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    call.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     expect((await joined).meta.seen).toEqual({});
     await textOf(await joined);
     const derived = await world.get("zstd");
@@ -513,7 +513,7 @@ describe("a fetch that fails", () => {
     await world.answer(200, PAGE);
     const third = world.get("zstd");
     const texts = [await textOf(await second), await textOf(await third)];
-    expect([texts, world.asked]).toEqual([[IN.gzip, IN.zstd], []]);
+    expect([texts, world.requests]).toEqual([[IN.gzip, IN.zstd], []]);
   });
 });
 
@@ -526,9 +526,9 @@ describe("revalidation", () => {
     await textOf(await world.get("gzip"));
     await world.pass(61_000);
     const again = world.get("br, gzip");
-    const asked = await world.only();
-    expect(asked.request.fields.get("if-none-match")).toBe('"v1"');
-    asked.answer(304, { etag: '"v1"', "cache-control": "max-age=60", vary: "X-Forwarded-Proto" });
+    const call = await world.only();
+    expect(call.request.fields.get("if-none-match")).toBe('"v1"');
+    call.answer(304, { etag: '"v1"', "cache-control": "max-age=60", vary: "X-Forwarded-Proto" });
     const { status, fields } = await again;
     expect([status, fields.get("etag"), fields.get("content-encoding"), fields.get("accept-ranges")]).toEqual([
       200,
@@ -537,7 +537,7 @@ describe("revalidation", () => {
       "none",
     ]);
     expect(await textOf(await world.get("gzip"))).toBe(IN.gzip);
-    expect([world.asked, world.worked]).toEqual([[], ["br", "unbr", "gzip"]]);
+    expect([world.requests, world.worked]).toEqual([[], ["br", "unbr", "gzip"]]);
   });
 
   test("with a new version serves that, in every encoding", async () => {
@@ -551,7 +551,7 @@ describe("revalidation", () => {
     await world.answer(200, { ...PAGE, etag: '"v2"' }, TEXT.toUpperCase());
     expect(await textOf(await again)).toBe(IN.br.toUpperCase().replaceAll("BR>", "br>"));
     expect(await textOf(await world.get("gzip"))).toBe(IN.gzip.toUpperCase().replaceAll("GZIP>", "gzip>"));
-    expect(world.asked).toEqual([]);
+    expect(world.requests).toEqual([]);
   });
 });
 
@@ -626,7 +626,7 @@ describe("requests outside its scope", () => {
     void world.get("br, gzip");
     const { request } = await world.only();
     request.fields.set("range", "bytes=0-9");
-    const answer = world.negotiation.ask(request, route);
+    const answer = world.negotiation.fetch(request, route);
     (await world.only()).answer(206, { ...PAGE, "content-range": "bytes 0-9/1800" }, "text of th");
     expect(await answer).toMatchObject({ status: 206, body: { length: 10 } });
     expect(world.worked).toEqual([]);

@@ -29,7 +29,7 @@ export interface ShardCall extends Pick<NodeRequest, "usesSlowProbe" | "onSilent
 }
 
 /** The shard's response within the request's budget, or why there is none. Never rejects. */
-export async function askShard(
+export async function fetchFromShard(
   env: Environment,
   shardId: ShardId,
   request: TierRequest,

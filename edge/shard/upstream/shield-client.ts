@@ -1,4 +1,4 @@
-// Chooses where a shard sends a miss. It tries the origin's shield regions in order (ask-in-order.ts), those that
+// Chooses where a shard sends a miss. It tries the origin's shield regions in order (call-in-order.ts), those that
 // failed recently last, or the origin itself if its own region may. Every request names the purges that the shard
 // knows. If the shard has `weur.7` and the shield only `weur.6`, the shard sends the missing purge and asks once more.
 
@@ -13,7 +13,7 @@ import { discard } from "../../body/source.ts";
 import { routeOfRequest } from "../../request/cache-key.ts";
 import { withOwnKeyRules } from "../../request/key-agreement.ts";
 import { KnownRings, type ShardId } from "../../ring/known-rings.ts";
-import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
+import { callInOrder, mustArriveOnce } from "../../route/call-in-order.ts";
 import { RegionHealth } from "../../route/region-health.ts";
 import { ownedKey } from "../../segments/segments.ts";
 import { FAILURES, lacksConnection, NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../tier/failures.ts";
@@ -56,7 +56,7 @@ export interface ShieldPorts {
 }
 
 /** The next tier of one shard. It remembers which regions failed recently. */
-export class ShieldAsker {
+export class ShieldClient {
   readonly #ports: ShieldPorts;
   readonly #health: RegionHealth;
   readonly #rings: KnownRings;
@@ -71,36 +71,36 @@ export class ShieldAsker {
   }
 
   /** See `Upstream`. Throws for a route or origin that is not configured, which no admitted request has. */
-  async ask(request: UpstreamRequest): Promise<UpstreamResult> {
+  async fetch(request: UpstreamRequest): Promise<UpstreamResult> {
     const { config, region, now } = this.#ports;
     const route = routeOfRequest(config, request.context);
     const ours = route && config.origins[route.origin];
     if (route === undefined || ours === undefined) throw new Error(`no origin for route ${request.context.route}`);
-    if (request.context.tier === "shield") return this.#askOrigin(request, route);
+    if (request.context.tier === "shield") return this.#fetchFromOrigin(request, route);
     const allowed = request.context.residency ?? route.residency;
     const inOrder = shieldsByHealth(region, ours, config, this.#health.unhealthy(now()), allowed);
     for (const shield of inOrder)
       void this.#health.probe(shield, now(), () => this.#ports.isAlive(this.#ownerIn(shield, request)));
     // mutant: unshielded-through-shields
     const isUnshielded = !request.context.passes && this.#ports.isUnshielded?.(request.keyed.url) === true;
-    if (isUnshielded && inOrder.includes(region)) return this.#askOrigin(request, route);
+    if (isUnshielded && inOrder.includes(region)) return this.#fetchFromOrigin(request, route);
     const until = addMillis(now(), request.context.budgetMillis);
     const inTime = () => withBudget(request, millis(Math.max(0, between(now(), until))));
-    const outcome = await askInOrder<UpstreamResult>(
+    const outcome = await callInOrder<UpstreamResult>(
       {
         regions: shieldsToTry(inOrder, region, SHIELD_ATTEMPTS),
         once: mustArriveOnce(request),
         isAlive: async (shield) => shield === region || this.#ports.isAlive(this.#ownerIn(shield, request)),
-        ask: async (shield) =>
+        call: async (shield) =>
           shield === region
-            ? { kind: "answer", answer: await this.#askOrigin(inTime(), route) }
+            ? { kind: "answer", answer: await this.#fetchFromOrigin(inTime(), route) }
             : this.#connect(this.#ownerIn(shield, request), inTime()),
       },
       { health: this.#healthFor(request), now },
     );
     if (outcome.kind === "answer") return outcome.answer;
     // A shield of another release or with other key rules: until the deployment ends, each region asks the origin itself.
-    if (outcome.kind === "other-release" && request.upload === undefined) return this.#askOrigin(inTime(), route);
+    if (outcome.kind === "other-release" && request.upload === undefined) return this.#fetchFromOrigin(inTime(), route);
     return SHIELD_FAILURES[outcome.kind];
   }
 
@@ -109,11 +109,11 @@ export class ShieldAsker {
     return context.isWarming ? new RegionHealth() : this.#health;
   }
 
-  async #askOrigin(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+  async #fetchFromOrigin(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     const { config, region, shard, origin } = this.#ports;
     // mutant: repeats-forwarded, with false
     if (request.context.isRepeat && mayBePrivate(request)) return FAILURES.heldBack;
-    // mutant: warming-asks-the-origin
+    // mutant: warming-reaches-the-origin
     if (request.context.isWarming) return FAILURES.heldBack;
     const result = await origin({ ...request, urgency: this.#queue.urgencyOf(request) }, route);
     if (result.kind === "answer") this.#queue.moved();
@@ -129,7 +129,7 @@ export class ShieldAsker {
    */
   async #connect(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { connections, now } = this.#ports;
-    if (connections === undefined) return this.#askShield(to, request);
+    if (connections === undefined) return this.#fetchFromShield(to, request);
     const { signal, context } = request;
     const urgency = urgencyToShield(request);
     const until = now() + context.budgetMillis;
@@ -139,14 +139,14 @@ export class ShieldAsker {
       return { kind: "answer", answer: { ...NO_FREE_CONNECTION, handover: { region: to.region } }, unsent: true };
     if (connection.kind !== "admitted") return { kind: connection.kind === "queue-full" ? "overloaded" : "late" };
     const inTime = withBudget(request, millis(Math.max(0, until - now())));
-    return this.#askShield(to, inTime).finally(connection.leave);
+    return this.#fetchFromShield(to, inTime).finally(connection.leave);
   }
 
   #ownerIn(shield: RegionId, { keyed, context }: UpstreamRequest): ShardId {
     return this.#rings.ownerOf(this.#ports.config, shield, ownedKey(keyed.key, context.segment));
   }
 
-  async #askShield(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
+  async #fetchFromShield(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { config, region, now } = this.#ports;
     // mutant: no-vector-to-the-shield
     const { vector } = request;

@@ -52,7 +52,7 @@ export interface RegionQuestion<Answer> {
   /** Whether it must not arrive twice. */
   readonly once: boolean;
   readonly isAlive: (region: RegionId) => Promise<boolean>;
-  readonly ask: (region: RegionId) => Promise<CallResult<Answer>>;
+  readonly call: (region: RegionId) => Promise<CallResult<Answer>>;
 }
 
 /**
@@ -101,7 +101,7 @@ export class RegionOrder {
     const region = this.#left.shift();
     if (region === undefined) return undefined;
     const sentAt = this.#observer.now();
-    this.#observer.health.asked(region, sentAt);
+    this.#observer.health.requested(region, sentAt);
     return { region, sentAt };
   }
 
@@ -132,15 +132,15 @@ export class RegionOrder {
 }
 
 /** Tries the regions in order. */
-export async function askInOrder<Answer>(
+export async function callInOrder<Answer>(
   question: RegionQuestion<Answer>,
   observer: Observer,
 ): Promise<InOrder<Answer>> {
-  const { once, isAlive, ask } = question;
+  const { once, isAlive, call } = question;
   const order = new RegionOrder(question, observer);
   for (let attempt = order.next(); attempt !== undefined; attempt = order.next()) {
     const { region } = attempt;
-    const ended = order.end(attempt, once && !(await isAlive(region)) ? UNSENT : await ask(region));
+    const ended = order.end(attempt, once && !(await isAlive(region)) ? UNSENT : await call(region));
     if (ended !== undefined) return ended;
   }
   return order.failure;

@@ -12,12 +12,12 @@ import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import { countFailure, countReply, countTransition } from "../../origin/count.ts";
-import { askWithFailover, type Tried } from "../../origin/failover.ts";
+import { fetchWithFailover, type Tried } from "../../origin/failover.ts";
 import { FAILURES, originFailure } from "../../origin/failure.ts";
 import { asReached, isBoundBucket, type WorkerBody, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import { aroundOrigin } from "../../origin/own-code.worker.ts";
 import { RETURNED_FIELD } from "../../origin/own-host.worker.ts";
-import { askPort80 } from "../../origin/port-80.worker.ts";
+import { fetchFromPort80 } from "../../origin/port-80.worker.ts";
 import type { OriginCheck, OriginMetric, OriginRequest, OriginResponse, Urgency } from "../../origin/ports.ts";
 import { resendable } from "../../origin/resend.worker.ts";
 import { hostOf } from "../../origin/resolve-origin.ts";
@@ -37,7 +37,7 @@ import { lacksConnection, originFailed } from "../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
 import { clientToCharge, rankOf, wantedBy } from "./demand.ts";
 import { orderKey, originOrder } from "./origin-order.ts";
-import { askNearest, isOtherFile, type Reader } from "./replicas.ts";
+import { fetchFromNearest, isOtherFile, type Reader } from "./replicas.ts";
 import { compareStatus, hasRoomFor, isShadowed } from "./shadow.ts";
 
 /** What a request to origins needs besides the request. */
@@ -53,18 +53,22 @@ export interface OriginAccess {
 }
 
 /** The response of the route's origin, or of another one of its site, or why there is none. Never rejects. */
-export async function askOrigin(request: UpstreamRequest, route: Route, access: OriginAccess): Promise<UpstreamResult> {
+export async function fetchFromOrigin(
+  request: UpstreamRequest,
+  route: Route,
+  access: OriginAccess,
+): Promise<UpstreamResult> {
   const own = access.config.origins[route.origin];
   if (own === undefined) throw new Error(`origin ${route.origin} is not configured`);
   // A challenge has shown no password, and the route's rewrites could lead it to any object of a bucket.
   const skippedPassword = route.actions?.password && isCertificateChallenge(request.method, request.context.url);
   if (request.context.privateBy === PLAIN_HTTP && (skippedPassword || !isBoundBucket(access.env, route.origin)))
-    return askOverPlainHttp(request, route, own, access);
+    return fetchOverPlainHttp(request, route, own, access);
   const answer =
     originGroup(route.origin, access.config).length === 1
       ? (await attempt(route.origin, request, route, access)).answer
-      : await askNearest(request, { route, config: access.config }, access.readerOf, (names, sent) =>
-          askInTurn(names, sent, route, access),
+      : await fetchFromNearest(request, { route, config: access.config }, access.readerOf, (names, sent) =>
+          fetchInTurn(names, sent, route, access),
         );
   if (own.shadow !== undefined && answer.kind === "answer")
     sendShadow(own.shadow, answer.status, request, route, access);
@@ -75,20 +79,22 @@ export async function askOrigin(request: UpstreamRequest, route: Route, access: 
  * The response of the port 80 of one origin, or why there is none. Its failures are not counted as the origin's. A
  * team's `fetchOrigin` may add a key or remove private content, so a page is requested neither with it nor without it.
  */
-async function askOverPlainHttp(
-  asked: UpstreamRequest,
+async function fetchOverPlainHttp(
+  original: UpstreamRequest,
   route: Route,
   own: Origin,
   access: OriginAccess,
 ): Promise<UpstreamResult> {
   const { env, config, counters } = access;
-  const isChallenge = isCertificateChallenge(asked.method, asked.context.url);
-  const [name = route.origin] = isChallenge ? [] : originOrder(route.origin, config, orderKey(asked, own.sticky));
+  const isChallenge = isCertificateChallenge(original.method, original.context.url);
+  const [name = route.origin] = isChallenge ? [] : originOrder(route.origin, config, orderKey(original, own.sticky));
   const origin = atPort80(config.origins[name] as Origin);
   if (origin === undefined || !(isChallenge || (allowsPort80(route) && aroundOrigin() === undefined)))
     return originFailed(originFailure("not-configured"), name);
   // The route's rules do not apply to a challenge, so its client must not send the headers that they would replace.
-  const request = isChallenge ? { ...asked, fields: asked.fields.only((field) => field === "user-agent") } : asked;
+  const request = isChallenge
+    ? { ...original, fields: original.fields.only((field) => field === "user-agent") }
+    : original;
   const { sent, named } = addressed(
     name,
     origin,
@@ -96,7 +102,7 @@ async function askOverPlainHttp(
     isChallenge ? { ...route, actions: undefined } : route,
     access,
   );
-  const outcome = await askPort80(env, name, origin, sent);
+  const outcome = await fetchFromPort80(env, name, origin, sent);
   if (outcome.kind === "failure") return originFailed(outcome, name);
   const answer = answerOf(outcome, request, named, outcome.requestAt);
   countReply(counters, name, answer, lengthOf(answer.body));
@@ -133,7 +139,7 @@ function sendShadow(
 }
 
 /** The response of the first of these origins that gives a usable one. */
-async function askInTurn(
+async function fetchInTurn(
   names: readonly string[],
   request: UpstreamRequest,
   route: Route,
@@ -149,12 +155,12 @@ async function askInTurn(
       : resendable(upload as ReadableStream<Uint8Array>, request.fields.get("content-length"));
   const whole = (): UpstreamRequest => (reopen === undefined ? request : { ...request, upload: reopen() });
   const isSafe = upload === undefined && (method === "GET" || method === "HEAD");
-  const { answer, by } = await askWithFailover(
+  const { answer, by } = await fetchWithFailover(
     names.map((name) => ({
       name,
       readiness: () => clientOf(name).readiness(check.clientHost),
       isResponding: () => clientOf(name).isResponding(check.clientHost),
-      ask: (others) => attempt(name, whole(), route, access, others > 0 ? check : undefined),
+      send: (others) => attempt(name, whole(), route, access, others > 0 ? check : undefined),
       isAlive: () => clientOf(name).isAlive(check),
     })),
     {

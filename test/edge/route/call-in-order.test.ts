@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
-import { askInOrder, mustArriveOnce } from "../../../edge/route/ask-in-order.ts";
+import { callInOrder, mustArriveOnce } from "../../../edge/route/call-in-order.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
 import type { CallResult } from "../../../edge/tier/tier.ts";
 
@@ -16,23 +16,23 @@ const refused: Reply = { kind: "refused" };
 const late: Reply = { kind: "late" };
 const overloaded: Reply = { kind: "overloaded" };
 
-async function ask(replies: readonly Reply[], { once = false, dead = [] as readonly RegionId[] } = {}) {
+async function callRegions(replies: readonly Reply[], { once = false, dead = [] as readonly RegionId[] } = {}) {
   const health = new RegionHealth();
-  const asked: RegionId[] = [];
-  const outcome = await askInOrder<string>(
+  const called: RegionId[] = [];
+  const outcome = await callInOrder<string>(
     {
       regions: REGIONS,
       once,
       isAlive: async (region) => !dead.includes(region),
-      ask: async (region) => {
-        const reply = replies[asked.length] ?? expect.unreachable();
-        asked.push(region);
+      call: async (region) => {
+        const reply = replies[called.length] ?? expect.unreachable();
+        called.push(region);
         return reply;
       },
     },
     { health, now },
   );
-  return { outcome, asked, avoided: [...health.unhealthy(now())] };
+  return { outcome, called, avoided: [...health.unhealthy(now())] };
 }
 
 describe("a request that may be repeated", () => {
@@ -59,14 +59,14 @@ describe("a request that may be repeated", () => {
       REGIONS,
     ],
   ] as const)("%s", async (_case, replies, outcome, avoided) => {
-    const got = await ask(replies);
+    const got = await callRegions(replies);
     expect(got.outcome).toMatchObject(outcome);
-    expect(got.asked).toEqual(REGIONS.slice(0, replies.length));
+    expect(got.called).toEqual(REGIONS.slice(0, replies.length));
     expect(got.avoided.sort()).toEqual([...avoided].sort());
   });
 
   test("is sent without probing the region first", async () => {
-    expect((await ask([answer], { dead: REGIONS })).asked).toEqual(["weur"]);
+    expect((await callRegions([answer], { dead: REGIONS })).called).toEqual(["weur"]);
   });
 });
 
@@ -75,20 +75,20 @@ describe("a request that must not arrive twice", () => {
     ["is lost", lost],
     ["breaks off", refused],
   ] as const)("goes to no second region when the first %s", async (_case, reply) => {
-    const { outcome, asked } = await ask([reply], { once: true });
+    const { outcome, called } = await callRegions([reply], { once: true });
     expect(outcome).toEqual({ kind: "lost-on-the-way" });
-    expect(asked).toEqual(["weur"]);
+    expect(called).toEqual(["weur"]);
   });
 
   test("goes to the next region if the request was never sent", async () => {
-    const { asked } = await ask([{ kind: "lost", unsent: true }, answer], { once: true });
-    expect(asked).toEqual(["weur", "enam"]);
+    const { called } = await callRegions([{ kind: "lost", unsent: true }, answer], { once: true });
+    expect(called).toEqual(["weur", "enam"]);
   });
 
   test("is not sent to a region that fails its probe, which is then avoided", async () => {
-    const { outcome, asked, avoided } = await ask([answer], { once: true, dead: ["weur"] });
+    const { outcome, called, avoided } = await callRegions([answer], { once: true, dead: ["weur"] });
     expect(outcome).toMatchObject({ kind: "answer", region: "enam" });
-    expect(asked).toEqual(["enam"]);
+    expect(called).toEqual(["enam"]);
     expect(avoided).toEqual(["weur"]);
   });
 

@@ -6,7 +6,7 @@ import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
-import { askOrigin } from "../../../edge/upstream/ask-origin.worker.ts";
+import { fetchFromOrigin } from "../../../edge/upstream/fetch-from-origin.worker.ts";
 import { originFailure } from "../../../origin/failure.ts";
 import type { WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 
@@ -23,7 +23,7 @@ const REQUEST: UpstreamRequest = {
 };
 
 /** The response of a site whose origin `a` is down and whose backup `b` is up or not, and the counted failovers. */
-async function askSite(backup: "up" | "down") {
+async function fetchSite(backup: "up" | "down") {
   const validation = validate({
     origins: { a: { url: "http://a.test", backups: ["b"] }, b: { url: "http://b.test" } },
     regions: { weur: {} },
@@ -49,7 +49,7 @@ async function askSite(backup: "up" | "down") {
     }) as unknown as WorkerOriginClient;
   const isolateCounters = new Counters("test", "weur");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
-  const answer = await askOrigin(REQUEST, config.routes[0] as never, {
+  const answer = await fetchFromOrigin(REQUEST, config.routes[0] as never, {
     config,
     counters: isolateCounters,
     clientOf,
@@ -63,8 +63,8 @@ async function askSite(backup: "up" | "down") {
 }
 
 test("a failover is reported if another origin has responded, and not if all have failed", async () => {
-  expect(await askSite("up")).toEqual({ answer: "answer", logged: 1, failovers: 1 });
-  expect(await askSite("down")).toEqual({ answer: "failure", logged: 0, failovers: 0 });
+  expect(await fetchSite("up")).toEqual({ answer: "answer", logged: 1, failovers: 1 });
+  expect(await fetchSite("down")).toEqual({ answer: "failure", logged: 0, failovers: 0 });
 });
 
 test("a certificate's challenge, which has shown no password, does not reach a bound bucket", async () => {
@@ -75,7 +75,7 @@ test("a certificate's challenge, which has shown no password, does not reach a b
     routes: [{ name: "all", origin: "files", actions }],
   });
   const context = { ...REQUEST.context, url: "http://site.test/.well-known/acme-challenge/t", privateBy: "plain-http" };
-  const answer = await askOrigin({ ...REQUEST, context }, config.routes[0], {
+  const answer = await fetchFromOrigin({ ...REQUEST, context }, config.routes[0], {
     config,
     env: { ORIGIN_FILES: { get: () => expect.unreachable() } },
     clientOf: () => expect.unreachable(),

@@ -22,14 +22,14 @@ import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { contextOf } from "../request/context.ts";
 import type { ShardId } from "../ring/known-rings.ts";
-import { mustArriveOnce, RegionOrder, UNSENT } from "../route/ask-in-order.ts";
+import { mustArriveOnce, RegionOrder, UNSENT } from "../route/call-in-order.ts";
 import { joinSegments } from "../segments/join.ts";
 import { sharingOf } from "../sharing/referral.ts";
 import type { VisitorInfo } from "../sharing/visitor.ts";
 import { type Content, contentOf, type Referral, replyOf } from "../tier/reply.ts";
 import { type CacheKey, type CallResult, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
 import { isHeldBack } from "../upstream/only-once.ts";
-import { askForPart, withoutShards } from "./direct.ts";
+import { fetchPart, withoutShards } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 import { fallbackOf } from "./fallback.ts";
@@ -75,7 +75,7 @@ export class RegionCalls {
   }
 
   /** The reply, with the query as it was sent last. */
-  async ask<Query extends RegionQuery>(query: Query): Promise<{ query: Query; reply: RegionsReply }> {
+  async fetch<Query extends RegionQuery>(query: Query): Promise<{ query: Query; reply: RegionsReply }> {
     const given = await this.#inOrder(query);
     const silent = this.#silent;
     this.#silent = undefined;
@@ -84,23 +84,31 @@ export class RegionCalls {
     if (!mayResend || reply.kind !== "response" || !isHeldBack(reply.answer)) return { query, reply };
     discard(reply.answer.body);
     const regions = query.regions.slice(query.regions.indexOf(reply.region));
-    return this.ask({ ...query, regions, isUndated: query.isUndated || silent === undefined });
+    return this.fetch({ ...query, regions, isUndated: query.isUndated || silent === undefined });
   }
 
   async #inOrder(query: RegionQuery): Promise<RegionsReply> {
     const { serving, keyed } = query;
     const { config } = serving.admitted;
     const { regions, now } = this.#edge;
-    const asked = query.regions.slice(0, EDGE_LIMITS.regionAttempts);
+    const candidates = query.regions.slice(0, EDGE_LIMITS.regionAttempts);
     const ownerIn = (region: RegionId): ShardId => regions.rings.ownerOf(config, region, keyed.key);
-    const order = new RegionOrder({ regions: asked, once: mustArriveOnce(serving) }, { health: regions.health, now });
+    const order = new RegionOrder(
+      { regions: candidates, once: mustArriveOnce(serving) },
+      { health: regions.health, now },
+    );
     for (let attempt = order.next(); attempt !== undefined; attempt = order.next()) {
       const { region } = attempt;
       const isLost = order.once && !(await this.#ports.isAlive(ownerIn(region)));
       let sent: Decoded | undefined = isLost ? UNSENT : undefined;
       for (let sends = 0; sent === undefined && sends < EDGE_LIMITS.regionSends; sends++) {
-        const mayBeOutage = region === asked[0] && query.visitor && wereAllLost(regions.health, query.regions, now());
-        if (mayBeOutage && fallbackOf(serving, "unreached") && !(await isAnyAlive(asked.map(ownerIn), this.#ports)))
+        const mayBeOutage =
+          region === candidates[0] && query.visitor && wereAllLost(regions.health, query.regions, now());
+        if (
+          mayBeOutage &&
+          fallbackOf(serving, "unreached") &&
+          !(await isAnyAlive(candidates.map(ownerIn), this.#ports))
+        )
           return REGION_FAILURES.allLost;
         const result = await this.#send(query, region, sends);
         if (result.kind === "answer" && isOutlived(result.answer, now())) discard(result.answer.answer.body);
@@ -154,7 +162,7 @@ export class RegionCalls {
       signal: this.#client?.signal,
       isForAll: leader?.isForAll,
     };
-    const reply = this.#ports.askShard(to, { method, fields, context, content, upload }, call);
+    const reply = this.#ports.fetchFromShard(to, { method, fields, context, content, upload }, call);
     const take = (answer: UpstreamAnswer) => this.#take(query, to, answer, exchange);
     const sent = await (silence === undefined ? reply : Promise.race([reply, silence.promise]));
     if (sent !== undefined) return sent.kind === "answer" ? take(sent.answer) : sent;
@@ -191,7 +199,7 @@ export class RegionCalls {
 }
 
 /** The reply to a GET or HEAD of Meridian's own, such as a prefetch. It uses no copy. `only` selects the region. */
-export async function askAsMeridian(
+export async function fetchAsMeridian(
   edge: EdgeIsolate,
   ports: EdgePorts,
   serving: AdmittedRequest,
@@ -201,9 +209,9 @@ export async function askAsMeridian(
   const regions = only ? [only] : edge.regions.choicesFor(serving.admitted).map(({ region }) => region);
   if (regions.length === 0) return REGION_FAILURES.noRegion;
   const keyed = keyOfAdmitted(serving.admitted, serving.fields);
-  const { reply } = await new RegionCalls(edge, ports).ask({ serving, keyed, regions });
+  const { reply } = await new RegionCalls(edge, ports).fetch({ serving, keyed, regions });
   const joined = reply.kind === "manifest" ? await joinObject(serving, reply, edge, ports) : reply;
-  return "again" in joined ? askAsMeridian(edge, ports, joined.again, only) : joined;
+  return "again" in joined ? fetchAsMeridian(edge, ports, joined.again, only) : joined;
 }
 
 /** A large object in place of its manifest, or the request to send again if the manifest is of no use. */
@@ -218,8 +226,8 @@ export async function joinObject(
   // A manifest that lacks its bytes is asked for once more, because no copy answers the second time.
   const isLast = replaced + 1 >= SHARD_LIMITS.fetchAttempts;
   const direct = withoutShards(serving);
-  const askOrigin = direct && ((part: Fields) => askForPart(direct, part, edge, ports));
-  const answer = await joinSegments(serving, manifest, { ring, isLast, askOrigin }, ports);
+  const fetchFromOrigin = direct && ((part: Fields) => fetchPart(direct, part, edge, ports));
+  const answer = await joinSegments(serving, manifest, { ring, isLast, fetchFromOrigin }, ports);
   if (typeof answer !== "string") return { ...manifest, kind: "response", answer };
   return { again: answer === "replaced" ? { ...serving, replaced: replaced + 1 } : serving };
 }

@@ -17,7 +17,7 @@ const macOf = (clusterKey: string, command: string): string =>
  * Whether the region behind a control port is healthy: its API responds, and its hub accepts purges. Otherwise the
  * reason.
  */
-export async function askHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
+export async function queryHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
   try {
     const answer = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
     const said = await answer.text();
@@ -37,7 +37,7 @@ interface ListedRegion {
   readonly hub?: { readonly vector: Vector };
 }
 
-async function askRegions(port: number, token: string): Promise<readonly ListedRegion[] | undefined> {
+async function queryRegions(port: number, token: string): Promise<readonly ListedRegion[] | undefined> {
   try {
     const answer = await fetch(`http://127.0.0.1:${port}/v1/regions`, {
       headers: { Authorization: `Bearer ${token}` },
@@ -51,15 +51,15 @@ async function askRegions(port: number, token: string): Promise<readonly ListedR
 }
 
 /** The drained regions according to the control API behind `port`; undefined if it does not respond. */
-export async function askDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
-  const regions = await askRegions(port, token);
+export async function queryDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
+  const regions = await queryRegions(port, token);
   const ids = regions?.flatMap(({ id, drained }) => (drained === true && id !== undefined ? [id] : []));
   return ids && new Set(ids.filter(isRegionId));
 }
 
 /** The regions whose hubs lack an event that another hub has. A hub that does not respond is not among them. */
-export async function askBehind(port: number, token: string): Promise<readonly string[]> {
-  const regions = (await askRegions(port, token)) ?? [];
+export async function queryBehind(port: number, token: string): Promise<readonly string[]> {
+  const regions = (await queryRegions(port, token)) ?? [];
   const lacks = (own: Vector): boolean => regions.some(({ hub }) => hub !== undefined && !coversAll(own, hub.vector));
   return regions.flatMap(({ id = "", hub }) => (hub !== undefined && lacks(hub.vector) ? [id] : []));
 }

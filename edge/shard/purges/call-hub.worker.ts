@@ -1,8 +1,8 @@
 // Sends the messages of a shard, which is one of a region's caches, to the hub, which keeps the region's log of purges.
-// `askHub` fetches the purges that the shard lacks, and a lease: the brief permission to serve without asking again.
+// `callHub` fetches the purges that the shard lacks, and a lease: the brief permission to serve without asking again.
 // `tellHub` reports the URLs that a POST, PUT or DELETE has changed, so that their old responses are no longer served.
 
-import { askNode } from "../../../config/rpc/ask-node.worker.ts";
+import { callNode } from "../../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { isolateName } from "../../../config/rpc/node-info.worker.ts";
 import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
@@ -24,7 +24,7 @@ import type {
 import { SHARD_LIMITS } from "../../limits.ts";
 import { shardCounters } from "../../observe/counters.worker.ts";
 
-interface AskingOfHub {
+interface HubCaller {
   readonly env: Environment;
   readonly region: RegionId;
   readonly shard: number;
@@ -41,18 +41,18 @@ interface ChangeCalls {
 
 /** Sends one of the `ChangeCalls`. Rejects if the hub does not answer in time. */
 export const tellHub = <Path extends keyof ChangeCalls>(
-  { env, region, after }: Pick<AskingOfHub, "env" | "region" | "after">,
+  { env, region, after }: Pick<HubCaller, "env" | "region" | "after">,
   path: Path,
   message: ChangeCalls[Path][0],
 ): Promise<ChangeCalls[Path][1]> =>
-  askNode(nodesOf(env).hub(region), { path, message, timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis, after });
+  callNode(nodesOf(env).hub(region), { path, message, timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis, after });
 
 /** Only older releases may omit `takesHashes`: without it, every folded purge is widened. */
 type OwnSyncRequest = SyncRequest & { readonly takesHashes: true };
 
 /** `vector` names the purges that the shard has, and `want` those that it needs. Rejects if the hub is too slow. */
-export async function askHub(
-  { env, region, shard, after, appliesIn }: AskingOfHub,
+export async function callHub(
+  { env, region, shard, after, appliesIn }: HubCaller,
   vector: Vector,
   want: Vector | undefined,
   when: Pick<SyncRequest, "atOnce">,
@@ -60,8 +60,8 @@ export async function askHub(
   const isolate = isolateName();
   const message: OwnSyncRequest = { v: 1, shard, isolate, vector, appliesIn, want, takesHashes: true, ...when };
   try {
-    const asked = { path: "/sync", message, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
-    return await askNode<SyncResponse>(nodesOf(env).hub(region), asked);
+    const options = { path: "/sync", message, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
+    return await callNode<SyncResponse>(nodesOf(env).hub(region), options);
   } catch (cause) {
     if (isOverloaded(cause)) shardCounters(region).count("meridian_overloads_total", { node: "hub" });
     throw cause;

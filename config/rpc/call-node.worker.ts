@@ -18,7 +18,7 @@ export interface NodeMessage {
 }
 
 /** The node's response. Rejects if the node cannot be reached, is late, or responds with an error. */
-export const askNode = <Answer>(node: Node, { path, message, timeoutMillis, after }: NodeMessage): Promise<Answer> =>
+export const callNode = <Answer>(node: Node, { path, message, timeoutMillis, after }: NodeMessage): Promise<Answer> =>
   within(after, timeoutMillis, async (signal) => {
     const init = message === undefined ? {} : { method: "POST", body: JSON.stringify(message) };
     const response = await node.fetch(`${NODE_URL}${path}`, { ...init, signal });

@@ -19,7 +19,7 @@ export interface LauncherAddress {
  * Sends a request to a launcher. Rejects with the launcher's own words if it refuses, and with advice if there is no
  * response. Changes may take as long as the start of a region.
  */
-export async function askLauncher(
+export async function callLauncher(
   { admin, token = "" }: LauncherAddress,
   method: "GET" | "POST",
   path: string,
