@@ -13,10 +13,10 @@ import { ownHandlers } from "../origin/own-code.worker.ts";
 import type { Meridian } from "./own-code/public-types.worker.ts";
 import { isForControlHost } from "./serve/control-host.worker.ts";
 import { explain } from "./serve/explain/explain.worker.ts";
-import { answerOwnRequest, isOwnRequest } from "./serve/own-requests.worker.ts";
+import { isOwnRequest, serveOwnRequest } from "./serve/own-requests.worker.ts";
 import { serve } from "./serve/serve.worker.ts";
 import { purgedUrls, warm } from "./serve/warm.worker.ts";
-import { answerPeer } from "./upstream/internal.worker.ts";
+import { respondToPeer } from "./upstream/internal.worker.ts";
 
 export { Hub } from "../control-plane/worker.ts";
 export { hasFormToken } from "./advice/form-token.ts";
@@ -36,13 +36,13 @@ const recordOf = (): undefined => undefined;
 
 export class Internal extends WorkerEntrypoint<Environment> {
   override fetch(request: Request): Promise<Response> {
-    return answerPeer(request, this.env);
+    return respondToPeer(request, this.env);
   }
 }
 
 const handler = {
   fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
-    if (isOwnRequest(request)) return answerOwnRequest(request, env);
+    if (isOwnRequest(request)) return serveOwnRequest(request, env);
     if (isForControlHost(request, env)) {
       return controlFetch(request, env, ctx, {
         explain: (query) => explain(env, query, recordOf),

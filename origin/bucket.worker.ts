@@ -15,9 +15,9 @@ export interface OriginBinding {
 
 /** A binding as something to send requests to. */
 export const bindingOf = (binding: OriginBinding | R2Bucket | undefined): OriginBinding | undefined =>
-  binding === undefined || "fetch" in binding ? binding : { fetch: (url, init) => answerFrom(binding, url, init) };
+  binding === undefined || "fetch" in binding ? binding : { fetch: (url, init) => serveFrom(binding, url, init) };
 
-async function answerFrom(bucket: R2Bucket, url: string, init: RequestInit): Promise<Response> {
+async function serveFrom(bucket: R2Bucket, url: string, init: RequestInit): Promise<Response> {
   const key = keyOf(url);
   if (new TextEncoder().encode(key).byteLength > KEY_BYTES) return notFound();
   const requestHeaders = new Headers(init.headers);
@@ -31,7 +31,7 @@ async function answerFrom(bucket: R2Bucket, url: string, init: RequestInit): Pro
     // Without a match, the whole object is sent (RFC 9110 section 13.1.5). R2 compares tags without their quotes.
     const onlyIf = { etagMatches: ifRange.replaceAll('"', "") };
     const part = await bucket.get(key, { range: requestHeaders, onlyIf }).catch(() => null);
-    if (part !== null && hasBody(part)) return answerWith(part);
+    if (part !== null && hasBody(part)) return responseOf(part);
     requestHeaders.delete("range");
   }
   // R2 may refuse a range behind the object's end and a malformed entity tag. HTTP allows ignoring both (RFC 9110
@@ -40,7 +40,7 @@ async function answerFrom(bucket: R2Bucket, url: string, init: RequestInit): Pro
     .get(key, { onlyIf: requestHeaders, ...(requestHeaders.has("range") && { range: requestHeaders }) })
     .catch(() => bucket.get(key));
   if (found === null) return notFound();
-  if (hasBody(found)) return answerWith(found);
+  if (hasBody(found)) return responseOf(found);
   const isUnchanged = requestHeaders.has("if-none-match") || requestHeaders.has("if-modified-since");
   return new Response(null, { status: isUnchanged ? 304 : 412, headers: fieldsOf(found) });
 }
@@ -74,7 +74,7 @@ function fieldsOf(object: R2Object): Headers {
   return fields;
 }
 
-function answerWith(object: R2ObjectBody): Response {
+function responseOf(object: R2ObjectBody): Response {
   const fields = fieldsOf(object);
   const { size } = object;
   // The platform sets all properties, the unused ones to undefined.

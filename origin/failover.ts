@@ -21,25 +21,25 @@ import type { Readiness } from "./breaker.ts";
  */
 export type Elsewhere = "all" | "safe" | "none";
 
-export interface Tried<Answer> {
-  readonly answer: Answer;
+export interface Tried<Result> {
+  readonly result: Result;
   readonly elsewhere: Elsewhere;
 }
 
 /** One origin, and how the request reaches it. Its functions never reject. */
-export interface Candidate<Answer> {
+export interface Candidate<Result> {
   readonly name: string;
   /** The state of its breaker at this moment. */
   readonly readiness: () => Readiness;
   /** Whether it still responds, be it with error pages. */
   readonly isResponding: () => boolean;
   /** Sends the request. `others`: how many origins can still be asked after this one. */
-  readonly send: (others: number) => Promise<Tried<Answer>>;
+  readonly send: (others: number) => Promise<Tried<Result>>;
   /** Whether it has answered recently, or answers a check now. */
   readonly isAlive: () => Promise<boolean>;
 }
 
-export interface FailoverRules<Answer> {
+export interface FailoverRules<Result> {
   /**
    * `safe`: GET or HEAD without a body. `resendable`: another method, without a body or with one that is kept
    * (resend.worker.ts). `upload`: the body can be read only once.
@@ -48,15 +48,15 @@ export interface FailoverRules<Answer> {
   /** Whether there is time for another attempt. */
   readonly hasTime: () => boolean;
   /** Whether an answer is an origin's response, be it an error page, and not a failure to get one. */
-  readonly isResponse: (answer: Answer) => boolean;
+  readonly isResponse: (result: Result) => boolean;
   /** Discards an answer that will not be used. */
-  readonly discard: (answer: Answer) => void;
+  readonly discard: (result: Result) => void;
   /** Lets a check continue for which nobody waits. */
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
-interface SiteAnswer<Answer> {
-  readonly answer: Answer;
+interface SiteResult<Result> {
+  readonly result: Result;
   /** The name of the origin that gave it. */
   readonly by: string;
 }
@@ -65,37 +65,37 @@ interface SiteAnswer<Answer> {
  * The last response, or the last failure if no origin has responded. So an origin's own 404 or maintenance page reaches
  * the client although a backup is down. `candidates` are in order; there must be one at least.
  */
-export async function fetchWithFailover<Answer>(
-  candidates: readonly Candidate<Answer>[],
-  { kind, hasTime, isResponse, discard, waitUntil }: FailoverRules<Answer>,
-): Promise<SiteAnswer<Answer>> {
+export async function fetchWithFailover<Result>(
+  candidates: readonly Candidate<Result>[],
+  { kind, hasTime, isResponse, discard, waitUntil }: FailoverRules<Result>,
+): Promise<SiteResult<Result>> {
   const thatAre = (state: Readiness) => candidates.filter(({ readiness }) => readiness() === state);
   const [ready, due] = [thatAre("ready"), thatAre("due")];
   const responding = candidates.filter(({ readiness, isResponding }) => readiness() !== "ready" && isResponding());
   let left = [ready, responding, due].find(({ length }) => length > 0) ?? candidates;
   for (const candidate of due) if (!left.includes(candidate)) waitUntil(candidate.isAlive());
   const untried = new Set(responding);
-  let best: SiteAnswer<Answer> | undefined;
+  let best: SiteResult<Result> | undefined;
   for (;;) {
     const alive = kind === "safe" ? undefined : await firstAlive(left);
     const candidate = alive ?? left[0];
     if (candidate === undefined) throw new Error("there is no origin to ask");
     untried.delete(candidate);
     left = left.slice(left.indexOf(candidate) + 1);
-    const { answer, elsewhere } = await candidate.send(kind === "safe" ? left.length : 0);
+    const { result, elsewhere } = await candidate.send(kind === "safe" ? left.length : 0);
     const mayMove = kind === "safe" ? elsewhere !== "none" : kind === "resendable" && elsewhere === "all";
     left = left.filter(({ readiness }) => readiness() !== "resting");
-    const given = { answer, by: candidate.name };
+    const given = { result, by: candidate.name };
     const [chosen, unused] =
-      best !== undefined && isResponse(best.answer) && !isResponse(answer) ? [best, given] : [given, best];
-    if (unused !== undefined) discard(unused.answer);
+      best !== undefined && isResponse(best.result) && !isResponse(result) ? [best, given] : [given, best];
+    if (unused !== undefined) discard(unused.result);
     best = chosen;
-    if (left.length === 0 && !isResponse(chosen.answer)) left = [...untried];
+    if (left.length === 0 && !isResponse(chosen.result)) left = [...untried];
     if (!mayMove || left.length === 0 || !hasTime()) return chosen;
   }
 }
 
-async function firstAlive<Answer>(candidates: readonly Candidate<Answer>[]): Promise<Candidate<Answer> | undefined> {
+async function firstAlive<Result>(candidates: readonly Candidate<Result>[]): Promise<Candidate<Result> | undefined> {
   for (const candidate of candidates) if (await candidate.isAlive()) return candidate;
   return undefined;
 }

@@ -252,20 +252,20 @@ async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<
   if (redirect) return unusable(response, "bucket-redirect", redirect.region);
   const framing = framingOf(status, [...response.headers]);
   if (framing.kind === "error") return unusable(response, framing.error);
-  const answer = { kind: "reply", status, fields: framing.fields } as const;
-  if (response.webSocket) return { ...answer, body: null, socket: response.webSocket, ended: Promise.resolve() };
-  if (response.body === null) return { ...answer, body: null, ended: Promise.resolve() };
+  const reply = { kind: "reply", status, fields: framing.fields } as const;
+  if (response.webSocket) return { ...reply, body: null, socket: response.webSocket, ended: Promise.resolve() };
+  if (response.body === null) return { ...reply, body: null, ended: Promise.resolve() };
   const isEarly = on.takesWhole && status === 200 && isShort(framing.length);
   const early = isEarly ? await readEarly(response.body, framing.length, after) : undefined;
-  if (early instanceof Uint8Array) return { ...answer, body: null, whole: early, ended: Promise.resolve() };
+  if (early instanceof Uint8Array) return { ...reply, body: null, whole: early, ended: Promise.resolve() };
   const idle = toMillis(seconds(origin.idleTimeoutSeconds));
   const watched = watchBody(early ?? response.body.getReader({ mode: "byob" }), {
-    idle: isEventStream(contentTypeOf(answer.fields)) ? millis(Math.max(idle, EVENT_STREAM_IDLE_MILLIS)) : idle,
+    idle: isEventStream(contentTypeOf(reply.fields)) ? millis(Math.max(idle, EVENT_STREAM_IDLE_MILLIS)) : idle,
     length: framing.length ?? Number.POSITIVE_INFINITY,
     stop: () => controller.abort(),
     after,
   });
-  return { ...answer, ...watched };
+  return { ...reply, ...watched };
 }
 
 /** Discards a response; its connection is not reused. */

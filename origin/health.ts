@@ -13,7 +13,7 @@ const SEVERAL_HOSTS = 3;
 /** What the latest requests have shown, of one host or of all. A member is absent until there was one. */
 interface Signs {
   /** When it last gave a usable answer; 0 if the latest request got none, even if that was its client's fault. */
-  answeredAt?: EpochMillis;
+  respondedAt?: EpochMillis;
   /** Whether the latest request with a result got a response, be it an error page. */
   isResponding?: boolean;
   /** Checks under way. */
@@ -66,9 +66,9 @@ export class OriginHealth {
   }
 
   /** When the origin last showed that it works. Other hosts' answers count, unless this one's latest request failed. */
-  answeredAt(host: Host): number {
-    const own = this.#hosts.of(host).answeredAt;
-    return own === 0 ? 0 : Math.max(own ?? 0, this.#all.answeredAt ?? 0);
+  respondedAt(host: Host): number {
+    const own = this.#hosts.of(host).respondedAt;
+    return own === 0 ? 0 : Math.max(own ?? 0, this.#all.respondedAt ?? 0);
   }
 
   runningCheck(host: Host): Promise<boolean> | undefined {
@@ -82,7 +82,7 @@ export class OriginHealth {
     for (const signs of [own, this.#all]) signs.checks += 1;
     own.latestCheck = send().then(() => {
       for (const signs of [own, this.#all]) signs.checks -= 1;
-      own.hasFailedCheck = (own.answeredAt ?? 0) < sentAt;
+      own.hasFailedCheck = (own.respondedAt ?? 0) < sentAt;
       if (own.hasFailedCheck && this.#failedChecks.size < SEVERAL_HOSTS) this.#failedChecks.add(host);
       return !own.hasFailedCheck;
     });
@@ -98,7 +98,7 @@ export class OriginHealth {
       const works = hasResponded && !isErrorPage;
       for (const signs of [own, this.#all]) {
         if (result !== "abandoned") signs.isResponding = hasResponded;
-        signs.answeredAt = works ? this.#now() : epochMillis(0);
+        signs.respondedAt = works ? this.#now() : epochMillis(0);
       }
       if (works) {
         own.hasFailedCheck = false;

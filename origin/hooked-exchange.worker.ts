@@ -44,7 +44,7 @@ export function hookedExchange(
   const { origin: base, host } = new URL(prepared.url);
   const startedAt = now();
   let sentAt = startedAt;
-  let unanswered = 0;
+  let pending = 0;
 
   function send({ url, method, headers, body, signal }: Request): Promise<Response> {
     const { origin: server, pathname, search } = new URL(url);
@@ -53,10 +53,8 @@ export function hookedExchange(
     if (changed === undefined) throw new TypeError("next cannot send this URL: it is too long, or has a backslash");
     const call = async (): Promise<Response> => {
       sentAt = now();
-      unanswered += 1;
-      return changed
-        .send({ method, body, signal: AbortSignal.any([content.signal, signal]) })
-        .finally(() => unanswered--);
+      pending += 1;
+      return changed.send({ method, body, signal: AbortSignal.any([content.signal, signal]) }).finally(() => pending--);
     };
     return connect === undefined ? call() : connect(call);
   }
@@ -72,5 +70,5 @@ export function hookedExchange(
   }
 
   // An origin that got less than half of the time is not to blame for a timeout.
-  return { send: runHook, waitsForHook: () => unanswered === 0 || sentAt - startedAt > now() - sentAt };
+  return { send: runHook, waitsForHook: () => pending === 0 || sentAt - startedAt > now() - sentAt };
 }

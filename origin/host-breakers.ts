@@ -82,13 +82,13 @@ export class HostBreakers {
       kind: "permit",
       isProbe: common.kind === "approval" && this.state === "half-open",
       settle: (result, at, part) => {
-        const hasAnswered = result === "success" || result === "checked";
-        if (hasAnswered) this.#failures = undefined;
+        const hasResponded = result === "success" || result === "checked";
+        if (hasResponded) this.#failures = undefined;
         if (result === "failure") this.#addFailure(requester);
-        if (result !== "abandoned") row.isWorking = hasAnswered;
+        if (result !== "abandoned") row.isWorking = hasResponded;
         row.breaker.settle(own, result, at, part);
         if (common.kind === "approval") return this.#common.settle(common, result, at, part);
-        return hasAnswered ? this.#common.close() : "unchanged";
+        return hasResponded ? this.#common.close() : "unchanged";
       },
     };
   }

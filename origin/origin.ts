@@ -41,10 +41,10 @@ export const ORIGIN_RETRIES_IN_STORE = 10;
  * Slow responses of one origin client that continue without a slot, each on its own connection: common servers accept
  * a few hundred in all.
  */
-export const DRIPPING_ANSWERS = 256;
+export const DRIPPING_RESPONSES = 256;
 
 type Attempt<Socket> =
-  | { readonly kind: "answered"; readonly outcome: OriginResponse<Socket>; readonly busy: Busy }
+  | { readonly kind: "responded"; readonly outcome: OriginResponse<Socket>; readonly busy: Busy }
   | { readonly kind: "failed"; readonly error: OriginError; readonly retryIn?: Millis; readonly bucketRegion?: string };
 
 /** The state of an origin's client. */
@@ -121,7 +121,7 @@ export class OriginClient<Body, Socket = never> {
   async isAlive(check: OriginCheck = { fields: [] }): Promise<boolean> {
     const now = this.#ports.now();
     const host = check.clientHost;
-    if (this.readiness(host) === "ready" && now - this.#health.answeredAt(host) < ALIVE_MILLIS) return true;
+    if (this.readiness(host) === "ready" && now - this.#health.respondedAt(host) < ALIVE_MILLIS) return true;
     // Requests that can wait for each other in a queue can also share a check. Those of a stateless Worker cannot.
     const running = this.#health.runningCheck(host);
     if (running !== undefined && this.#origin.maxQueued > 0) return running;
@@ -132,7 +132,7 @@ export class OriginClient<Body, Socket = never> {
     const request = { ...check, method: "GET", path: this.#origin.checkPath, isCheck: true } as const;
     const allowed = Math.min(ORIGIN_LIMITS.checkMillis, this.#origin.headerTimeoutSeconds * 1000);
     const result = await this.#attempt(request, this.#ports.now() + allowed, 1);
-    if (result.kind === "answered") result.busy.cancel();
+    if (result.kind === "responded") result.busy.cancel();
   }
 
   /** Sends a request to the origin. Never rejects because of an origin, a network or a client. */
@@ -174,7 +174,7 @@ export class OriginClient<Body, Socket = never> {
         return this.#fail("connection_limit_reached", millis(1000));
       turn.sent();
       const result = await this.#attemptTwice({ ...request, connect: connection?.connect, mayBeHeld: turn.mayBeHeld });
-      if (result.kind === "answered" || FAILURES[result.error].breaker !== undefined) turn.answered();
+      if (result.kind === "responded" || FAILURES[result.error].breaker !== undefined) turn.responded();
       if (result.kind === "failed") return this.#fail(result.error, result.retryIn, result.bucketRegion);
       if (!holdsSlotAfterHeader(request, result.outcome)) return result.outcome;
       holder = this.#busyUntil(result.busy);
@@ -193,7 +193,7 @@ export class OriginClient<Body, Socket = never> {
   async #measureLent(lent: LentSlot, turn: Turn): Promise<void> {
     turn.sent();
     const header = await lent.header;
-    if (header !== undefined) turn.answered();
+    if (header !== undefined) turn.responded();
   }
 
   #refuse(reason: Exclude<SlotOutcome["kind"], "admitted">): OriginOutcome<Socket> {
@@ -213,7 +213,7 @@ export class OriginClient<Body, Socket = never> {
     const headerBy = this.#ports.now() + this.#origin.headerTimeoutSeconds * 1000;
     this.#budget.earn();
     const first = await this.#attempt(request, headerBy, 1);
-    if (first.kind === "answered") return first;
+    if (first.kind === "responded") return first;
     const body = request.body === undefined || request.body === null ? "no-body" : "body";
     if (!isRepeatable(request.method, body, first.error) || this.#budget.spend() === "exhausted") return first;
     const second = await this.#attempt(request, headerBy, 2);
@@ -252,10 +252,10 @@ export class OriginClient<Body, Socket = never> {
       }
       result = request.isCheck ? "checked" : "success";
       status = reply.status;
-      const { ended, resting, dripping, ...answer } = reply;
+      const { ended, resting, dripping, ...response } = reply;
       const responseAt = this.#ports.now();
-      const outcome = { ...answer, kind: "response", requestAt, responseAt, retried: attempt === 2 } as const;
-      return { kind: "answered", outcome, busy: { ended, resting, dripping, cancel } };
+      const outcome = { ...response, kind: "response", requestAt, responseAt, retried: attempt === 2 } as const;
+      return { kind: "responded", outcome, busy: { ended, resting, dripping, cancel } };
     } finally {
       const part = request.isCheck ? undefined : partOf(evidence, request.path);
       const transition = permit.settle(result, this.#ports.now(), part);
@@ -284,7 +284,7 @@ export class OriginClient<Body, Socket = never> {
    */
   #busyUntil({ ended, resting, dripping, cancel }: Busy): Promise<unknown> {
     const drips = dripping?.then(() => {
-      if (this.#dripping >= DRIPPING_ANSWERS) return cancel();
+      if (this.#dripping >= DRIPPING_RESPONSES) return cancel();
       this.#dripping += 1;
       const forget = () => {
         this.#dripping -= 1;

@@ -104,7 +104,7 @@ export interface OriginRequest<Body> {
    */
   readonly wants?: "page" | "data" | "file" | "crawl" | undefined;
   /** The caller takes a response whose header arrives after `signal` has fired, to store it. It reads or cancels the body. */
-  readonly keepsLateAnswer?: boolean | undefined;
+  readonly keepsLateResponse?: boolean | undefined;
   /** It is a function because more visitors may come while the request waits. Absent: `normal`. */
   readonly urgency?: (() => Urgency) | undefined;
 }

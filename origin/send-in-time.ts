@@ -82,11 +82,11 @@ export function sendInTime<Body, Socket>(
       if (left <= 0) timeOut();
       else cancelTimer = ports.after(left, onTime);
     };
-    const checkLater = (answers: () => Promise<boolean>) => {
+    const checkLater = (isResponding: () => Promise<boolean>) => {
       cancelCheck = ports.after(millis(ORIGIN_LIMITS.checkMillis), async () => {
-        const isSlowOnly = await answers();
+        const isSlowOnly = await isResponding();
         if (!isWaiting) return;
-        if (isSlowOnly) checkLater(answers);
+        if (isSlowOnly) checkLater(isResponding);
         else timeOut();
       });
     };
@@ -103,7 +103,7 @@ export function sendInTime<Body, Socket>(
       }
       // From here on, cancelling aborts the body. The header of a cancelled fetch still shows how the origin does.
       body = reply.body;
-      if (signal?.aborted && !request.keepsLateAnswer) return giveUp("cancelled");
+      if (signal?.aborted && !request.keepsLateResponse) return giveUp("cancelled");
       const forget = () => signal?.removeEventListener("abort", onAbort);
       void reply.ended.then(forget, forget);
     });

@@ -9,7 +9,7 @@ type Additions = Readonly<Record<string, JsonMembers>>;
 const COUNTS = { originCacheHits: 0, originFailovers: 0 };
 
 /** By the path of the control API's route. */
-const ANSWERS: Readonly<Record<string, Additions>> = {
+const API_RESPONSES: Readonly<Record<string, Additions>> = {
   "/v1/stats": {
     total: COUNTS,
     "total.series.*": { originFailures: 0 },
@@ -21,10 +21,10 @@ const ANSWERS: Readonly<Record<string, Additions>> = {
 };
 
 /** The control API's response on the route with this path. */
-export const upgradeAnswer = (path: string, json: unknown): unknown => complete(json, ANSWERS[path] ?? {});
+export const upgradeApiResponse = (path: string, json: unknown): unknown => complete(json, API_RESPONSES[path] ?? {});
 
 /** Any response of a local run's launcher. */
-export const upgradeLauncherAnswer = (json: unknown): unknown => complete(json, { "regions.*": { cut: [] } });
+export const upgradeLauncherResponse = (json: unknown): unknown => complete(json, { "regions.*": { cut: [] } });
 
 /** The output of `meridian latency --json`, which had percentiles but no single times. */
 export const upgradeLatencyReport = (json: unknown): unknown =>

@@ -25,7 +25,7 @@ export interface DepthPorts {
 }
 
 /** Sends a call, which has this depth at its receiver. */
-type NodeCall<Answer> = (depth: number) => Promise<Answer>;
+type NodeCall<Result> = (depth: number) => Promise<Result>;
 
 /** The calls of one object. */
 export class CallDepth {
@@ -56,7 +56,7 @@ export class CallDepth {
    * request may have arrived. A call that the platform refuses has reached nobody, so it is sent once more, unless its
    * body can be read only once. It waits for the alarm, since the next request may be miscounted too.
    */
-  async send<Answer>(call: NodeCall<Answer>, body: "repeatable" | "stream"): Promise<Answer> {
+  async send<Result>(call: NodeCall<Result>, body: "repeatable" | "stream"): Promise<Result> {
     try {
       return await this.#whenShallow(call);
     } catch (cause) {
@@ -67,12 +67,12 @@ export class CallDepth {
     }
   }
 
-  #whenShallow<Answer>(call: NodeCall<Answer>): Promise<Answer> {
+  #whenShallow<Result>(call: NodeCall<Result>): Promise<Result> {
     return this.#depth < this.#max ? call(this.#depth + 1) : this.#hold(call, this.#max - 1);
   }
 
   /** Holds a call until a request arrives that is at most as deep as `until`. */
-  #hold<Answer>(call: NodeCall<Answer>, until: number): Promise<Answer> {
+  #hold<Result>(call: NodeCall<Result>, until: number): Promise<Result> {
     if (this.#held === undefined) {
       const cancelTimer = this.#ports.after(millis(LIMITS.deepCallMillis), () => this.#release());
       this.#held = { calls: [], until, cancelTimer };
@@ -80,7 +80,7 @@ export class CallDepth {
     }
     const held = this.#held;
     held.until = Math.min(held.until, until);
-    const send = async (): Promise<Answer> => call(this.#depth + 1);
+    const send = async (): Promise<Result> => call(this.#depth + 1);
     return new Promise((resolve) => held.calls.push(() => resolve(send())));
   }
 

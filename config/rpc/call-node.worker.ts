@@ -18,10 +18,10 @@ export interface NodeMessage {
 }
 
 /** The node's response. Rejects if the node cannot be reached, is late, or responds with an error. */
-export const callNode = <Answer>(node: Node, { path, message, timeoutMillis, after }: NodeMessage): Promise<Answer> =>
+export const callNode = <Result>(node: Node, { path, message, timeoutMillis, after }: NodeMessage): Promise<Result> =>
   within(after, timeoutMillis, async (signal) => {
     const init = message === undefined ? {} : { method: "POST", body: JSON.stringify(message) };
     const response = await node.fetch(`${NODE_URL}${path}`, { ...init, signal });
-    if (response.ok) return response.json<Answer>();
+    if (response.ok) return response.json<Result>();
     throw new Error(`${path} was answered with ${response.status}: ${await response.text()}`);
   });

@@ -59,7 +59,7 @@ export async function pushCounters(
   }: {
     readonly to?: Recipient;
     readonly shard?: number;
-    readonly acknowledged?: (answer: MeterAcknowledgement) => void;
+    readonly acknowledged?: (acknowledgement: MeterAcknowledgement) => void;
   } = {},
 ): Promise<Pushed> {
   const push = counters.takeDeltas(to);
@@ -70,9 +70,9 @@ export async function pushCounters(
       body: JSON.stringify({ ...push, shard }),
     });
     if (response.ok) {
-      const answer = (await response.json()) as MeterAcknowledgement;
-      counters.acknowledge(answer.sequence);
-      acknowledged?.(answer);
+      const acknowledgement = (await response.json()) as MeterAcknowledgement;
+      counters.acknowledge(acknowledgement.sequence);
+      acknowledged?.(acknowledgement);
       return "pushed";
     }
     await response.body?.cancel();

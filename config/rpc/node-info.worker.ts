@@ -23,7 +23,7 @@ export const deploymentOf = (env: Environment): string =>
   `${env.VERSION?.id} ${shortHash(JSON.stringify(writtenConfigOf(env)))}`;
 
 /** The response to a request for a node's info, time or deployment; undefined for any other path. */
-export async function answerFacts(path: string, env: Environment, after: After): Promise<Response | undefined> {
+export async function respondWithNodeInfo(path: string, env: Environment, after: After): Promise<Response | undefined> {
   if (path === "/deployment") return Response.json({ deployment: deploymentOf(env) });
   if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
   return path === "/facts" ? Response.json(await nodeInfo(env, after, ROUNDS)) : undefined;
@@ -132,8 +132,8 @@ const TRACE_TIMEOUT_MILLIS = 2_000;
 async function findColo(after: After): Promise<string | undefined> {
   try {
     return await within(after, TRACE_TIMEOUT_MILLIS, async (signal) => {
-      const answer = await fetch(TRACE, { cache: "no-store", signal, headers: { "user-agent": USER_AGENT } });
-      return /^colo=([A-Z]{3})$/m.exec(await answer.text())?.[1];
+      const response = await fetch(TRACE, { cache: "no-store", signal, headers: { "user-agent": USER_AGENT } });
+      return /^colo=([A-Z]{3})$/m.exec(await response.text())?.[1];
     });
   } catch {
     // Without a network, as in `wrangler dev`, the place is unknown.

@@ -33,7 +33,7 @@ export interface ReceiverProtocol {
   /** The statuses after which the same batch may succeed. */
   readonly retried: readonly number[];
   /** Absent if the body of a success means nothing. */
-  readonly partialSuccessOf?: (answer: string) => PartialSuccess | undefined;
+  readonly partialSuccessOf?: (body: string) => PartialSuccess | undefined;
 }
 
 /** Where the runtime alone would throw for a failed connection, Cloudflare's network responds with one of these. */
@@ -84,7 +84,7 @@ async function beginningOf({ body }: Response): Promise<string> {
   try {
     for await (const piece of body ?? []) {
       text += decoder.decode(piece, { stream: true });
-      if (text.length > LIMITS.exportAnswerCharacters.read) break;
+      if (text.length > LIMITS.exportResponseCharacters.read) break;
     }
     return text;
   } catch {

@@ -54,7 +54,7 @@ const EXPLAINING: ReadonlySet<string> = new Set([
 const FRAMING: ReadonlySet<string> = new Set(["content-encoding", "content-length", "content-range"]);
 
 /** Why an action cannot do `what` with a response header; undefined if it can. */
-export function whyNotAnswered(name: string, what: "remove" | "set" | "add"): string | undefined {
+export function whyNotOnResponses(name: string, what: "remove" | "set" | "add"): string | undefined {
   if (EXPLAINING.has(name) || name.startsWith("meridian-")) return "Meridian uses it to explain a response";
   if (HOP_BY_HOP.has(name)) return "it belongs to one connection";
   if (FRAMING.has(name)) return "it describes the body's framing, which actions cannot change";

@@ -8,7 +8,7 @@ import { parseIpNetwork } from "../runtime/geo/ip-network.ts";
 import { KiB } from "../runtime/units.ts";
 import { KEY_ID } from "../runtime/url/signed-url.ts";
 import { sparedBy } from "../runtime/url/spared-paths.ts";
-import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
+import { whyNotOnResponses, whyNotSent, whyNotTaken } from "./action-fields.ts";
 import { hostPattern } from "./route-parts.ts";
 import { cookieName, countryList, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
 
@@ -267,9 +267,9 @@ export const actionsSchema = z.strictObject({
   /** Headers of the response to the client, cached or not, and of Meridian's own redirects and errors. */
   response: z
     .strictObject({
-      remove: list(fieldNameUnless((name) => whyNotAnswered(name, "remove"))).optional(),
-      set: fields((name) => whyNotAnswered(name, "set"), fieldValue),
-      add: fields((name) => whyNotAnswered(name, "add"), fieldValue),
+      remove: list(fieldNameUnless((name) => whyNotOnResponses(name, "remove"))).optional(),
+      set: fields((name) => whyNotOnResponses(name, "set"), fieldValue),
+      add: fields((name) => whyNotOnResponses(name, "add"), fieldValue),
     })
     .optional(),
   /**

@@ -1,6 +1,6 @@
 // What the tests use of Fastly's official client, which has no types of its own.
 declare module "fastly" {
-  interface PurgeAnswer {
+  interface PurgeResponse {
     readonly status: string;
     readonly id: string;
   }
@@ -16,7 +16,7 @@ declare module "fastly" {
       readonly service_id: string;
       readonly surrogate_key: string;
       readonly fastly_soft_purge?: number;
-    }): Promise<PurgeAnswer>;
+    }): Promise<PurgeResponse>;
     bulkPurgeTag(options: {
       readonly service_id: string;
       readonly surrogate_key?: string;
@@ -24,7 +24,10 @@ declare module "fastly" {
       readonly purge_response?: { readonly surrogate_keys: readonly string[] };
     }): Promise<Readonly<Record<string, string>>>;
     purgeAll(options: { readonly service_id: string }): Promise<{ readonly status: string }>;
-    purgeSingleUrl(options: { readonly cached_url: string; readonly fastly_soft_purge?: number }): Promise<PurgeAnswer>;
+    purgeSingleUrl(options: {
+      readonly cached_url: string;
+      readonly fastly_soft_purge?: number;
+    }): Promise<PurgeResponse>;
   }
   const fastly: { readonly ApiClient: typeof ApiClient; readonly PurgeApi: typeof PurgeApi };
   export default fastly;

@@ -10,7 +10,7 @@ export type SendLine<Line> = (line: Line) => Promise<"sent" | "disconnected">;
  * Responds with the lines that `work` sends. It may continue after the client has disconnected. `failure`: a message
  * for the log.
  */
-export function answerLines<Line>(
+export function respondWithLines<Line>(
   { ports, created }: Mount,
   { context, token }: Pick<Call<unknown>, "context" | "token">,
   failure: string,

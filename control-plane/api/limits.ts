@@ -3,7 +3,7 @@
 export const API_LIMITS = {
   // --- the control API
   /** How long the API waits for a hub, beyond the command's own wait, before it tries another region's. */
-  hubAnswerMillis: 5_000,
+  hubResponseMillis: 5_000,
   /**
    * How long after its start a purge by tag waits for meters, while none of them knows of tags: a round trip to the
    * farthest region. Only the response waits.

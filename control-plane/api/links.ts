@@ -27,7 +27,7 @@ export function linksOf(regions: readonly RegionView[]): Links {
   const cutLinks: Links["cutLinks"] = [];
   for (const { id, hub } of regions) {
     const reports = reportsOn(regions, id);
-    const failing = reports.filter(({ unansweredSince }) => unansweredSince !== undefined);
+    const failing = reports.filter(({ unansweredSince: silentSince }) => silentSince !== undefined);
     if (hub === undefined && failing.length === reports.length) {
       const last = lastHeard(reports);
       if (isMajority) lostRegions.push({ region: id, heardAt: last?.heardAt, heardBy: last?.from });

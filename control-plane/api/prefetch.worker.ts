@@ -7,7 +7,7 @@ import type { TokenRecord } from "../access/access.ts";
 import { limitsOf, mayRead } from "../access/token-limits.ts";
 import { noteStart } from "./access/audit.worker.ts";
 import { readBody } from "./body.worker.ts";
-import { answerLines } from "./json-lines.worker.ts";
+import { respondWithLines } from "./json-lines.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { readPrefetchBody, whyNotServed } from "./prefetch/body.ts";
 import type { PrefetchLine } from "./prefetch/lines.ts";
@@ -25,10 +25,10 @@ export const PREFETCH_CONCURRENCY = 4;
 
 /** Mounts /v1/prefetch. */
 export function mountPrefetch(on: Mount): void {
-  mount(on, ROUTES.prefetch, (call) => answer(on, call));
+  mount(on, ROUTES.prefetch, (call) => respond(on, call));
 }
 
-async function answer(on: Mount, call: Call<unknown>): Promise<Response> {
+async function respond(on: Mount, call: Call<unknown>): Promise<Response> {
   const { context, token } = call;
   const { ports } = on;
   const text = await readBody(context.req.raw);
@@ -41,7 +41,7 @@ async function answer(on: Mount, call: Call<unknown>): Promise<Response> {
   const unlogged = await noteStart(on, context, "prefetch");
   if (unlogged !== undefined) return problemResponse(unlogged);
 
-  return answerLines<PrefetchLine>(on, call, "a prefetch failed", (send) =>
+  return respondWithLines<PrefetchLine>(on, call, "a prefetch failed", (send) =>
     prefetch(body.prefetch, {
       warm: (query) => ports.warm(query),
       textOf,

@@ -15,14 +15,14 @@ export type VersionText = VersionContent & Pick<KnownVersion, "id"> & Partial<Kn
 export async function contentOf(ports: ControlPorts, id: VersionId): Promise<Result<VersionText>> {
   if (id === COMPILED)
     return { kind: "value", value: { id, settings: settingsText(ports.writtenConfig), kept: {}, neverCached: [] } };
-  const answer = await callHubs<KnownVersion>(ports, ports.ownRegion, { path: `/versions/${encodeURIComponent(id)}` });
-  return answer.kind === "answer" ? { kind: "value", value: answer.body } : refusedFor(problemOf(answer));
+  const result = await callHubs<KnownVersion>(ports, ports.ownRegion, { path: `/versions/${encodeURIComponent(id)}` });
+  return result.kind === "response" ? { kind: "value", value: result.body } : refusedFor(problemOf(result));
 }
 
 /** The version that all regions use, except one that tries another. */
 export async function presentVersion(ports: ControlPorts): Promise<Result<VersionText>> {
   const state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
-  return state.kind === "answer" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
+  return state.kind === "response" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
 }
 
 /** The configuration of that version; undefined if no hub responds, or if it is invalid for this deployment. */

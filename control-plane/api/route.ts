@@ -7,7 +7,7 @@ import type { AccessScope } from "../../config/schema/control-access.ts";
 import type { ProblemCode } from "./problems.ts";
 
 /** A response in the OpenAPI document: a schema per media type. */
-export interface RouteAnswer {
+export interface RouteResponse {
   readonly description: string;
   readonly content: Readonly<Record<string, { readonly schema: z.ZodType }>>;
 }
@@ -30,7 +30,7 @@ export interface ApiRoute {
   /** A JSON body. The schema has an `id`, its name among the document's components. */
   readonly body?: z.ZodType;
   /** Successful responses, by status. */
-  readonly responses: Readonly<Record<number, RouteAnswer>>;
+  readonly responses: Readonly<Record<number, RouteResponse>>;
   /** For a response of JSON lines: a line's schema, with an `id` like that of a body. */
   readonly line?: z.ZodType;
   /** Its problems, in addition to those of every route with a token or a query. */
@@ -50,14 +50,16 @@ export const schemaOf = ({ responses }: ApiRoute, status: number): z.ZodType | u
   responses[status]?.content[JSON_TYPE]?.schema;
 
 type OutputOf<Schema> = Schema extends z.ZodType ? z.output<Schema> : undefined;
-type JsonOf<Answer> = Answer extends { readonly content: { readonly [JSON_TYPE]: { readonly schema: infer Schema } } }
+type JsonOf<Declared> = Declared extends {
+  readonly content: { readonly [JSON_TYPE]: { readonly schema: infer Schema } };
+}
   ? OutputOf<Schema>
   : never;
 
 /** A route's query as its handler reads it. */
 export type QueryOf<R extends ApiRoute> = OutputOf<R["query"]>;
 /** A route's JSON response, over all success statuses. */
-export type AnswerOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;
+export type ResponseOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;
 /** A line of a route's response. */
 export type LineOf<R extends ApiRoute> = OutputOf<R["line"]>;
 

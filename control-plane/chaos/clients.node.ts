@@ -93,9 +93,9 @@ export class SteadyClients {
   async #fetch(path: string, { from }: ProbePlace): Promise<Received> {
     const headers = { "user-agent": "meridian-chaos", ...(from !== undefined && { "meridian-from": from }) };
     try {
-      const answer = await this.#pool.request({ method: "GET", path, headers });
-      await answer.body.dump({ limit: BODY_BYTES });
-      return receivedOf(answer.statusCode, observe(answer.statusCode, answer.headers).outcome);
+      const response = await this.#pool.request({ method: "GET", path, headers });
+      await response.body.dump({ limit: BODY_BYTES });
+      return receivedOf(response.statusCode, observe(response.statusCode, response.headers).outcome);
     } catch {
       return "nothing";
     }

@@ -10,7 +10,7 @@ import { isTokenText, serviceTokenError } from "../client/cloudflare-access.ts";
 import { InvalidProxyError } from "../client/proxy.node.ts";
 import { bareValue } from "../input/bare-value.ts";
 import { readAdminToken, readRun } from "../local/installation.node.ts";
-import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "../operations/client.node.ts";
+import { ACCESS_VARIABLES, ApiClient, type FailedCall } from "../operations/client.node.ts";
 import { type CommandFailure, describeFailure, failureAsJson, isBadUsage } from "../operations/failure.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import type { Terminal } from "./terminal.node.ts";
@@ -96,7 +96,7 @@ export const done = (value: object, text: string, code: ExitCode = EXIT.done): C
 export async function callApi(
   command: Command,
   terminal: Terminal,
-  call: (client: ApiClient) => Promise<CommandResult | FailedAnswer>,
+  call: (client: ApiClient) => Promise<CommandResult | FailedCall>,
 ): Promise<void> {
   const options = command.optsWithGlobals<CommonOptions>();
   const client = connect(command, options, terminal);

@@ -25,7 +25,7 @@ const REQUESTS = {
   PrefetchRequest: prefetchBodySchema,
   ExplainRequest: ROUTES.explain.query,
 };
-const ANSWERS = {
+const RESPONSES = {
   Receipt: receiptSchema,
   DryRun: dryRunSchema,
   PrefetchResult: prefetchResultSchema,
@@ -46,7 +46,7 @@ function messageTypes(): string {
     }
   };
   add(REQUESTS, "input");
-  add(ANSWERS, "output");
+  add(RESPONSES, "output");
   return [...declared.values()].join("\n");
 }
 

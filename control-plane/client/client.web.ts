@@ -29,7 +29,7 @@ import type {
 import { purgeInBatches } from "./purge-batches.ts";
 import { failedRefill, refillCountError } from "./refill-result.ts";
 import { mayRetry, pauseAfter } from "./retry.ts";
-import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
+import { type ApiCall, type CallFailure, type CallResponse, callApi, jsonLinesOf } from "./transport.web.ts";
 
 export type * from "./messages.ts";
 export { nextPrefetchHeaders, purgeForNext } from "./next.ts";
@@ -99,8 +99,8 @@ export class MeridianClient {
   async refill(purges: readonly string[], count: number): Promise<PrefetchResult> {
     const call = { path: PATHS.refill, body: { purges, refill: count } };
     try {
-      const answer = await send(this.#options, { ...call, timeoutMillis: CLIENT_LIMITS.clientRefillMillis });
-      return this.#read<PrefetchResult>(answer, "failures");
+      const response = await send(this.#options, { ...call, timeoutMillis: CLIENT_LIMITS.clientRefillMillis });
+      return this.#read<PrefetchResult>(response, "failures");
     } catch (error) {
       return failedRefill(error instanceof Error ? error.message : String(error));
     }
@@ -108,14 +108,14 @@ export class MeridianClient {
 
   async #purge(request: Omit<PurgeRequest, "dryRun" | "refill">): Promise<Receipt> {
     const { wait = "accepted", timeoutSeconds = 30 } = request;
-    const answer = await send(this.#options, {
+    const response = await send(this.#options, {
       path: PATHS.purge,
       // Repetitions with the same key are one purge.
       body: { ...request, wait, timeoutSeconds },
-      timeoutMillis: timeoutSeconds * 1000 + CLIENT_LIMITS.clientAnswerMillis,
+      timeoutMillis: timeoutSeconds * 1000 + CLIENT_LIMITS.clientResponseMillis,
     });
-    const receipt = this.#read<Receipt>(answer, "signature");
-    if (answer.status === 200) return receipt;
+    const receipt = this.#read<Receipt>(response, "signature");
+    if (response.status === 200) return receipt;
     if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
       const longer = { ...request, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
       // The purge is accepted, whatever becomes of this request: the error below says so.
@@ -173,7 +173,7 @@ export class MeridianClient {
     return this.#read<Explanation>(await send(this.#options, { path: PATHS.explain, query: request }), "rules");
   }
 
-  #read<Value>({ status, json }: ReadAnswer, member: string & keyof Value): Value {
+  #read<Value>({ status, json }: ReadResponse, member: string & keyof Value): Value {
     if (!hasMember<Value>(json, member)) throw notTheApi(`${this.#options.api}`, status);
     return json;
   }
@@ -184,7 +184,7 @@ const randomKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** A successful response, or one of its lines. */
-interface ReadAnswer {
+interface ReadResponse {
   readonly status: number;
   readonly json: unknown;
 }
@@ -201,13 +201,13 @@ async function send(
   options: MeridianOptions,
   call: Omit<ApiCall, "timeoutMillis"> & Partial<ApiCall>,
   isWhole = (_text: string) => true,
-): Promise<CallAnswer & ReadAnswer> {
+): Promise<CallResponse & ReadResponse> {
   checkOptions(options);
   for (let attempt = 1; ; attempt += 1) {
-    const outcome = await callApi(options, { timeoutMillis: CLIENT_LIMITS.clientAnswerMillis, ...call });
-    if (outcome.kind === "answer" && isWhole(outcome.text)) return { ...outcome, json: parseJson(outcome.text) };
+    const outcome = await callApi(options, { timeoutMillis: CLIENT_LIMITS.clientResponseMillis, ...call });
+    if (outcome.kind === "response" && isWhole(outcome.text)) return { ...outcome, json: parseJson(outcome.text) };
     const failure: CallFailure =
-      outcome.kind === "answer" ? { kind: "unreachable", cause: "the answer broke off" } : outcome;
+      outcome.kind === "response" ? { kind: "unreachable", cause: "the answer broke off" } : outcome;
     const failed = failure.kind === "refused" ? failure : {};
     if (!mayRetry(failed, attempt)) throw errorOf(options.api, failure);
     await new Promise((resolve) => setTimeout(resolve, pauseAfter(failed, attempt, Math.random())));

@@ -39,7 +39,7 @@ export function serviceTokenFields(token: Partial<ServiceToken> | undefined): Re
 }
 
 /** A response that is neither a success nor one of the API's problems. */
-export interface ForeignAnswer {
+export interface ForeignResponse {
   readonly api: string;
   readonly status: number;
   /** A response header, by its name in lower case. */
@@ -65,7 +65,7 @@ const ERROR_1010 = /^error code: 1010\b|"error_code": *1010\b|class="cf-error-co
  * or 403 status. Its documents name no header that marks a refusal, so one without the usual mark gets the same advice.
  */
 export function diversionOf(
-  { api, status, field, body }: ForeignAnswer,
+  { api, status, field, body }: ForeignResponse,
   sent: Partial<ServiceToken> | undefined,
   names: ServiceTokenNames,
 ): Diversion | undefined {

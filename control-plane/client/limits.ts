@@ -12,7 +12,7 @@ export const CLIENT_LIMITS = {
   /** The longest `Retry-After` that a call waits for. Beyond it, the caller decides. */
   clientRetryAfterMillis: 30_000,
   /** Timeout for a response, in addition to the time for which the call itself tells the API to wait. */
-  clientAnswerMillis: 15_000,
+  clientResponseMillis: 15_000,
   /** The same for a prefetch, which the API ends after four minutes. */
   clientPrefetchMillis: 300_000,
   /** The same for a refill, which the API ends after a minute. */

@@ -12,20 +12,20 @@ type Routes = typeof ROUTES;
 type PurgeOrder = Given<Routes["purge"]>["body"];
 type PrefetchOrder = Omit<Given<Routes["prefetch"]>["body"], "skip">;
 type ExplainQuestion = Given<Routes["explain"]>["query"];
-type ReceiptAnswer = z.output<typeof receiptSchema>;
-type DryRunAnswer = z.output<typeof dryRunSchema>;
-type RegionsAnswer = z.output<typeof regionListSchema>;
-type ExplanationAnswer = z.output<typeof explanationSchema>;
-type ProblemAnswer = z.output<typeof problemSchema>;
+type ReceiptResponse = z.output<typeof receiptSchema>;
+type DryRunResponse = z.output<typeof dryRunSchema>;
+type RegionsResponse = z.output<typeof regionListSchema>;
+type ExplanationResponse = z.output<typeof explanationSchema>;
+type ProblemResponse = z.output<typeof problemSchema>;
 
 export type { PrefetchResult } from "../api/prefetch/lines.ts";
 export type {
-  DryRunAnswer as DryRun,
+  DryRunResponse as DryRun,
   ExplainQuestion as ExplainRequest,
-  ExplanationAnswer as Explanation,
+  ExplanationResponse as Explanation,
   PrefetchOrder as PrefetchRequest,
-  ProblemAnswer as Problem,
+  ProblemResponse as Problem,
   PurgeOrder as PurgeRequest,
-  ReceiptAnswer as Receipt,
-  RegionsAnswer as RegionList,
+  ReceiptResponse as Receipt,
+  RegionsResponse as RegionList,
 };

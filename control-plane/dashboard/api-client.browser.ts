@@ -4,10 +4,10 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
-import type { AnswerName, Answers } from "./answers.ts";
 import { errorIn, type Shapes } from "./check.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
-import { type PageAnswer, type PageProblem, type PageTailEvent, problemOf } from "./model.ts";
+import { type PageProblem, type PageResult, type PageTailEvent, problemOf } from "./model.ts";
+import type { ResponseName, Responses } from "./responses.ts";
 import type { TailFilters } from "./tail.ts";
 
 /** Filled in by the build. */
@@ -15,12 +15,12 @@ declare const SHAPES: Shapes;
 
 export interface ControlApi {
   /** Requests `/v1/` and `path`, with a POST if there is a body. The response must match the schema of this name. */
-  call<Name extends AnswerName>(
+  call<Name extends ResponseName>(
     name: Name,
     path: string,
     body?: object,
     timeoutMillis?: number,
-  ): Promise<PageAnswer<Answers[Name]>>;
+  ): Promise<PageResult<Responses[Name]>>;
   /** Follows the live tail until `signal` aborts. Resolves with a problem if it gives up. */
   tail(filters: TailFilters, signal: AbortSignal, listener: TailListener): Promise<PageProblem | undefined>;
 }
@@ -40,7 +40,7 @@ export function controlApi(token?: string): ControlApi {
     fetch: (url, sent) => fetch(url, { ...sent, cache: "no-store" }),
   };
   return {
-    call: (name, path, body, timeoutMillis = DASHBOARD_LIMITS.dashboardAnswerMillis) =>
+    call: (name, path, body, timeoutMillis = DASHBOARD_LIMITS.dashboardResponseMillis) =>
       request(endpoint, name, { path: `/v1/${path}`, body, timeoutMillis }),
     tail: (filters, signal, listener) => followTail(endpoint, filters, signal, listener),
   };
@@ -52,17 +52,17 @@ export const queryOf = (values: Readonly<Record<string, string>>): string =>
 
 async function request<Value>(
   endpoint: ApiEndpoint,
-  name: AnswerName,
+  name: ResponseName,
   call: Parameters<typeof callApi>[1],
-): Promise<PageAnswer<Value>> {
-  const failed = (problem: PageProblem): PageAnswer<Value> => ({ kind: "problem", problem });
+): Promise<PageResult<Value>> {
+  const failed = (problem: PageProblem): PageResult<Value> => ({ kind: "problem", problem });
   const { path } = call;
   const outcome = await callApi(endpoint, call);
-  if (outcome.kind === "unreachable") return failed(NO_ANSWER);
+  if (outcome.kind === "unreachable") return failed(NO_RESPONSE);
   const { status } = outcome;
   // The API never redirects: this is Cloudflare Access, which sends the person to its login page.
   if (status === 0) return failed(SESSION_OVER);
-  const json = outcome.kind === "answer" ? parseJson(outcome.text) : outcome.json;
+  const json = outcome.kind === "response" ? parseJson(outcome.text) : outcome.json;
   if (json === undefined) return failed(invalid(status, `The answer to ${path} is not JSON (SyntaxError).`));
   if (outcome.kind === "refused") return failed(problemOf(status, json));
   const error = errorIn(json, name, SHAPES);
@@ -124,10 +124,10 @@ async function readTail(
     return invalid(400, `A line does not match this page's version (${error}). Reload the page.`);
   return failure?.kind === "refused" && failure.json !== undefined
     ? problemOf(failure.status, failure.json)
-    : NO_ANSWER;
+    : NO_RESPONSE;
 }
 
-const NO_ANSWER: PageProblem = { status: 0, title: "No answer", errors: [] };
+const NO_RESPONSE: PageProblem = { status: 0, title: "No answer", errors: [] };
 
 const SESSION_OVER: PageProblem = {
   status: 302,

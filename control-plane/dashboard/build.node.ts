@@ -10,8 +10,8 @@ import { build } from "esbuild";
 import * as z from "zod";
 import { worldOutline } from "../../config/runtime/geo/world-outline.node.ts";
 import type { JsonMembers } from "../../config/runtime/parse-json.ts";
-import { answersSchema } from "./answers.ts";
 import type { Shape, Shapes } from "./check.ts";
+import { responsesSchema } from "./responses.ts";
 
 const MAP = { width: 960, height: 440 };
 
@@ -36,7 +36,7 @@ export async function bundleDashboard(): Promise<string> {
     jsxImportSource: "preact",
     legalComments: "none",
     logLevel: "silent",
-    define: { WORLD: JSON.stringify({ path, frame, ...MAP }), SHAPES: JSON.stringify(answerShapes()) },
+    define: { WORLD: JSON.stringify({ path, frame, ...MAP }), SHAPES: JSON.stringify(responseShapes()) },
   });
   const output = (ending: string) => outputFiles.find(({ path: name }) => name.endsWith(ending))?.text.trim() ?? "";
   const [script, style] = [inScript(output(".js")), output(".css")];
@@ -72,9 +72,12 @@ const LEFT_OUT = new Set(
  * The schemas of all responses that the page reads, generated from the API's own. It keeps the keywords that `check.ts`
  * implements, and throws on an unknown one, so that no rule is dropped by oversight.
  */
-export function answerShapes(): Shapes {
-  const { $defs, properties } = z.toJSONSchema(answersSchema) as unknown as Record<"$defs" | "properties", JsonMembers>;
-  return { $defs: mapped($defs), answers: mapped(properties) as Shapes["answers"] };
+export function responseShapes(): Shapes {
+  const { $defs, properties } = z.toJSONSchema(responsesSchema) as unknown as Record<
+    "$defs" | "properties",
+    JsonMembers
+  >;
+  return { $defs: mapped($defs), responses: mapped(properties) as Shapes["responses"] };
 }
 
 const mapped = (shapes: JsonMembers): Record<string, Shape> =>

@@ -5,7 +5,7 @@
 // Unknown fields are accepted, since an older page may meet a newer API.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
-import type { AnswerName } from "./answers.ts";
+import type { ResponseName } from "./responses.ts";
 
 /** The keywords of JSON Schema that the API's schemas use and the page checks. */
 export interface Shape {
@@ -26,15 +26,15 @@ export interface Shape {
 /** The schema of each response; `$defs` has those referred to as `#/$defs/NAME`. */
 export interface Shapes {
   readonly $defs: Readonly<Record<string, Shape>>;
-  readonly answers: Readonly<Record<AnswerName, Shape>>;
+  readonly responses: Readonly<Record<ResponseName, Shape>>;
 }
 
 /**
  * The first error in `value` as the response `name`, with its location, such as `regions[2].status`; undefined if it is
  * valid.
  */
-export const errorIn = (value: unknown, name: AnswerName, shapes: Shapes): string | undefined =>
-  findError(value, shapes.answers[name], "", shapes);
+export const errorIn = (value: unknown, name: ResponseName, shapes: Shapes): string | undefined =>
+  findError(value, shapes.responses[name], "", shapes);
 
 function findError(value: unknown, shape: Shape, at: string, shapes: Shapes): string | undefined {
   const place = at === "" ? "the body" : at;

@@ -8,7 +8,7 @@ export const DASHBOARD_LIMITS = {
   /** An idle page's refresh interval, for each region. It keeps the page below 2,000 requests to objects an hour. */
   dashboardIdleRegionMillis: 30_000,
   /** Request timeout: a later response would be five refreshes old. */
-  dashboardAnswerMillis: 10_000,
+  dashboardResponseMillis: 10_000,
   /** The window of current traffic: regions report in batches, and a shorter one would only show the batches. */
   dashboardRecentMillis: 10_000,
   /** Receipts listed: as many as the panel shows with a little scrolling. */

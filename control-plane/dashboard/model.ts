@@ -4,29 +4,29 @@
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
-import type { Answers } from "./answers.ts";
+import type { Responses } from "./responses.ts";
 
-export type RegionList = Answers["regions"];
+export type RegionList = Responses["regions"];
 export type Region = RegionList["regions"][number];
 export type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 export type CutLink = NonNullable<RegionList["cutLinks"]>[number];
 /** The counters at one instant. */
-export type Sample = Answers["stats"];
+export type Sample = Responses["stats"];
 /** One region's traffic since its counters started. */
 export type RegionReport = Sample["regions"][number];
 /** One span of the cluster's series, of `sampleSeconds`. */
 export type Span = Sample["total"]["series"][number];
 /** The site's last hour or day. */
-export type SiteTraffic = Answers["traffic"];
+export type SiteTraffic = Responses["traffic"];
 export type SpanFigures = SiteTraffic["total"];
 export type UrlRow = SiteTraffic["urls"][number];
-export type Purge = Answers["receipt"];
+export type Purge = Responses["receipt"];
 export type RefillResult = NonNullable<Purge["refill"]>;
-export type DryRun = Answers["dryRun"];
-export type TopLists = Answers["top"];
-export type PageExplanation = Answers["explanation"];
-export type PageTailEvent = Answers["tailLine"];
-export type ConfigVersions = Answers["config"];
+export type DryRun = Responses["dryRun"];
+export type TopLists = Responses["top"];
+export type PageExplanation = Responses["explanation"];
+export type PageTailEvent = Responses["tailLine"];
+export type ConfigVersions = Responses["config"];
 
 /**
  * `drained`: serves no clients, by command. `unreachable`: did not respond. `lost`: responds to no other region either.
@@ -76,13 +76,13 @@ export interface PageProblem {
 }
 
 /** The outcome of a request: a valid response, or why there is none. */
-export type PageAnswer<Value> =
+export type PageResult<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "problem"; readonly problem: PageProblem };
 
 /** The responses whose problem is shown in their own panel. Each is absent until it has arrived. */
-export type ViewAnswers = {
-  readonly [Name in "traffic" | "top" | "config" | "audit" | "tokens"]?: PageAnswer<Answers[Name]>;
+export type ViewResponses = {
+  readonly [Name in "traffic" | "top" | "config" | "audit" | "tokens"]?: PageResult<Responses[Name]>;
 };
 
 /**

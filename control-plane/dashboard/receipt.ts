@@ -2,7 +2,7 @@
 // refreshed anyway, so an open receipt needs no recurring request. Nothing here verifies a signature.
 
 import { formatMillis } from "./format.ts";
-import { instantOf, type LostRegion, type PageAnswer, type PageProblem, type Purge } from "./model.ts";
+import { instantOf, type LostRegion, type PageProblem, type PageResult, type Purge } from "./model.ts";
 
 /** A receipt with all its scopes. */
 export interface OpenReceipt {
@@ -27,7 +27,7 @@ export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
 }
 
 /** A response of `GET /v1/purges/{id}` as an open receipt. */
-export const openReceiptOf = (response: PageAnswer<Purge>): PageAnswer<OpenReceipt> =>
+export const openReceiptOf = (response: PageResult<Purge>): PageResult<OpenReceipt> =>
   response.kind === "value" ? { kind: "value", value: { purge: response.value } } : response;
 
 /** The name of the downloaded file. */

@@ -2,7 +2,7 @@
 // Cloudflare, because wrangler's file may have changed since the deployment.
 
 import * as z from "zod";
-import type { Account, PlatformAnswer } from "./account/account.node.ts";
+import type { Account, PlatformResult } from "./account/account.node.ts";
 
 /** Whether the name is enabled, or why Cloudflare did not say. */
 export type WorkersDevName =
@@ -14,9 +14,9 @@ const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullis
 
 /** Reads the name as wrangler's `subdomainDeploy` does. */
 export async function readWorkersDevName({ id, call }: Account, worker: string): Promise<WorkersDevName> {
-  const answer = await call(`/accounts/${id}/workers/workers/${worker}`, workerShape);
-  if (answer.kind === "failed") return answer;
-  const { enabled, url } = answer.value.subdomain;
+  const result = await call(`/accounts/${id}/workers/workers/${worker}`, workerShape);
+  if (result.kind === "failed") return result;
+  const { enabled, url } = result.value.subdomain;
   if (!enabled) return { kind: "off" };
   const host = URL.parse(url ?? "")?.hostname;
   if (host) return { kind: "on", host };
@@ -25,7 +25,7 @@ export async function readWorkersDevName({ id, call }: Account, worker: string):
 }
 
 /** Turns the name off. It succeeds only if Cloudflare confirms that. */
-export const closeWorkersDevName = ({ id, call }: Account, worker: string): Promise<PlatformAnswer<unknown>> =>
+export const closeWorkersDevName = ({ id, call }: Account, worker: string): Promise<PlatformResult<unknown>> =>
   call(`/accounts/${id}/workers/scripts/${worker}/subdomain`, z.object({ enabled: z.literal(false) }), "POST", {
     enabled: false,
   });

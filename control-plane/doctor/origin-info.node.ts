@@ -23,7 +23,7 @@ export const originInfo = (origins: Config["origins"]): Promise<OriginInfo[]> =>
         name,
         url: origin.url,
         replicas: origin.replicas,
-        answers: await probeOrigin(origin),
+        responses: await probeOrigin(origin),
       })),
   );
 
@@ -32,7 +32,7 @@ export const originInfo = (origins: Config["origins"]): Promise<OriginInfo[]> =>
  */
 const PROBED = ["/", "/favicon.ico"];
 
-async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<OriginInfo["answers"]> {
+async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<OriginInfo["responses"]> {
   const fetchPath = (path: string) =>
     fetchResponse(
       { server: url, path, fields: host === "client" ? {} : { host } },
@@ -68,7 +68,7 @@ async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<Origin
   };
 }
 
-const redirectError = (region: string | undefined): OriginInfo["answers"] => ({
+const redirectError = (region: string | undefined): OriginInfo["responses"] => ({
   error: `the bucket redirects to ${region === undefined ? "another address" : `the region ${region}`}`,
   advice: `Put ${region ?? "the bucket's region"} into the origin's url and s3.region`,
 });

@@ -24,23 +24,23 @@ export async function platformInfo(client: ApiClient, site: SiteInfo, trial?: Tr
   // Requests through a binding do not show how the platform treats those to a server.
   const chosen = chooseUrls(visited.filter(({ plan }) => !trial?.boundOrigins.includes(plan.route.origin)));
   const hasOnlyBindings = visited.length > 0 && chosen.length === 0;
-  const answer = await client.call(
+  const result = await client.call(
     ROUTES.probes,
     { body: { urls: chosen.map(probedUrlOf) } },
     { timeoutMillis: OPERATION_LIMITS.diagnosisMillis },
   );
-  if (answer.kind === "failed") return answer;
+  if (result.kind === "failed") return result;
   const urls = [];
   for (const url of chosen)
     urls.push({ ...probedUrlOf(url), settings: url.plan.origin, direct: await fetchDirectly(url) });
-  return { kind: "probed", probes: answer.value, urls, hasOnlyBindings, clocks: await readClocks(client) };
+  return { kind: "probed", probes: result.value, urls, hasOnlyBindings, clocks: await readClocks(client) };
 }
 
 async function readClocks(client: ApiClient): Promise<ClockReading[]> {
   const read = async (): Promise<ClockReading[]> => {
     const sentAt = performance.now();
-    const answer = await client.call(ROUTES.edgeClock, {});
-    return answer.kind === "answer" ? [{ ...answer.value, sentAt, receivedAt: performance.now() }] : [];
+    const result = await client.call(ROUTES.edgeClock, {});
+    return result.kind === "response" ? [{ ...result.value, sentAt, receivedAt: performance.now() }] : [];
   };
   return (await Promise.all(Array.from({ length: CLOCK_READINGS }, read))).flat();
 }

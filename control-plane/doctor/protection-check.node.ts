@@ -8,7 +8,7 @@ import { type CheckResult, warning } from "./check-result.ts";
 /** The warning of `doctor` about the version in use. Its other checks report hubs that do not respond. */
 export async function checkProtection(client: ApiClient, cdn: CdnKind): Promise<CheckResult[]> {
   const state = await client.call(ROUTES.config, {});
-  const found = state.kind === "answer" ? await findUndeployed(client, state.value.version) : undefined;
+  const found = state.kind === "response" ? await findUndeployed(client, state.value.version) : undefined;
   if (found === undefined) return [];
   const [detail = "", ...advice] = undeployedLines(found, cdn);
   return [warning("protection", detail, advice.join("\n"))];

@@ -12,7 +12,7 @@ import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
 /** The control API's response, or why there is none. */
 export type ShieldInfo =
   | { readonly kind: "failed"; readonly failure: CommandFailure }
-  | { readonly kind: "answer"; readonly value: { readonly origins: readonly OriginTimes[] } };
+  | { readonly kind: "response"; readonly value: { readonly origins: readonly OriginTimes[] } };
 
 type Timed = Extract<RegionTimes, { readonly status: number }>;
 
@@ -23,7 +23,7 @@ const AGAIN = "Run npx meridian doctor later. It requests the origin's checkPath
 
 /** One result for each origin that could have another shield. */
 export function checkShields(info: ShieldInfo): CheckResult[] {
-  if (info.kind === "answer") return info.value.origins.map(checkShield);
+  if (info.kind === "response") return info.value.origins.map(checkShield);
   const { failure } = info;
   if (failure.kind === "problem" && failure.problem.code === "not-found")
     return [unsettled("shields", "the CDN cannot time its origins", OLDER_RELEASE)];
@@ -31,7 +31,7 @@ export function checkShields(info: ShieldInfo): CheckResult[] {
   return [unsettled("shields", reason, "Run npx meridian doctor with --api and an admin token")];
 }
 
-const answerOf = ({ status, isCached }: Timed): string => `status ${status}${isCached ? " from a cache" : ""}`;
+const describeResponse = ({ status, isCached }: Timed): string => `status ${status}${isCached ? " from a cache" : ""}`;
 const sorted = ({ headMillis }: Timed): number[] => headMillis.toSorted((a, b) => a - b);
 const min = (times: Timed): number => Math.min(...times.headMillis);
 const median = (times: Timed): number => sorted(times)[(times.headMillis.length - 1) >> 1] ?? Number.NaN;
@@ -43,7 +43,9 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
   const own = regions.find(({ region }) => region === shield) ?? { fault: "no result" };
   if ("fault" in own) return unsettled(check, `${shield} could not time the origin: ${own.fault}`, AGAIN);
   // A firewall that refuses one region, or a cache that serves one, responds sooner than the origin would.
-  const timed = regions.filter((times): times is Timed => "status" in times && answerOf(times) === answerOf(own));
+  const timed = regions.filter(
+    (times): times is Timed => "status" in times && describeResponse(times) === describeResponse(own),
+  );
   const ranked = timed.toSorted((a, b) => min(a) - min(b));
   const listed = ranked.map((times) => `${times.region} ${Math.round(min(times))}`).join(", ");
   const took = `fastest responses: ${listed} ms`;
@@ -63,7 +65,9 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
   const lacking = regions.find((times) => !timed.some(({ region }) => region === times.region));
   if (lacking !== undefined) {
     const cause =
-      "fault" in lacking ? lacking.fault : `it gets ${answerOf(lacking)}, and ${shield} gets ${answerOf(own)}`;
+      "fault" in lacking
+        ? lacking.fault
+        : `it gets ${describeResponse(lacking)}, and ${shield} gets ${describeResponse(own)}`;
     return unsettled(check, `${lacking.region} could not time the origin: ${cause}`, AGAIN);
   }
   if (others.some((times) => median(own) - min(times) >= CLEARLY_NEARER))

@@ -123,15 +123,15 @@ export class Acceptance {
    */
   async #queryHubsForKey(by: string, key: string): Promise<void> {
     const { ports, peers, condition } = this.#parts;
-    let answers = 0;
+    let responseCount = 0;
     for (const region of peers.others) {
-      void peers.exchangeWith(region).then((answered) => {
-        if (answered) answers++;
+      void peers.exchangeWith(region).then((responded) => {
+        if (responded) responseCount++;
         condition.notify();
       });
     }
     const isKnown = (): boolean => ports.log.findByKey(by, key) !== undefined;
-    const isEnough = (): boolean => answers >= peers.others.length - 1;
+    const isEnough = (): boolean => responseCount >= peers.others.length - 1;
     await awaitPeers(this.#parts, () => isKnown() || isEnough(), HUB_LIMITS.consultTimeoutMillis);
   }
 }

@@ -56,10 +56,10 @@ export class ChangeLog {
   /** Tells a holder. Returns until when its edges may serve responses without the changes. */
   async #tell({ isolate, shard, until }: HeldLease, changes: RegionChanges): Promise<number> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], changes } as const;
-    const answer = await this.#ports.shards.apply(shard, message).catch(() => undefined);
-    // mutant: changes-told-to-another-isolate, with answer === undefined
-    if (answer?.isolate !== isolate) return until;
-    return answer.appliesIn ? this.#ports.now() + answer.appliesIn + HUB_LIMITS.sentMarginMillis : 0;
+    const response = await this.#ports.shards.apply(shard, message).catch(() => undefined);
+    // mutant: changes-told-to-another-isolate, with response === undefined
+    if (response?.isolate !== isolate) return until;
+    return response.appliesIn ? this.#ports.now() + response.appliesIn + HUB_LIMITS.sentMarginMillis : 0;
   }
 
   #timeUntil(instant: number): Millis {

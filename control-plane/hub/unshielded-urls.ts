@@ -101,15 +101,15 @@ export class UnshieldedUrls {
   async #tellHolders(): Promise<boolean> {
     const timeout = this.#ports.timer(millis(HUB_LIMITS.unshieldTimeoutMillis));
     const told = Promise.all(this.#holders.leases.map((lease) => this.#tell(lease)));
-    const answers = await Promise.race([told, timeout.done.then(() => [false])]);
+    const confirmations = await Promise.race([told, timeout.done.then(() => [false])]);
     timeout.cancel();
-    return !answers.includes(false);
+    return !confirmations.includes(false);
   }
 
   /** Whether the holder has the list now. Its shard may have moved to another isolate. */
   async #tell({ isolate, shard }: HeldLease): Promise<boolean> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], unshielded: this.described } as const;
-    const answer = await this.#ports.shards.apply(shard, message).catch(() => undefined);
-    return answer?.isolate === isolate;
+    const response = await this.#ports.shards.apply(shard, message).catch(() => undefined);
+    return response?.isolate === isolate;
   }
 }

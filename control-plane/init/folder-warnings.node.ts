@@ -45,9 +45,9 @@ async function isServed(
   // Vite also serves files by their whole path, even if a framework serves the root.
   const paths = [`/${HARMLESS}`, ...(base === undefined ? [] : [`${base}@fs${pathToFileURL(file).pathname}`])];
   for (const path of paths) {
-    const answer = await fetchSite(path, { host, accept: "*/*" }).catch(() => undefined);
+    const response = await fetchSite(path, { host, accept: "*/*" }).catch(() => undefined);
     // An application may respond to every path with its page.
-    if (answer?.status === 200 && Number(answer.fields["content-length"]) === statSync(file).size) return true;
+    if (response?.status === 200 && Number(response.fields["content-length"]) === statSync(file).size) return true;
   }
   return false;
 }

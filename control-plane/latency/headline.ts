@@ -14,10 +14,10 @@ const formatTime = (time: number): string => `${formatMillis(millis(time))} ms`;
 /** The report's result in sentences; none if no request of the compared series succeeded. */
 export function headlineOf(report: LatencyReport): string[] {
   const kind = report.places.some(({ series }) => series.first) ? "first" : "warm";
-  const answered = report.places.filter(({ series }) => series[kind]?.timeToFirstByte);
-  const compared = answered.filter(({ series }) => series.direct?.timeToFirstByte);
+  const measured = report.places.filter(({ series }) => series[kind]?.timeToFirstByte);
+  const compared = measured.filter(({ series }) => series.direct?.timeToFirstByte);
   // Medians of different places cannot be compared.
-  const places = compared.length > 0 ? compared : answered;
+  const places = compared.length > 0 ? compared : measured;
   const [wait, direct, warm] = ([kind, "direct", "warm"] as const).map((one) => middleOf({ ...report, places }, one));
   if (wait === undefined) return [];
 

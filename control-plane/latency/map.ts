@@ -24,12 +24,12 @@ export const speedOf = (milliseconds: number): number => {
 
 /** The map in a box of `width` by `height`. Places without coordinates are omitted. */
 export function drawMap(outline: Outline, places: readonly PlaceReport[], width: number, height: number): string {
-  const answering = REGION_IDS.filter((id) => places.some((place) => place.region === id));
+  const responding = REGION_IDS.filter((id) => places.some((place) => place.region === id));
   const labels = new MapLabels(width, height);
   const arcs: string[] = [];
   const dots: string[] = [];
   const squares: string[] = [];
-  for (const id of answering) {
+  for (const id of responding) {
     const [x, y] = outline.project(REGIONS[id].place);
     labels.occupy(x - 6, y - 6, 12, 12);
     squares.push(
@@ -55,7 +55,7 @@ export function drawMap(outline: Outline, places: readonly PlaceReport[], width:
       labels.place(point, `${report.name}${time}`, "place-label"),
     );
   }
-  for (const id of answering) squares.push(labels.place(outline.project(REGIONS[id].place), id, "region-label"));
+  for (const id of responding) squares.push(labels.place(outline.project(REGIONS[id].place), id, "region-label"));
   return (
     `<svg class="map" viewBox="0 0 ${width} ${height}" role="img" aria-label="Places, and the regions that answered them">` +
     `<path class="land" d="${outline.path}"/><g class="arcs">${arcs.join("")}</g>${squares.join("")}${dots.join("")}</svg>`

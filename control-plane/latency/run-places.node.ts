@@ -32,12 +32,12 @@ export async function explainPlaces(
 ): Promise<ExplainedPlace[]> {
   const explain = async (place: ProbePlace): Promise<ExplainedPlace> => {
     if (target === "other" && place.place !== undefined) return { place };
-    const answer = await client.call(ROUTES.explain, { query: { url, from: place.from } });
-    if (answer.kind === "failed") return { place };
-    const { source, coordinates } = answer.value.client;
+    const result = await client.call(ROUTES.explain, { query: { url, from: place.from } });
+    if (result.kind === "failed") return { place };
+    const { source, coordinates } = result.value.client;
     const located = source === "region" ? place : { place: coordinates, ...place };
     // The control API may belong to another CDN than the one that is measured.
-    return target === "other" ? { place: located } : { place: located, served: answer.value };
+    return target === "other" ? { place: located } : { place: located, served: result.value };
   };
   const explained: ExplainedPlace[] = [];
   for (let at = 0; at < places.length; at += CONCURRENT_EXPLANATIONS)

@@ -15,7 +15,7 @@ import type { LatencyDistribution, PlaceReport, Series } from "./report.ts";
 /** The result of one probe. */
 export type ProbeResult =
   | {
-      readonly kind: "answered";
+      readonly kind: "responded";
       readonly observation: Observation;
       readonly timeToFirstByte: Millis;
       /** Absent if the probe did not read the whole body. */

@@ -41,9 +41,9 @@ export async function inspectTarget(
       return result;
     }),
   );
-  const answered = results.filter((result) => result.kind === "answered");
+  const responded = results.filter((result) => result.kind === "responded");
   const failure = results.find((result) => result.kind === "failed");
-  if (answered.length === 0 && failure !== undefined) return { kind: "unusable", failure };
-  const regions = new Set(answered.flatMap(({ observation }) => observation.region ?? []));
+  if (responded.length === 0 && failure !== undefined) return { kind: "unusable", failure };
+  const regions = new Set(responded.flatMap(({ observation }) => observation.region ?? []));
   return { kind: regions.size > 1 || failure?.status === 403 ? "placed" : "here" };
 }

@@ -31,7 +31,7 @@ export interface RegionStatus {
 }
 
 /** The endpoint's response to every request that it does not refuse: the run as it is now. */
-export interface LauncherAnswer {
+export interface LauncherResponse {
   readonly regions: readonly RegionStatus[];
   /** As `FROM>TO`, where TO is a region or `origin:NAME`. */
   readonly links: readonly string[];
@@ -59,9 +59,9 @@ export function createAdmin(token: string, controls: Controls): Server {
   return createServer(async (request, response) => {
     try {
       if (isAllowed(request, token)) await serve(request, response, controls);
-      else answer(response, 401, { title: "Unauthorized", detail: "The admin token is missing or wrong." });
+      else respond(response, 401, { title: "Unauthorized", detail: "The admin token is missing or wrong." });
     } catch (error) {
-      answer(response, 500, { title: "Failed", detail: (error as Error).message });
+      respond(response, 500, { title: "Failed", detail: (error as Error).message });
     }
   });
 }
@@ -88,11 +88,11 @@ async function serve(request: IncomingMessage, response: ServerResponse, control
   if (isDone) {
     if (request.method === "POST") await controls.waits.announce();
     const links = [...controls.cables.links.keys()];
-    return answer(response, 200, { regions: controls.regions(), links } satisfies LauncherAnswer);
+    return respond(response, 200, { regions: controls.regions(), links } satisfies LauncherResponse);
   }
   const isLink = kind === "links" && isRegionId(first);
   const detail = `There is no ${isLink ? `link from ${first} to ${second}` : `${request.method} ${url.pathname}`}.`;
-  answer(response, 404, { title: "Not Found", detail });
+  respond(response, 404, { title: "Not Found", detail });
 }
 
 /** Changes a region or a link; false if there is no such action. */
@@ -127,7 +127,7 @@ async function change(
   return false;
 }
 
-function answer(response: ServerResponse, status: number, body: object): void {
+function respond(response: ServerResponse, status: number, body: object): void {
   const type = status < 400 ? "application/json" : "application/problem+json";
   const problem = status < 400 ? body : { type: "about:blank", status, ...body };
   response.writeHead(status, { "Content-Type": type, "Cache-Control": "no-store" });

@@ -2,8 +2,8 @@
 
 import { once } from "node:events";
 import { get } from "node:http";
-import { upgradeLauncherAnswer } from "../../config/legacy/outputs.ts";
-import type { LauncherAnswer } from "./admin.node.ts";
+import { upgradeLauncherResponse } from "../../config/legacy/outputs.ts";
+import type { LauncherResponse } from "./admin.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
 
 /** How long the command line waits for the launcher to describe its run. */
@@ -23,13 +23,14 @@ export async function callLauncher(
   { admin, token = "" }: LauncherAddress,
   method: "GET" | "POST",
   path: string,
-): Promise<LauncherAnswer> {
+): Promise<LauncherResponse> {
   const max = method === "GET" ? LAUNCHER_MILLIS : LOCAL_LIMITS.regionStartMillis;
   const init = { method, headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(max) };
-  const answer = await fetch(`${admin}${path}`, init).catch(() => undefined);
-  if (answer === undefined) throw new Error(`the launcher at ${admin} does not answer: start it with npx meridian up`);
-  const body = upgradeLauncherAnswer(await answer.json()) as LauncherAnswer & { readonly detail?: string };
-  if (!answer.ok) throw new Error(body.detail ?? `the launcher answered ${answer.status} to ${path}`);
+  const response = await fetch(`${admin}${path}`, init).catch(() => undefined);
+  if (response === undefined)
+    throw new Error(`the launcher at ${admin} does not answer: start it with npx meridian up`);
+  const body = upgradeLauncherResponse(await response.json()) as LauncherResponse & { readonly detail?: string };
+  if (!response.ok) throw new Error(body.detail ?? `the launcher answered ${response.status} to ${path}`);
   return body;
 }
 

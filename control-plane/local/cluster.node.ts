@@ -269,7 +269,7 @@ export class Cluster implements Controls {
   /** Called for each request through the control door: a successful drain changes the front door's targets. */
   hearControl = (request: IncomingMessage, handed: Handed): void => {
     const isDrain = request.method === "POST" && /^\/v1\/regions\/[^/]+\/(un)?drain/.test(request.url ?? "");
-    if (isDrain && handed.kind === "answered" && handed.status < 300) void this.#learnDrained();
+    if (isDrain && handed.kind === "responded" && handed.status < 300) void this.#learnDrained();
   };
 
   /**

@@ -8,7 +8,7 @@ import { isTokenText } from "../client/cloudflare-access.ts";
 import { bareValue } from "../input/bare-value.ts";
 import { readTextLeniently } from "../input/read-text.node.ts";
 import { PROJECT, upwardFrom } from "../package/locations.node.ts";
-import type { LauncherAnswer, RegionStatus } from "./admin.node.ts";
+import type { LauncherResponse, RegionStatus } from "./admin.node.ts";
 import { beginExperiment, callLauncher } from "./call-launcher.node.ts";
 import { describeFileError, type FileError } from "./state/file-errors.ts";
 import { checkRun, type RunRecord } from "./state/state-files.ts";
@@ -67,7 +67,7 @@ export function localSite(api: string, folder: string): string | undefined {
 export interface LocalRun {
   readonly run: RunRecord;
   /** Rejects with a message for the user. */
-  readonly call: (method: "GET" | "POST", path: string) => Promise<LauncherAnswer>;
+  readonly call: (method: "GET" | "POST", path: string) => Promise<LauncherResponse>;
   /** Gives the run the timeouts of a deployment, until the returned function is called. */
   readonly beginExperiment: () => Promise<() => void>;
 }

@@ -471,7 +471,7 @@ function activityOf(
   handed: Exclude<Handed, { kind: "abandoned" }>,
   took: Millis,
 ): Activity {
-  const fields = (handed.kind === "answered" && handed.fields) || [];
+  const fields = (handed.kind === "responded" && handed.fields) || [];
   const field = (name: string) => fields.findLast((_, at) => at % 2 === 1 && fields[at - 1]?.toLowerCase() === name);
   const [cacheStatus, code] = [field("cache-status"), field("meridian-error")];
   return { kind: "request", method, target, status: handed.status, took, cacheStatus, code };

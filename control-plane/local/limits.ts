@@ -4,7 +4,7 @@ import { DELIVERED_HEADER_BYTES } from "../site/long-headers.ts";
 
 export const LOCAL_LIMITS = {
   /** A response's status line and headers: `ORIGIN_HEADER_BYTES`, and the headers that Meridian adds. */
-  doorAnswerHeadBytes: DELIVERED_HEADER_BYTES,
+  doorResponseHeadBytes: DELIVERED_HEADER_BYTES,
   /** How long the front door avoids an unresponsive edge, before one request tries it again. */
   silentEdgeMillis: 5_000,
   /**

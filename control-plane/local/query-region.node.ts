@@ -19,9 +19,9 @@ const macOf = (clusterKey: string, command: string): string =>
  */
 export async function queryHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
   try {
-    const answer = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
-    const said = await answer.text();
-    if (answer.status >= 500) return { lacks: `its control API answers ${answer.status}` };
+    const response = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
+    const said = await response.text();
+    if (response.status >= 500) return { lacks: `its control API answers ${response.status}` };
     const { status, detail } = JSON.parse(said) as { readonly status?: string; readonly detail?: string };
     return status === "degraded" ? { lacks: detail ?? "its hub accepts no purges" } : "well";
   } catch (error) {
@@ -39,10 +39,10 @@ interface ListedRegion {
 
 async function queryRegions(port: number, token: string): Promise<readonly ListedRegion[] | undefined> {
   try {
-    const answer = await fetch(`http://127.0.0.1:${port}/v1/regions`, {
+    const response = await fetch(`http://127.0.0.1:${port}/v1/regions`, {
       headers: { Authorization: `Bearer ${token}` },
     });
-    const { regions } = (await answer.json()) as { regions?: ListedRegion[] };
+    const { regions } = (await response.json()) as { regions?: ListedRegion[] };
     return Array.isArray(regions) ? regions : undefined;
   } catch {
     // The region is stopping, or its API is down: the caller tries the next one.
@@ -70,16 +70,16 @@ export async function queryBehind(port: number, token: string): Promise<readonly
  */
 export async function sendClock(controlPort: number, clusterKey: string, ahead: Millis): Promise<boolean> {
   const mac = macOf(clusterKey, `clock ${ahead}`);
-  const answer = await fetch(`http://127.0.0.1:${controlPort}/clock?ahead=${ahead}&mac=${mac}`, { method: "POST" });
-  await answer.body?.cancel();
-  return answer.ok;
+  const response = await fetch(`http://127.0.0.1:${controlPort}/clock?ahead=${ahead}&mac=${mac}`, { method: "POST" });
+  await response.body?.cancel();
+  return response.ok;
 }
 
 /** Sets how the region behind `controlPort` waits for other nodes. Rejects if it is down. */
 export async function sendWaits(controlPort: number, clusterKey: string, waits: Waits): Promise<void> {
   const query = new URLSearchParams({ waits, mac: macOf(clusterKey, `waits ${waits}`) });
-  const answer = await fetch(`http://127.0.0.1:${controlPort}${WAITS_PATH}?${query}`, { method: "POST" });
-  await answer.body?.cancel();
+  const response = await fetch(`http://127.0.0.1:${controlPort}${WAITS_PATH}?${query}`, { method: "POST" });
+  await response.body?.cancel();
 }
 
 /** Sends a command of config/rpc/reload.ts, and returns the response; undefined if the region is down. */
@@ -90,8 +90,8 @@ export async function sendReload(
   value = "",
 ): Promise<string | undefined> {
   const query = new URLSearchParams({ value, mac: macOf(clusterKey, `${path} ${value}`) });
-  const answer = fetch(`http://127.0.0.1:${controlPort}${path}?${query}`, { method: "POST" });
-  return answer.then((response) => response.text()).catch(() => undefined);
+  const pending = fetch(`http://127.0.0.1:${controlPort}${path}?${query}`, { method: "POST" });
+  return pending.then((response) => response.text()).catch(() => undefined);
 }
 
 /** Has the hub behind `controlPort` create a token, and returns its refusal, if any. Rejects if it does not respond. */
@@ -103,10 +103,10 @@ export async function sendToken(
   const command = JSON.stringify(token);
   const mac = macOf(clusterKey, `token ${command}`);
   const query = new URLSearchParams({ command, mac });
-  const answer = await fetch(`http://127.0.0.1:${controlPort}${TOKEN_IMPORT_PATH}?${query}`, { method: "POST" });
-  if (!answer.headers.get("content-type")?.includes("json")) {
-    throw new Error(`the token ${token.name} could not be imported (status ${answer.status}): start again`);
+  const response = await fetch(`http://127.0.0.1:${controlPort}${TOKEN_IMPORT_PATH}?${query}`, { method: "POST" });
+  if (!response.headers.get("content-type")?.includes("json")) {
+    throw new Error(`the token ${token.name} could not be imported (status ${response.status}): start again`);
   }
-  const body = await answer.json();
-  return answer.ok ? undefined : (body as Refusal);
+  const body = await response.json();
+  return response.ok ? undefined : (body as Refusal);
 }

@@ -114,8 +114,8 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
   /** Runs the `scheduled` handler of the team's code, and returns whether it has succeeded. */
   async runScheduled(cron: string, time: number): Promise<boolean> {
     const query = new URLSearchParams({ cron, time: `${time}` });
-    const answer = await this.#miniflare?.dispatchFetch(`http://localhost/cdn-cgi/local/scheduled?${query}`);
-    return (await answer?.text()) === "ok";
+    const response = await this.#miniflare?.dispatchFetch(`http://localhost/cdn-cgi/local/scheduled?${query}`);
+    return (await response?.text()) === "ok";
   }
 
   protected note(text: string): void {

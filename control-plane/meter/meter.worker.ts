@@ -9,7 +9,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { answerFacts, isolateName } from "../../config/rpc/node-info.worker.ts";
+import { isolateName, respondWithNodeInfo } from "../../config/rpc/node-info.worker.ts";
 import { NodeObject } from "../../config/rpc/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/rpc/nodes.worker.ts";
 import { collectMillis } from "../../config/rpc/push-rate.worker.ts";
@@ -87,7 +87,7 @@ export class Meter extends NodeObject {
     if (request.method === "POST" && pathname === "/trace") {
       return Response.json(this.#responses.find(await request.json()));
     }
-    return (await answerFacts(pathname, this.env, this.after)) ?? new Response(null, { status: 404 });
+    return (await respondWithNodeInfo(pathname, this.env, this.after)) ?? new Response(null, { status: 404 });
   }
 
   protected override async work(): Promise<void> {
@@ -146,14 +146,14 @@ export class Meter extends NodeObject {
   /** Responds to a listener. Shards first learn of it, so that the next request is shown. */
   async #readTail(request: TailRequest): Promise<Response> {
     const now = epochMillis(Date.now());
-    const answer = this.#tail.read(request, now);
+    const response = this.#tail.read(request, now);
     const watch = this.#tail.watchUpdate(now);
     if (watch !== undefined) {
       const telling = this.#tellShards(watch);
       if (request.after === undefined) await telling;
       else this.ctx.waitUntil(telling);
     }
-    return Response.json(answer);
+    return Response.json(response);
   }
 
   async #tellShards(watch: TailWatch): Promise<void> {
@@ -203,11 +203,11 @@ export class Meter extends NodeObject {
     const { source, sequence } = last;
     const body = JSON.stringify({ source, sequence });
     try {
-      const answer = await within(this.after, METER_LIMITS.collectTimeoutMillis, async (signal) => {
+      const decoded = await within(this.after, METER_LIMITS.collectTimeoutMillis, async (signal) => {
         const response = await node.fetch("https://shard/counts", { method: "POST", body, signal });
         return decodePush(await response.text());
       });
-      if (answer.kind === "push") await this.#count({ ...answer.push, shard });
+      if (decoded.kind === "push") await this.#count({ ...decoded.push, shard });
     } catch {
       // A shard that cannot be reached is an expected state.
     }
@@ -238,9 +238,9 @@ export class Meter extends NodeObject {
     const ledger = await this.#load();
     await this.#ensureExpiry();
     // Serialized before the write, so that the response has no counts that arrive during it.
-    const answer = JSON.stringify(this.#report(ledger));
+    const body = JSON.stringify(this.#report(ledger));
     await this.#write();
-    return new Response(answer, { headers: { "content-type": "application/json" } });
+    return new Response(body, { headers: { "content-type": "application/json" } });
   }
 
   async #load(): Promise<MeterLedger> {

@@ -87,7 +87,7 @@ export class MetricExport {
           log("warn", "metrics cannot be delivered", { problem: delivery.problem });
           return;
         }
-        this.#backoff.answered();
+        this.#backoff.responded();
         if (delivery.kind === "dropped") log("warn", "the collector refuses metrics", { status: delivery.status });
         else if (delivery.partly) log("warn", "the collector objects to some metrics", { ...delivery.partly });
       }
@@ -110,10 +110,10 @@ export class MetricExport {
     };
   }
 
-  async #callHub<Answer>(region: RegionId, path: string): Promise<Answer | undefined> {
+  async #callHub<Body>(region: RegionId, path: string): Promise<Body | undefined> {
     try {
       const request = { path, timeoutMillis: METER_LIMITS.collectTimeoutMillis, after: this.#after };
-      return await callNode<Answer>(nodesOf(this.#env).hub(region), request);
+      return await callNode<Body>(nodesOf(this.#env).hub(region), request);
     } catch {
       return undefined;
     }

@@ -22,7 +22,7 @@ export type Health = (typeof ORIGIN_HEALTH)[number];
 
 /** What one push says about one origin. */
 interface Counts {
-  answers: number;
+  responses: number;
   /** Responses with a status of 5xx. */
   errors: number;
   failures: number;
@@ -42,7 +42,7 @@ interface ErrorSpan {
 interface History {
   readonly requestedAt: EpochMillis;
   /** Requests that got no response, since the last one that did. */
-  readonly unanswered: number;
+  readonly withoutResponse: number;
   /** Whether a breaker of any tier has opened since the last response, or beside it. */
   readonly hasOpened: boolean;
   readonly spans: readonly ErrorSpan[];
@@ -77,8 +77,8 @@ export class OriginHealth {
 }
 
 /** An origin stays down until it responds, because a quiet site may not contact it again for minutes. */
-function evaluate({ unanswered, spans }: History, now: EpochMillis): Health {
-  if (unanswered >= BAD_REQUESTS) return "down";
+function evaluate({ withoutResponse, spans }: History, now: EpochMillis): Health {
+  if (withoutResponse >= BAD_REQUESTS) return "down";
   const recent = recentSpans(spans, now);
   const sum = (field: "requests" | "bad"): number => recent.reduce((total, span) => total + span[field], 0);
   return sum("bad") >= Math.max(BAD_REQUESTS, sum("requests") * ERRORS_FROM) ? "errors" : "up";
@@ -86,18 +86,19 @@ function evaluate({ unanswered, spans }: History, now: EpochMillis): Health {
 
 /** The history after a push; undefined if the push says nothing about the origin's health. */
 function extended(known: History | undefined, counts: Counts, now: EpochMillis): History | undefined {
-  const before = known !== undefined && isRecent(known, now) ? known : { unanswered: 0, hasOpened: false, spans: [] };
+  const before =
+    known !== undefined && isRecent(known, now) ? known : { withoutResponse: 0, hasOpened: false, spans: [] };
   // Checks are not counted as requests, but they open and close breakers.
-  const answered = Math.max(counts.answers, counts.closed);
+  const responseCount = Math.max(counts.responses, counts.closed);
   const failed = Math.max(counts.failures, counts.opened);
   // A site with several origins stops contacting one that has failed, so then only its failovers grow. Without a
   // failure since the last response, they have another cause, such as a 404 whose count is in another push.
-  const unexplained = Math.max(0, counts.failovers - counts.answers - counts.rejected - failed);
-  const hasOpened = counts.opened > counts.closed || (before.hasOpened && answered === 0);
+  const unexplained = Math.max(0, counts.failovers - counts.responses - counts.rejected - failed);
+  const hasOpened = counts.opened > counts.closed || (before.hasOpened && responseCount === 0);
   // An open breaker refuses requests in the origin's place. A full queue says nothing about the origin.
   const refused = hasOpened ? counts.rejected : 0;
-  const missed = failed + refused + (before.unanswered + failed > 0 ? unexplained : 0);
-  if (answered + missed === 0) return undefined;
+  const missed = failed + refused + (before.withoutResponse + failed > 0 ? unexplained : 0);
+  if (responseCount + missed === 0) return undefined;
   const index = spanOf(now);
   const spans = recentSpans(before.spans, now);
   const { requests = 0, bad = 0 } = spans.find((span) => span.index === index) ?? {};
@@ -105,10 +106,10 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
     requestedAt: now,
     hasOpened,
     // Beside responses, a failure may have been the last request.
-    unanswered: answered > 0 ? Math.min(failed, 1) : before.unanswered + missed,
+    withoutResponse: responseCount > 0 ? Math.min(failed, 1) : before.withoutResponse + missed,
     spans: [
       ...spans.filter((span) => span.index !== index),
-      { index, requests: requests + answered + missed, bad: bad + counts.errors + missed },
+      { index, requests: requests + responseCount + missed, bad: bad + counts.errors + missed },
     ],
   };
 }
@@ -130,7 +131,7 @@ function countsByOrigin(counters: Measurements["counters"]): ReadonlyMap<string,
     origins.set(origin, counts);
     switch (series.name) {
       case "meridian_origin_requests_total":
-        counts.answers += value;
+        counts.responses += value;
         if (status === "5xx") counts.errors += value;
         break;
       case "meridian_origin_failures_total":
@@ -150,7 +151,7 @@ function countsByOrigin(counters: Measurements["counters"]): ReadonlyMap<string,
 }
 
 const NO_COUNTS: Readonly<Counts> = {
-  answers: 0,
+  responses: 0,
   errors: 0,
   failures: 0,
   rejected: 0,

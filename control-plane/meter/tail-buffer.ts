@@ -3,12 +3,12 @@
 // is counted.
 
 import type {
-  TailAnswer,
   TailFilter,
   TailLine,
   TailQuota,
   TailReport,
   TailRequest,
+  TailResponse,
   TailWatch,
 } from "../../config/runtime/metrics/tail.ts";
 import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
@@ -55,7 +55,7 @@ export class TailBuffer {
   }
 
   /** What a listener has not seen yet. Its filter applies until it has not polled for a while. */
-  read({ listener, filter, after }: TailRequest, now: EpochMillis): TailAnswer {
+  read({ listener, filter, after }: TailRequest, now: EpochMillis): TailResponse {
     for (const [name, { at }] of this.#listeners) if (now - at > LISTENER_MILLIS) this.#listeners.delete(name);
     if (!this.#listeners.has(listener)) this.#toldAt = undefined;
     setLatest(this.#listeners, listener, { filter, at: now }, MAX_LISTENERS);

@@ -126,7 +126,7 @@ async function startMonitor(program: MonitorProgram): Promise<RunningMonitor> {
   };
   const url = `http://127.0.0.1:${port}`;
   const deadline = performance.now() + READY_MILLIS;
-  while (!(await answers(url + readyPath))) {
+  while (!(await responds(url + readyPath))) {
     if (isOver) throw new Error(`${name} has exited; ${logFile} says why`);
     if (performance.now() > deadline) {
       await stop();
@@ -137,11 +137,11 @@ async function startMonitor(program: MonitorProgram): Promise<RunningMonitor> {
   return { url, exited, stop };
 }
 
-async function answers(url: string): Promise<boolean> {
+async function responds(url: string): Promise<boolean> {
   try {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(2_000) });
-    await answer.body?.cancel();
-    return answer.ok;
+    const response = await fetch(url, { signal: AbortSignal.timeout(2_000) });
+    await response.body?.cancel();
+    return response.ok;
   } catch {
     // Not yet.
     return false;

@@ -42,15 +42,15 @@ export function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
 }
 
 /** Each warning once; undefined if there is none. */
-export function warningsOf(answers: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
-  const byDetail = new Map(answers.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
+export function warningsOf(responses: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
+  const byDetail = new Map(responses.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
   return byDetail.size === 0 ? undefined : [...byDetail.values()];
 }
 
-export function scopesOf(answers: readonly Pick<ApiReceipt, "scopes">[]): ScopeFields {
+export function scopesOf(responses: readonly Pick<ApiReceipt, "scopes">[]): ScopeFields {
   const all = fieldsOf([]);
   for (const field of Object.keys(all) as (keyof ScopeFields)[]) {
-    for (const { scopes } of answers) all[field].push(...scopes[field]);
+    for (const { scopes } of responses) all[field].push(...scopes[field]);
   }
   return all;
 }

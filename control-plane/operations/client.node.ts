@@ -7,10 +7,10 @@ import { lookup } from "node:dns";
 import type { LookupFunction } from "node:net";
 import { Agent, type Dispatcher, Pool, ProxyAgent, request } from "undici";
 import type { z } from "zod";
-import { upgradeAnswer } from "../../config/legacy/outputs.ts";
+import { upgradeApiResponse } from "../../config/legacy/outputs.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { readShape } from "../../config/runtime/text/read-shape.ts";
-import { type AnswerOf, type ApiRoute, type Given, type LineOf, schemaOf } from "../api/route.ts";
+import { type ApiRoute, type Given, type LineOf, type ResponseOf, schemaOf } from "../api/route.ts";
 import { problemSchema } from "../api/schemas.ts";
 import type { ServiceToken, ServiceTokenNames } from "../client/cloudflare-access.ts";
 import { proxyFor } from "../client/proxy.node.ts";
@@ -30,10 +30,10 @@ import { OPERATION_LIMITS } from "./limits.ts";
 const CLI_CONNECT_MILLIS = 5_000;
 
 /** The outcome of a request: the response and its status, or the reason that there is none. */
-export type ApiAnswer<Value> =
-  | { readonly kind: "answer"; readonly value: Value; readonly status: number }
-  | FailedAnswer;
-export interface FailedAnswer {
+export type ApiResult<Value> =
+  | { readonly kind: "response"; readonly value: Value; readonly status: number }
+  | FailedCall;
+export interface FailedCall {
   readonly kind: "failed";
   readonly failure: CommandFailure;
 }
@@ -41,7 +41,7 @@ export interface FailedAnswer {
 export interface CallOptions<Value> {
   /** Narrows the route's responses to the one that this call expects. By default all are accepted. */
   readonly as?: z.ZodType<Value>;
-  /** Timeout for the response; `OPERATION_LIMITS.answerMillis` by default. */
+  /** Timeout for the response; `OPERATION_LIMITS.responseMillis` by default. */
   readonly timeoutMillis?: number;
 }
 
@@ -94,18 +94,18 @@ export class ApiClient {
     return this.#endpoint;
   }
 
-  async call<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
+  async call<R extends ApiRoute, Value extends ResponseOf<R> = ResponseOf<R>>(
     route: R,
     given: Given<R>,
-    { as, timeoutMillis = OPERATION_LIMITS.answerMillis }: CallOptions<Value> = {},
-  ): Promise<ApiAnswer<Value>> {
+    { as, timeoutMillis = OPERATION_LIMITS.responseMillis }: CallOptions<Value> = {},
+  ): Promise<ApiResult<Value>> {
     const outcome = await callApi(this.#endpoint, callOf(route, given, timeoutMillis));
-    if (outcome.kind !== "answer") return failed(this.#failure(route, outcome));
+    if (outcome.kind !== "response") return failed(this.#failure(route, outcome));
     const { status, text } = outcome;
     const schema = as ?? (schemaOf(route, status) as z.ZodType<Value> | undefined);
-    const value = schema && readAs(schema, upgradeAnswer(route.path, parseJson(text)));
+    const value = schema && readAs(schema, upgradeApiResponse(route.path, parseJson(text)));
     if (value === undefined) return failed({ kind: "not-the-api", api: this.api, path: route.path, status });
-    return { kind: "answer", value: value.data, status };
+    return { kind: "response", value: value.data, status };
   }
 
   /**
@@ -173,7 +173,7 @@ const callOf = <R extends ApiRoute>({ method, path }: R, given: Given<R>, timeou
   timeoutMillis,
 });
 
-const failed = (failure: CommandFailure): FailedAnswer => ({ kind: "failed", failure });
+const failed = (failure: CommandFailure): FailedCall => ({ kind: "failed", failure });
 
 /** Reads a JSON value by a schema, ignoring unknown members. Undefined if it does not match. */
 export function readAs<Schema extends z.ZodType>(

@@ -5,7 +5,7 @@ import { type EarlierDefault, earlierDefaultsIn } from "../../config/legacy/fill
 import { someOf } from "../../config/runtime/text/wording.ts";
 import { COMPILED, type VersionId } from "../../config/runtime/version.ts";
 import { ROUTES } from "../api/routes.ts";
-import type { ApiClient, FailedAnswer } from "./client.node.ts";
+import type { ApiClient, FailedCall } from "./client.node.ts";
 
 /** The version in use, with the earlier defaults that it has. */
 export interface CheckedVersion {
@@ -17,7 +17,7 @@ export interface CheckedVersion {
 const NAMED_ROUTES = 5;
 
 /** Checks the version in use. `known` spares reading it again, because a version never changes. */
-export async function checkVersion(client: ApiClient, known?: CheckedVersion): Promise<CheckedVersion | FailedAnswer> {
+export async function checkVersion(client: ApiClient, known?: CheckedVersion): Promise<CheckedVersion | FailedCall> {
   const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return state;
   const { version } = state.value;

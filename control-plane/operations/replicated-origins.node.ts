@@ -15,8 +15,8 @@ const versionSchema = z.object({
 
 /** Undefined if the version cannot be read. */
 export async function readReplicas(client: ApiClient, id: VersionId): Promise<Replicas | undefined> {
-  const answer = await client.call(ROUTES.version, { parameters: { id } });
-  const origins = answer.kind === "answer" ? versionSchema.safeParse(answer.value).data?.origins : undefined;
+  const result = await client.call(ROUTES.version, { parameters: { id } });
+  const origins = result.kind === "response" ? versionSchema.safeParse(result.value).data?.origins : undefined;
   return (
     origins &&
     Object.fromEntries(Object.entries(origins).flatMap(([name, { replicas }]) => (replicas ? [[name, replicas]] : [])))

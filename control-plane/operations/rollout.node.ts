@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SAVED_COMMENT } from "../../config/runtime/version.ts";
 import type { ConfigState } from "../api/rollout/schemas.ts";
 import { ROUTES } from "../api/routes.ts";
-import type { ApiAnswer, ApiClient, FailedAnswer } from "./client.node.ts";
+import type { ApiClient, ApiResult, FailedCall } from "./client.node.ts";
 import { differences } from "./config-differences.ts";
 import type { WrittenSettings } from "./written-settings.ts";
 
@@ -17,7 +17,7 @@ const ROLLOUT_PAUSE_MILLIS = 1_000;
 export async function hasSettings(client: ApiClient, id: string, settings: WrittenSettings): Promise<boolean> {
   const version = await client.call(ROUTES.version, { parameters: { id } });
   return (
-    version.kind === "answer" &&
+    version.kind === "response" &&
     differences(version.value, { actions: version.value.actions, ...settings }).length === 0
   );
 }
@@ -27,7 +27,7 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
   const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return false;
   const version = await client.call(ROUTES.version, { parameters: { id: state.value.version } });
-  return version.kind === "answer" && version.value.actions !== undefined;
+  return version.kind === "response" && version.value.actions !== undefined;
 }
 
 /**
@@ -36,9 +36,9 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
  */
 export async function whyNoCanary(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
   const [state, health] = await Promise.all([client.call(ROUTES.config, {}), client.call(ROUTES.health, {})]);
-  if (state.kind === "answer" && (await hasSettings(client, state.value.version, settings)))
+  if (state.kind === "response" && (await hasSettings(client, state.value.version, settings)))
     return "these routes and origins are already in effect";
-  const isLocal = health.kind === "answer" && health.value.mode === "local";
+  const isLocal = health.kind === "response" && health.value.mode === "local";
   return isLocal && !(await hasVisitors(client)) ? "this local run has no visitors" : undefined;
 }
 
@@ -56,10 +56,10 @@ async function hasVisitors(client: ApiClient): Promise<boolean> {
 }
 
 /** Whether a version was refused because `up` applied a saved file at the same moment. */
-export async function isOvertakenBySave(client: ApiClient, { failure }: FailedAnswer): Promise<boolean> {
+export async function isOvertakenBySave(client: ApiClient, { failure }: FailedCall): Promise<boolean> {
   if (failure.kind !== "problem" || failure.problem.code !== "version-replaced") return false;
   const state = await client.call(ROUTES.config, {});
-  return state.kind === "answer" && isSaved(state.value);
+  return state.kind === "response" && isSaved(state.value);
 }
 
 export const isSaved = ({ version, versions }: ConfigState): boolean =>
@@ -70,14 +70,14 @@ export async function awaitRollout(
   client: ApiClient,
   first: ConfigState,
   onProgress: (state: ConfigState) => void,
-): Promise<ApiAnswer<ConfigState>> {
-  let answer: ApiAnswer<ConfigState> = { kind: "answer", value: first, status: 202 };
-  while (answer.kind === "answer" && isUnderWay(answer.value)) {
-    onProgress(answer.value);
+): Promise<ApiResult<ConfigState>> {
+  let result: ApiResult<ConfigState> = { kind: "response", value: first, status: 202 };
+  while (result.kind === "response" && isUnderWay(result.value)) {
+    onProgress(result.value);
     await sleep(ROLLOUT_PAUSE_MILLIS);
-    answer = await client.call(ROUTES.config, {});
+    result = await client.call(ROUTES.config, {});
   }
-  return answer;
+  return result;
 }
 
 const isUnderWay = ({ trial: canary, regions }: ConfigState): boolean =>

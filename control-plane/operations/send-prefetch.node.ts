@@ -44,7 +44,7 @@ export async function sendPrefetch(
   const report: PrefetchReport = { result: run.result, publicHosts: new Set(), deferred: 0, unread: [] };
   let done = 0;
   // A visit may be silent for as long as its earlier variants, one more request and its body may take.
-  const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + OPERATION_LIMITS.answerMillis;
+  const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + OPERATION_LIMITS.responseMillis;
   for (let part = run.next(); part !== undefined; part = run.next()) {
     const { batch, isLeft } = part;
     let isOver = false;

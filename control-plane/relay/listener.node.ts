@@ -19,7 +19,7 @@ export interface ListenAddress {
 }
 
 /** A status, and one line for people. */
-export interface Answer {
+export interface RelayResponse {
   readonly status: number;
   readonly text: string;
   /** The media type, if the line is for programs. */
@@ -30,7 +30,7 @@ export interface Answer {
 export type Received = Exclude<ReadHead, { kind: "incomplete" }>;
 
 /** Handles a request. It must not reject. */
-export type Handler = (received: Received) => Promise<Answer>;
+export type Handler = (received: Received) => Promise<RelayResponse>;
 
 export interface Listener {
   readonly address: ListenAddress;
@@ -59,17 +59,17 @@ export async function listen(at: ListenAddress, handle: Handler, onError: (error
 function serve(socket: Socket, handle: Handler): void {
   /** Undefined after the connection's last request. */
   let received: string | undefined = "";
-  let answered = Promise.resolve();
+  let responded = Promise.resolve();
   const end = (): void => {
     received = undefined;
-    void answered.then(() => socket.end());
+    void responded.then(() => socket.end());
   };
   const take = (request: Received): void => {
     const connection = request.kind === "head" ? request.head.connection : "close";
-    answered = Promise.all([handle(request), answered]).then(([answer]) => {
+    responded = Promise.all([handle(request), responded]).then(([response]) => {
       const isHead = request.kind === "head" && request.head.method === "HEAD";
       // A client that reads no responses must not fill the memory with them.
-      if (socket.writable && !socket.write(responseOf(answer, connection, isHead ? "head" : "whole"))) socket.pause();
+      if (socket.writable && !socket.write(responseOf(response, connection, isHead ? "head" : "whole"))) socket.pause();
     });
     if (connection === "close") end();
   };
@@ -88,7 +88,7 @@ function serve(socket: Socket, handle: Handler): void {
   });
 }
 
-function responseOf({ status, text, type }: Answer, connection: string, extent: "head" | "whole"): string {
+function responseOf({ status, text, type }: RelayResponse, connection: string, extent: "head" | "whole"): string {
   return [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
     `Content-Type: ${type ?? "text/plain; charset=utf-8"}`,

@@ -13,7 +13,7 @@ import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
 import { Backlog } from "./backlog.ts";
 import { type Health, isHealthCheck } from "./health.ts";
 import { ageOfJournal, Journal, readJournal } from "./journal.node.ts";
-import { type Answer, type ListenAddress, listen, type Received } from "./listener.node.ts";
+import { type ListenAddress, listen, type Received, type RelayResponse } from "./listener.node.ts";
 import { quoted, type RelayEvent, type RelayLog, summaryOf } from "./log.ts";
 import { type Purge, translate } from "./purge-forms.ts";
 import { Sender, silenceOf } from "./sender.node.ts";
@@ -61,8 +61,8 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   });
   const onError = (error: Error): void =>
     void opened.then((relay) => relay.note({ kind: "refused", text: `A connection: ${error.message}` }));
-  const answer = async (received: Received): Promise<Answer> => (await opened).answer(received);
-  const listener = await listen(options.listen, answer, onError).catch((error) => {
+  const respond = async (received: Received): Promise<RelayResponse> => (await opened).respond(received);
+  const listener = await listen(options.listen, respond, onError).catch((error) => {
     throw new Error(`cannot listen on ${hostAndPort(options.listen)}: ${messageOf(error)}. Give another --listen`);
   });
   const { address } = listener;
@@ -101,9 +101,9 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
 
 async function checkToken({ endpoint, sites, checkMillis = CHECK_MILLIS }: RelayOptions): Promise<TokenVerdict> {
   const distinct = [...new Set(sites)];
-  const answer = await callApi(endpoint, { path: "/v1/purges", body: probeOf(distinct), timeoutMillis: checkMillis });
-  if (answer.kind === "unreachable") return unchecked(silenceOf(endpoint.api, answer.cause));
-  return verdictOf(distinct, answer.kind === "answer" ? { ...answer, json: parseJson(answer.text) } : answer);
+  const result = await callApi(endpoint, { path: "/v1/purges", body: probeOf(distinct), timeoutMillis: checkMillis });
+  if (result.kind === "unreachable") return unchecked(silenceOf(endpoint.api, result.cause));
+  return verdictOf(distinct, result.kind === "response" ? { ...result, json: parseJson(result.text) } : result);
 }
 
 class Relay {
@@ -145,7 +145,7 @@ class Relay {
     return this.#backlog.unsent;
   }
 
-  async answer(received: Received): Promise<Answer> {
+  async respond(received: Received): Promise<RelayResponse> {
     if (received.kind === "unreadable") return this.#refuse(received.status, quoted(received.detail));
     if (isHealthCheck(received.head))
       return { status: 200, text: JSON.stringify(this.#health()), type: "application/json" };
@@ -202,7 +202,7 @@ class Relay {
     this.#omittedLines = 0;
   }
 
-  #refuse(status: number, text: string): Answer {
+  #refuse(status: number, text: string): RelayResponse {
     this.note({ kind: "refused", text });
     return { status, text };
   }

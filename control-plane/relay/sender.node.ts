@@ -112,16 +112,16 @@ export class Sender {
       sent.signal.addEventListener("abort", abort);
       return request(url, { ...sent, signal: call.signal });
     };
-    const timeoutMillis = CLIENT_LIMITS.clientAnswerMillis;
-    const answer = await callApi({ ...endpoint, fetch: stoppable }, { path: "/v1/purges", body, timeoutMillis });
+    const timeoutMillis = CLIENT_LIMITS.clientResponseMillis;
+    const result = await callApi({ ...endpoint, fetch: stoppable }, { path: "/v1/purges", body, timeoutMillis });
     signal.removeEventListener("abort", abort);
-    switch (answer.kind) {
-      case "answer":
-        return { outcome: outcomeOf(batch, { status: answer.status, json: parseJson(answer.text) }) };
+    switch (result.kind) {
+      case "response":
+        return { outcome: outcomeOf(batch, { status: result.status, json: parseJson(result.text) }) };
       case "refused":
-        return { outcome: outcomeOf(batch, answer), retryAfterMillis: answer.retryAfterMillis };
+        return { outcome: outcomeOf(batch, result), retryAfterMillis: result.retryAfterMillis };
       case "unreachable":
-        return { outcome: { kind: "unavailable", detail: silenceOf(api, answer.cause) } };
+        return { outcome: { kind: "unavailable", detail: silenceOf(api, result.cause) } };
     }
   }
 }

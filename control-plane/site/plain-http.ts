@@ -21,8 +21,8 @@ export function whyNotRedirected(url: string, { status, fields }: Head): string 
   const isRedirect = status >= 300 && status < 400 && fields.location !== undefined;
   const target = isRedirect ? resolved(fields.location ?? "", url) : undefined;
   if (target?.protocol === "https:") return undefined;
-  const answer = target === undefined ? `answers ${status}` : `redirects to ${target.href}`;
-  return `${url} ${answer} instead of a redirect to https, so passwords and cookies can travel unencrypted`;
+  const behaviour = target === undefined ? `answers ${status}` : `redirects to ${target.href}`;
+  return `${url} ${behaviour} instead of a redirect to https, so passwords and cookies can travel unencrypted`;
 }
 
 /** What to do about that, without a final full stop. */

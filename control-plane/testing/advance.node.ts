@@ -55,10 +55,10 @@ async function setClock(cluster: Cluster, region: RegionId, to: string, quietUnt
     const query = new URLSearchParams({ to, when: performance.now() < quietUntil ? "quiet" : "now", mac });
     const url = `http://127.0.0.1:${ports.control}${ADVANCE_PATH}?${query}`;
     // Without a response the process has just ended, and its state is about to show that.
-    const answer = await fetch(url, { method: "POST" }).catch(() => undefined);
-    await answer?.body?.cancel();
-    if (answer === undefined || answer.status === 409) continue;
-    if (answer.ok) return;
-    throw new Error(`region ${region} does not advance its clock (${answer.status}): it needs the script for tests`);
+    const response = await fetch(url, { method: "POST" }).catch(() => undefined);
+    await response?.body?.cancel();
+    if (response === undefined || response.status === 409) continue;
+    if (response.ok) return;
+    throw new Error(`region ${region} does not advance its clock (${response.status}): it needs the script for tests`);
   }
 }

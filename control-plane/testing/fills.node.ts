@@ -14,11 +14,11 @@ export async function settle(cluster: Cluster, timeoutMillis = Number.POSITIVE_I
   const isFilling = async ({ region }: { readonly region: RegionId }): Promise<boolean> => {
     const { pid, options } = cluster.region(region);
     if (pid === undefined) return false;
-    const answer = await fetch(`http://127.0.0.1:${options.ports.control}${FILLS_PATH}`).catch(() => undefined);
+    const response = await fetch(`http://127.0.0.1:${options.ports.control}${FILLS_PATH}`).catch(() => undefined);
     // Its process has just ended, which the next round shows.
-    if (answer === undefined) return true;
-    const count = await answer.text();
-    if (!answer.ok) throw new Error(`region ${region} does not count its fills: it needs the script for tests`);
+    if (response === undefined) return true;
+    const count = await response.text();
+    if (!response.ok) throw new Error(`region ${region} does not count its fills: it needs the script for tests`);
     return count !== "0";
   };
   while ((await Promise.all(cluster.regions().map(isFilling))).includes(true)) {

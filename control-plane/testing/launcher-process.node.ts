@@ -5,7 +5,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { pathToFileURL } from "node:url";
 import { moduleFile, packageFile } from "../package/locations.node.ts";
-import type { Answered, Call, Question, Results, StubCall, StubReply } from "./messages.ts";
+import type { Call, Question, Reply, Results, StubCall, StubReply } from "./messages.ts";
 
 /** The options without which Yarn's Plug'n'Play finds no package, such as `--require "/my site/.pnp.cjs"`. */
 const OF_YARN = /--[\w-]+ (?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g;
@@ -14,7 +14,7 @@ type CallStub = (chain: StubCall["chain"]) => Promise<StubReply["outcome"]>;
 
 export class LauncherProcess {
   readonly #child: ChildProcess;
-  readonly #waiting = new Map<number, (answered: Answered) => void>();
+  readonly #waiting = new Map<number, (reply: Reply) => void>();
   readonly #ended: Promise<void>;
   /** Why the launcher can no longer be called. */
   #gone: string | undefined;
@@ -25,7 +25,7 @@ export class LauncherProcess {
     const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.match(OF_YARN)?.join(" ") };
     const main = moduleFile("control-plane/testing/main.node.ts");
     this.#child = fork(main, { execPath, execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });
-    this.#child.on("message", async (message: Answered | StubCall) => {
+    this.#child.on("message", async (message: Reply | StubCall) => {
       if ("id" in message) return this.#waiting.get(message.id)?.(message);
       const reply: StubReply = { call: message.call, outcome: await callStub(message.chain) };
       if (this.#child.connected) this.#child.send(reply);
@@ -52,15 +52,15 @@ export class LauncherProcess {
   async call<Kind extends Question["kind"]>(question: Question & { readonly kind: Kind }): Promise<Results[Kind]> {
     if (this.#gone !== undefined) throw new Error(this.#gone);
     const id = ++this.#calls;
-    const answered = await new Promise<Answered>((resolve) => {
+    const reply = await new Promise<Reply>((resolve) => {
       this.#child.send({ id, question } satisfies Call);
       this.#waiting.set(id, resolve);
       this.#keepAlive("ref");
     });
     this.#waiting.delete(id);
     if (this.#waiting.size === 0 && this.#gone === undefined) this.#keepAlive("unref");
-    if ("error" in answered) throw new Error(answered.error);
-    return answered.result as Results[Kind];
+    if ("error" in reply) throw new Error(reply.error);
+    return reply.result as Results[Kind];
   }
 
   get isGone(): boolean {

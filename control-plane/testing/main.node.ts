@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
 import { advance } from "./advance.node.ts";
 import { settle } from "./fills.node.ts";
-import type { Answered, Call, OriginRequest, Question, Results, StubCall, StubReply } from "./messages.ts";
+import type { Call, OriginRequest, Question, Reply, Results, StubCall, StubReply } from "./messages.ts";
 import { purgeWithout } from "./missed-purges.node.ts";
 import { recordOriginRequests } from "./origin-log.node.ts";
 import { Outages } from "./outages.node.ts";
@@ -43,7 +43,7 @@ async function runScheduled(cluster: TestRun["cluster"], cron: string, time: num
     throw new Error("The scheduled handler of meridian.worker.ts has thrown, or is missing. See Meridian's output.");
 }
 
-async function answer(question: Question): Promise<Results[Question["kind"]]> {
+async function respond(question: Question): Promise<Results[Question["kind"]]> {
   const { reserveControl, startForTests } = await import("./start.node.ts");
   if (question.kind === "reserve") return reserveControl(question.options, stateFolder);
   if (question.kind === "start") {
@@ -90,11 +90,11 @@ process.on("message", async (message: Call | StubReply) => {
     return void stubCalls.delete(message.call);
   }
   const { id, question } = message;
-  const answered: Answered = await answer(question).then(
+  const reply: Reply = await respond(question).then(
     (result) => ({ id, result }),
     ({ message }: Error) => ({ id, error: message }),
   );
-  if (process.connected) process.send?.(answered);
+  if (process.connected) process.send?.(reply);
 });
 for (const event of ["disconnect", "SIGINT", "SIGTERM", "SIGHUP"]) process.on(event, end);
 process.on("exit", () => rmSync(stateFolder, { recursive: true, force: true, maxRetries: 3 }));

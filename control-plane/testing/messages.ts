@@ -95,7 +95,7 @@ export interface Call {
   readonly question: Question;
 }
 
-export type Answered = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string });
+export type Reply = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string });
 
 /** The launcher's call of one of the test's stubs, and the test's reply. */
 export interface StubCall {

@@ -54,9 +54,9 @@ export async function catchUp(
   if (witness === undefined) return;
   // A region gets each hub's purges in their order, so the newest ones stand for all.
   const url = `http://127.0.0.1:${cluster.region(witness.region).options.ports.control}/v1/purges?limit=100`;
-  const answer = await fetch(url, { headers: { authorization: `Bearer ${cluster.token}` } });
-  if (!answer.ok) throw new Error(`Region ${witness.region} does not list its purges: ${await answer.text()}`);
-  const { purges } = (await answer.json()) as { readonly purges: readonly Receipt[] };
+  const response = await fetch(url, { headers: { authorization: `Bearer ${cluster.token}` } });
+  if (!response.ok) throw new Error(`Region ${witness.region} does not list its purges: ${await response.text()}`);
+  const { purges } = (await response.json()) as { readonly purges: readonly Receipt[] };
   const isDone = ({ region, state, reason }: RegionReceipt): boolean =>
     region !== returning || (state !== "pending" && reason === undefined);
   for (const { id, regions } of purges) if (!regions.every(isDone)) await awaitRegions(cluster, id, isDone);

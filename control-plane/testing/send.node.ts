@@ -42,20 +42,20 @@ export async function send(door: string, request: Request): Promise<Response> {
   const sent = sendHttp(door, { method, path: pathname + search, headers, signal, agent: false, maxHeaderSize: MiB });
   // After the head, an error is that of the body's stream.
   sent.on("error", () => undefined).end(body);
-  const [answer] = (await once(sent, "response")) as [IncomingMessage];
-  const { statusCode: status = 0, headersDistinct } = answer;
+  const [incoming] = (await once(sent, "response")) as [IncomingMessage];
+  const { statusCode: status = 0, headersDistinct } = incoming;
   const lines = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
     values.map((value): [string, string] => [name, value]),
   );
   const hasBody = method !== "HEAD" && ![204, 205, 304].includes(status);
-  if (!hasBody) answer.resume();
-  const response = new Response(hasBody ? bodyOf(answer) : null, { status, headers: lines });
+  if (!hasBody) incoming.resume();
+  const response = new Response(hasBody ? bodyOf(incoming) : null, { status, headers: lines });
   return Object.defineProperty(response, "url", { value: request.url });
 }
 
-function bodyOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
-  const decoder = answer.statusCode === 206 ? undefined : DECODERS.get(answer.headers["content-encoding"] ?? "");
+function bodyOf(incoming: IncomingMessage): ReadableStream<Uint8Array> {
+  const decoder = incoming.statusCode === 206 ? undefined : DECODERS.get(incoming.headers["content-encoding"] ?? "");
   // The decoder's stream gets the error, and its reader with it.
-  const decoded = decoder === undefined ? answer : pipeline(answer, decoder(), () => undefined);
+  const decoded = decoder === undefined ? incoming : pipeline(incoming, decoder(), () => undefined);
   return Readable.toWeb(decoded) as ReadableStream<Uint8Array>;
 }

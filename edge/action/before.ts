@@ -69,7 +69,7 @@ export interface BeforePorts {
 export type Before =
   | { readonly kind: "on"; readonly admitted: Admitted; readonly fields: Fields; readonly said: readonly FieldLine[] }
   | {
-      readonly kind: "answered";
+      readonly kind: "responded";
       readonly what: "redirect" | "preflight";
       readonly status: number;
       readonly fields: Fields;
@@ -95,7 +95,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   if (preflight && actions.cors !== undefined) {
     const [name = SITE, rate] = actions.rateLimits.at(-1) ?? [];
     return {
-      kind: "answered",
+      kind: "responded",
       what: "preflight",
       status: 204,
       fields: preflightFields(actions.cors, fields),
@@ -123,7 +123,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
     const redirect = redirectOf(actions.redirect, { url: admitted.url, written: admitted.written, method, secure });
     if (redirect !== undefined) {
       const { status, location } = redirect;
-      return { kind: "answered", what: "redirect", status, fields: Fields.from([["location", location]]), said };
+      return { kind: "responded", what: "redirect", status, fields: Fields.from([["location", location]]), said };
     }
   }
   const opened = await checkPasswords(arriving, ports, said);
@@ -160,7 +160,7 @@ async function checkPasswords(
   // A browser would send the password unencrypted.
   if (hasPassword && !local && isUnencrypted(requestedUrl, fields)) {
     const location = Fields.from([["location", secureUrlOf(requestedUrl)]]);
-    return { kind: "answered", what: "redirect", status: 307, fields: location, said };
+    return { kind: "responded", what: "redirect", status: 307, fields: location, said };
   }
   for (const secret of needed) {
     const verdict = await checkPassword(secret, given);

@@ -17,32 +17,32 @@ export const isPreflight = (method: string, fields: Fields): boolean =>
  * refusal.
  */
 export function preflightFields(rules: CorsRules, request: Fields): Fields {
-  const answer = new Fields();
+  const headers = new Fields();
   const origin = allowedOrigin(rules, request.get("origin"));
-  answer.append("vary", "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
-  answer.append("cache-control", "no-store");
-  if (origin === undefined) return answer;
-  answer.append("access-control-allow-origin", origin);
-  if (rules.credentials) answer.append("access-control-allow-credentials", "true");
-  answer.append("access-control-allow-methods", rules.methods.join(", "));
-  if (rules.headers.length > 0) answer.append("access-control-allow-headers", rules.headers.join(", "));
-  answer.append("access-control-max-age", `${rules.maxAgeSeconds}`);
-  return answer;
+  headers.append("vary", "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
+  headers.append("cache-control", "no-store");
+  if (origin === undefined) return headers;
+  headers.append("access-control-allow-origin", origin);
+  if (rules.credentials) headers.append("access-control-allow-credentials", "true");
+  headers.append("access-control-allow-methods", rules.methods.join(", "));
+  if (rules.headers.length > 0) headers.append("access-control-allow-headers", rules.headers.join(", "));
+  headers.append("access-control-max-age", `${rules.maxAgeSeconds}`);
+  return headers;
 }
 
 /** Adds the permissions to a response's headers. */
-export function addCorsFields(rules: CorsRules, request: Fields, answer: Fields): void {
-  for (const name of new Set([...answer].map(([name]) => name))) {
-    if (name.startsWith("access-control-")) answer.delete(name);
+export function addCorsFields(rules: CorsRules, request: Fields, response: Fields): void {
+  for (const name of new Set([...response].map(([name]) => name))) {
+    if (name.startsWith("access-control-")) response.delete(name);
   }
   // Without a list all sites get the same response, so Vary is not needed. With a list every response needs it, even
   // one to a request without Origin.
-  if (rules.origins !== "any") addVary(answer, "Origin");
+  if (rules.origins !== "any") addVary(response, "Origin");
   const origin = allowedOrigin(rules, request.get("origin"));
   if (origin === undefined) return;
-  answer.append("access-control-allow-origin", origin);
-  if (rules.credentials) answer.append("access-control-allow-credentials", "true");
-  if (rules.expose.length > 0) answer.append("access-control-expose-headers", rules.expose.join(", "));
+  response.append("access-control-allow-origin", origin);
+  if (rules.credentials) response.append("access-control-allow-credentials", "true");
+  if (rules.expose.length > 0) response.append("access-control-expose-headers", rules.expose.join(", "));
 }
 
 /** Adds a name to `Vary` unless it is already there. */

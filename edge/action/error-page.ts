@@ -45,9 +45,9 @@ const OF_THE_BODY = [
 export function pageFor(
   pages: ErrorPages,
   request: Fields,
-  answer: { readonly status: number; readonly fields: Fields; readonly requestId: string },
+  response: { readonly status: number; readonly fields: Fields; readonly requestId: string },
 ): string | undefined {
-  const { status, fields, requestId } = answer;
+  const { status, fields, requestId } = response;
   if (status < 400) return undefined;
   const page = pages.get(status) ?? pages.get(status < 500 ? "4xx" : "5xx");
   if (page === undefined) return undefined;

@@ -258,9 +258,9 @@ function patternsOf(group: RemediedMisses, { evidence }: Surroundings): string[]
   const { route } = misses[0];
   const { routes, hitUrls, hazards } = evidence;
   const wanted = pathsOf(misses);
-  const answered = evidence.misses.flatMap(({ miss }) => (miss.status === 404 || isMoved(miss) ? [] : miss.url));
+  const foundUrls = evidence.misses.flatMap(({ miss }) => (miss.status === 404 || isMoved(miss) ? [] : miss.url));
   const moved = privatePathsOf(evidence).flatMap(({ url, kind }) => (kind === "moved" ? url : []));
-  const others = [...answered, ...hitUrls.filter((url) => !moved.includes(url)), ...hazards.map(({ url }) => url)]
+  const others = [...foundUrls, ...hitUrls.filter((url) => !moved.includes(url)), ...hazards.map(({ url }) => url)]
     .filter((url) => routeOf(routes, url, { route: route.name }) === route)
     .map((url) => partsOfUrl(url).path)
     .filter((path) => !wanted.includes(path));

@@ -10,7 +10,7 @@ import { kindOfField } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
-import { type AnsweredRequest, isWrite } from "../request/edits.ts";
+import { type CompletedRequest, isWrite } from "../request/edits.ts";
 import type { RoutedMiss, Unshared } from "./forecast.ts";
 import { acceptanceOf, isHtml, isRendered, withoutQuery } from "./miss.ts";
 
@@ -69,21 +69,21 @@ const pathIn = (reference: string | undefined, url: string): string | undefined 
   reference !== undefined && URL.canParse(reference, url) ? new URL(reference, url).pathname : undefined;
 
 /** The path of the page that has sent a request. */
-export const senderPathOf = ({ url, request }: AnsweredRequest): string | undefined =>
+export const senderPathOf = ({ url, request }: CompletedRequest): string | undefined =>
   pathIn(request.get("referer"), url);
 
 /** Whether a form was sent to its own page, or leads back there. That removes the page from the cache (RFC 9111 section 4.4). */
-export function updatesItsPage(answered: AnsweredRequest): boolean {
-  const { method, url, route, request, response } = answered;
+export function updatesItsPage(completed: CompletedRequest): boolean {
+  const { method, url, route, request, response } = completed;
   const [own, next] = [pathIn(url, url), pathIn(response.get("location"), url)];
-  const page = senderPathOf(answered) ?? (next === own && acceptanceOf(request).acceptsHtml ? own : "");
+  const page = senderPathOf(completed) ?? (next === own && acceptanceOf(request).acceptsHtml ? own : "");
   return method === "POST" && route.invalidation !== "never" && (page === own || page === next);
 }
 
 /** The hazards that a successful POST, PUT or the like shows. Beacons have none, and logins or carts none for pages. */
-export function writesIn(answered: AnsweredRequest): Hazard[] {
-  const { method, url, route, request, response } = answered;
-  if (!isWrite(answered) || updatesItsPage(answered)) return [];
+export function writesIn(completed: CompletedRequest): Hazard[] {
+  const { method, url, route, request, response } = completed;
+  if (!isWrite(completed) || updatesItsPage(completed)) return [];
   const set = response.all("set-cookie").flatMap((line) => line.split(";", 1));
   const hasSession = cookiesIn([...request.all("cookie"), ...set]).some((one) => roleOf(one, route) === "session");
   const isMember = hasSession || hasCredential(namesIn(request));
@@ -102,7 +102,7 @@ export function refusalsIn({
   url,
   request,
   status,
-}: Omit<AnsweredRequest, "route" | "response" | "at">): Hazard[] {
+}: Omit<CompletedRequest, "route" | "response" | "at">): Hazard[] {
   const kind = REFUSALS.get(status);
   if (kind === undefined || method !== "GET" || hasCredential(namesIn(request))) return [];
   // A redirect of `/?add-to-cart=7` must not be remembered as one of the start page.

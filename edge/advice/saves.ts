@@ -3,7 +3,7 @@
 
 import { isEventStream } from "../../config/runtime/http/event-stream.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
-import { type AnsweredRequest, isEdit, isWrite, namesNoEdit, senderKindOf } from "../request/edits.ts";
+import { type CompletedRequest, isEdit, isWrite, namesNoEdit, senderKindOf } from "../request/edits.ts";
 import { senderPathOf, updatesItsPage } from "./hazards.ts";
 import { withoutQuery } from "./miss.ts";
 import { firstFolderOf } from "./patterns.ts";
@@ -41,26 +41,26 @@ const OWN_DATA = /\/_?(?:orders?|wishlist|(?:my-?)?accounts?|profile|me|preferen
 export const namesNoSave = (url: string): boolean => namesNoEdit(url) || OWN_DATA.test(partsOfUrl(url).path);
 
 /** Drupal's scripts send POSTs while members only read. Advice for any folder but these could cover such a POST. */
-function isNoSaveOfDrupal({ url, response }: AnsweredRequest): boolean {
+function isNoSaveOfDrupal({ url, response }: CompletedRequest): boolean {
   const { path } = partsOfUrl(url);
   const isDrupal = response.get("x-generator")?.startsWith("Drupal") || /\/history\/\d+\/read$/.test(path);
   return isDrupal && !/^\/(?:admin|node|comment|block|media|taxonomy)\//.test(path);
 }
 
 /** What a request shows; nothing unless it is a write. */
-export function saveKindsOf(answered: AnsweredRequest): Save["kind"][] {
-  const { method, url, status, response } = answered;
-  if (!isWrite(answered)) return [];
+export function saveKindsOf(completed: CompletedRequest): Save["kind"][] {
+  const { method, url, status, response } = completed;
+  if (!isWrite(completed)) return [];
   if (response.has("x-cache-invalidate")) return ["announced"];
   if (namesNoSave(withoutQuery(url)) || isEventStream(response.get("content-type"))) return ["public"];
-  if (isNoSaveOfDrupal(answered)) return [];
+  if (isNoSaveOfDrupal(completed)) return [];
   const folder = firstFolderOf(partsOfUrl(url).path);
   // A save at the top level stands for the whole site. A search or a call of /graphql is too little for that.
   if (namesNoEdit(url) || (folder === "" && method === "POST" && [200, 204].includes(status))) return [];
-  const from = senderPathOf(answered);
+  const from = senderPathOf(completed);
   const place = from === undefined || firstFolderOf(from) === folder ? [] : (["outside"] as const);
-  if (senderKindOf(answered) !== "guest") return isEdit(answered) ? ["save", ...place] : [];
+  if (senderKindOf(completed) !== "guest") return isEdit(completed) ? ["save", ...place] : [];
   // A form that comes back to a guest may be the login of the script at which editors save.
   if (status === 200 && /html/i.test(response.get("content-type") ?? "")) return [];
-  return [updatesItsPage(answered) && !response.has("set-cookie") ? "no-save" : "public", ...place];
+  return [updatesItsPage(completed) && !response.has("set-cookie") ? "no-save" : "public", ...place];
 }

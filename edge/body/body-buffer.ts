@@ -297,8 +297,8 @@ export class BodyBuffer {
 /**
  * A body that is still arriving. Its reader attaches at once, because a paced body drops bytes that no reader needs.
  */
-export function bodyFrom(buffer: BodyBuffer, answer: { readonly body: Body }): Body {
+export function bodyFrom(buffer: BodyBuffer, response: { readonly body: Body }): Body {
   const reader = buffer.read();
-  const length = answer.body.kind === "stream" ? answer.body.length : undefined;
+  const length = response.body.kind === "stream" ? response.body.length : undefined;
   return { kind: "stream", length, open: () => reader };
 }

@@ -37,7 +37,7 @@ export class CopyRecall {
     const copied = copyList.change(change, now());
     // Before the store, which may throw: the edges must learn of the change in any case.
     const sent = copied ? this.#sendSoon() : millis(0);
-    const isRead = forget().some((answer) => answer.isRead) || undefined;
+    const isRead = forget().some((result) => result.isRead) || undefined;
     const leasedFor = await sent;
     if (leasedFor === undefined) throw new Error("the hub did not confirm that edges' copies are recalled");
     return { copied, leasedFor, isRead, isUnshielded: change.isUnshielded };
@@ -66,12 +66,12 @@ export class CopyRecall {
     // Another shard of the isolate may have sent them. Only the hub knows how long to wait.
     const recall = copyList.owed ?? { changed: [], upTo: 0 };
     const scopes = recall.changed === "everything" ? undefined : recall.changed;
-    const answer = await tellHub({ v: 1, scopes }).catch(() => undefined);
-    if (answer === undefined) return undefined;
+    const response = await tellHub({ v: 1, scopes }).catch(() => undefined);
+    if (response === undefined) return undefined;
     copyList.numbered(recall);
     // Until then, a second change has to wait for the same copies.
     // mutant: recalled-at-once, with copyList.recalled(recall);
-    after(answer.appliesIn, () => copyList.recalled(recall));
-    return answer.appliesIn;
+    after(response.appliesIn, () => copyList.recalled(recall));
+    return response.appliesIn;
   }
 }

@@ -13,7 +13,7 @@ import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { purgingRouteOf } from "../request/back-office.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import type { ShardId } from "../ring/known-rings.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 import { type ChangeReport, changeOf, extentOf } from "./invalidation.ts";
 import {
@@ -60,17 +60,17 @@ export async function invalidate<Ports extends ReportPorts>(
  */
 export async function purgeAnnounced<Ports extends ReportPorts>(
   serving: AdmittedRequest,
-  answer: Pick<UpstreamAnswer, "status" | "fields">,
+  upstreamResponse: Pick<UpstreamResponse, "status" | "fields">,
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): Promise<ChangeFailure | undefined> {
   const { url, config, route, hasPassword } = serving.admitted;
   const { method, fields: request } = serving;
   if (extentOf(method, route) === undefined) return undefined;
-  const purge = announcedPurge(method, url, answer);
-  const { status, fields: response } = answer;
-  const answered = { method, url, route, request, hasPassword, status, response, at: edge.now() };
-  const purging = purgingRouteOf(answered, serving.admitted);
+  const purge = announcedPurge(method, url, upstreamResponse);
+  const { status, fields: response } = upstreamResponse;
+  const completed = { method, url, route, request, hasPassword, status, response, at: edge.now() };
+  const purging = purgingRouteOf(completed, serving.admitted);
   const groups = purging === undefined ? [] : editedHosts(serving.admitted, purging).map(pagesTag);
   if (purge === undefined && groups.length === 0) return undefined;
   // Announced URLs are bound by the residency of the request's own route.
@@ -85,12 +85,12 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
  */
 export function purgeAfterLink<Ports extends ReportPorts>(
   serving: AdmittedRequest,
-  answer: UpstreamAnswer,
+  response: UpstreamResponse,
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): void {
-  if (answer.meta?.answered.by === "origin" && answer.fields.has("location"))
-    ports.waitUntil(purgeAnnounced(serving, answer, edge, ports));
+  if (response.meta?.answered.by === "origin" && response.fields.has("location"))
+    ports.waitUntil(purgeAnnounced(serving, response, edge, ports));
 }
 
 /** The hosts whose pages an edit purges: its own, and those that its route names. */
@@ -126,20 +126,20 @@ function reportingEdge<Ports extends ReportPorts>(
  */
 export async function afterInvalidation<Ports extends ReportPorts>(
   serving: AdmittedRequest,
-  answer: UpstreamAnswer,
+  response: UpstreamResponse,
   edge: ChangingEdge<Ports>,
   ports: Ports,
-): Promise<UpstreamAnswer> {
+): Promise<UpstreamResponse> {
   const { admitted, method, fields } = serving;
-  const { meta, status } = answer;
+  const { meta, status } = response;
   // mutant: passed-changes-unreported, with undefined
   const change =
-    extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
+    extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config.routes, fields);
   const stored = { url: keyOfAdmitted(admitted, fields).url, regions: meta?.keptIn ?? [] };
   // If the route says `everywhere`, the tier that contacted the origin has seen to that.
   const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));
-  const detail = (await purgeAnnounced(serving, answer, edge, ports)) ?? failure;
-  if (detail === undefined || meta === undefined) return answer;
+  const detail = (await purgeAnnounced(serving, response, edge, ports)) ?? failure;
+  if (detail === undefined || meta === undefined) return response;
   const own = cacheStatusMember("meridian-edge", {
     kind: "forwarded",
     reason: "method",
@@ -147,5 +147,5 @@ export async function afterInvalidation<Ports extends ReportPorts>(
     stored: false,
     detail,
   });
-  return { ...answer, meta: { ...meta, cacheStatus: [...meta.cacheStatus, own] } };
+  return { ...response, meta: { ...meta, cacheStatus: [...meta.cacheStatus, own] } };
 }

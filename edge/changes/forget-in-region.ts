@@ -45,18 +45,18 @@ export async function forgetInRegion(
   if (ring.isChanging || rounds.some(wasRead)) rounds.push(await notifyAll());
   // mutant: changes-without-a-hub
   const isDone = rounds.every(({ outcome }) => outcome === "done") && purgeState.syncAge <= LIMITS.leaseMillis;
-  const answers = rounds.flatMap(({ edges }) => edges);
-  const wait = waitForEdges(answers);
+  const edgesBefore = rounds.flatMap(({ edges }) => edges);
+  const wait = waitForEdges(edgesBefore);
   if (wait > 0) await new Promise<void>((resolve) => after(wait, resolve));
   if (!isDone || notified < ring.shards) return "failed";
-  return change.isUnshielded && !answers.every(({ isUnshielded }) => isUnshielded) ? "still-shielded" : "done";
+  return change.isUnshielded && !edgesBefore.every(({ isUnshielded }) => isUnshielded) ? "still-shielded" : "done";
 }
 
 /** How long a change must wait until no edge serves a response from before it. */
-function waitForEdges(answers: readonly EdgesBefore[]): Millis {
+function waitForEdges(edgesBefore: readonly EdgesBefore[]): Millis {
   // A shard of an earlier release names its leases whether it has granted copies or not.
-  if (!answers.some(({ copied }) => copied)) return millis(0);
-  return millis(Math.max(...answers.map(({ leasedFor }) => leasedFor)));
+  if (!edgesBefore.some(({ copied }) => copied)) return millis(0);
+  return millis(Math.max(...edgesBefore.map(({ leasedFor }) => leasedFor)));
 }
 
 /** Whether a shard may have given an older response to one that had already heard of the change. */

@@ -20,7 +20,7 @@ import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../reque
 import { endpointOfPost } from "../request/graphql-url.ts";
 import { twinsOfForm } from "../request/twins.ts";
 import type { Entry } from "../store/entry.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import type { Change, EdgesBefore, ShardChange } from "../tier/wire.ts";
 import type { Forgotten } from "./forget-in-region.ts";
 import type { Unshielding } from "./unshielding.ts";
@@ -31,11 +31,11 @@ import type { Unshielding } from "./unshielding.ts";
 export function changeOf(
   method: string,
   url: string,
-  answer: Pick<UpstreamAnswer, "status" | "fields">,
+  response: Pick<UpstreamResponse, "status" | "fields">,
   routes: readonly Route[],
   request: Fields = new Fields(),
 ): Change | undefined {
-  const changed = invalidatedUrls(method, answer.status, url, answer.fields);
+  const changed = invalidatedUrls(method, response.status, url, response.fields);
   if (changed.length > 0) {
     const referrer = normalizeUrl(request.get("referer") ?? "");
     const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;
@@ -47,7 +47,7 @@ export function changeOf(
   // Also as they are written: another version of the configuration may keep other parameters of the query.
   const stored = changed.filter(isStored).flatMap((each) => [...canonicalUrls(routes)(each), ...asWritten(each)]);
   const urls = [...stored, ...changed.flatMap(earlierUrls(routes))];
-  const groups = invalidatedGroups(method, answer.status, answer.fields);
+  const groups = invalidatedGroups(method, response.status, response.fields);
   if (urls.length === 0 && groups.length === 0) return undefined;
   return { urls: [...new Set(urls)], site: `${new URL(url).origin}/`, groups };
 }

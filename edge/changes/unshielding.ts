@@ -47,7 +47,7 @@ export class Unshielding {
 
   /** The shields have the change. Returns whether its URLs are known to have been listed until now. Never rejects. */
   async end(mark: ChangeCount): Promise<boolean> {
-    const answer = await this.#ports.reshield({ v: 1, mark }).catch(() => undefined);
-    return answer?.wasListed === true;
+    const response = await this.#ports.reshield({ v: 1, mark }).catch(() => undefined);
+    return response?.wasListed === true;
   }
 }

@@ -6,8 +6,8 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import { sentBody } from "../copies/copied-body.ts";
 import type { CopyRequest } from "../copies/copy.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
-import type { SharedAnswer } from "./likeness.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
+import type { SharedResponse } from "./likeness.ts";
 import type { Waiting, WaitingList } from "./waiting-list.ts";
 
 /** What a request needs to wait for others, and to ask for them. All of it belongs to that request's invocation. */
@@ -35,7 +35,7 @@ export interface Member extends Waiting {
 }
 
 /** A response to take, a copy to look for, or the fields that select variants. */
-export type CrowdEvent = SharedAnswer | "copied" | { readonly names: readonly string[] };
+export type CrowdEvent = SharedResponse | "copied" | { readonly names: readonly string[] };
 
 export interface Crowd {
   /** The hash of its key. */
@@ -67,12 +67,12 @@ export interface CrowdMemory {
 export const usualWidth = ({ hasCopies }: Member): number => (hasCopies ? 1 : EDGE_LIMITS.leadersOfHits);
 
 /** A reply whose bytes many clients read. The runtime copies what it gets, so it gets a long body in pieces. */
-export function inPieces<Reply extends { readonly answer: UpstreamAnswer }>(
+export function inPieces<Reply extends { readonly response: UpstreamResponse }>(
   reply: Reply,
   { now }: CrowdMemory,
   { waitUntil }: CrowdPorts,
 ): Reply {
-  const { body } = reply.answer;
+  const { body } = reply.response;
   if (body.kind !== "bytes") return reply;
-  return { ...reply, answer: { ...reply.answer, body: sentBody(body, body.bytes, { now, waitUntil }) } };
+  return { ...reply, response: { ...reply.response, body: sentBody(body, body.bytes, { now, waitUntil }) } };
 }

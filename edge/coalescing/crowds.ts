@@ -96,7 +96,7 @@ export class Crowds {
     else {
       const { now } = this.#memory;
       const verdict = mayTake(event, member.request, now());
-      const { body } = event.answer;
+      const { body } = event.response;
       if (body.kind === "bytes" && !hasRoomFor(body.bytes, now)) return ALONE;
       if (verdict === "yes") {
         const reply = { ...contentOf(collapsed(event, member.request.serving)), region: event.region };

@@ -30,9 +30,9 @@ import { findingOf } from "../sharing/referral.ts";
 import { doubtedTraits } from "../sharing/suitability.ts";
 import { wasFetchedAfter } from "../tier/overtaken.ts";
 import { type Content, contentOf, type Referral } from "../tier/reply.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
-import { arrivedInTime, releasableUntil, type SharedAnswer } from "./likeness.ts";
+import { arrivedInTime, releasableUntil, type SharedResponse } from "./likeness.ts";
 import type { Slot } from "./waiting-list.ts";
 
 /** Leaders of a crowd if each request needs its own response: an eighth of what a shard has memory for. */
@@ -115,26 +115,26 @@ export class Leader {
   async gather(reply: Content | Referral): Promise<Content | Referral> {
     const crowd = this.#crowd;
     const { now } = this.#memory;
-    const { answer, share } = reply;
-    const { body, meta } = answer;
+    const { response, share } = reply;
+    const { body, meta } = response;
     if (share === undefined || meta === undefined || body.kind !== "stream") return reply;
     // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
-    if (crowd.isStreaming ? !isStored(answer) : crowd.waitingList.followers === 0) return reply;
+    if (crowd.isStreaming ? !isStored(response) : crowd.waitingList.followers === 0) return reply;
     const max = body.length ?? SHARED_BODY_BYTES;
     const size = { byteLength: max };
     crowd.isStreaming = max > SHARED_BODY_BYTES || !bodyMemory.hasRoom(size, now());
     if (crowd.isStreaming) return reply;
     const holder = { now, waitUntil: this.#ports.waitUntil };
     const reading = bodyMemory.reserveFor(size, undefined, holder);
-    const usual = isStored(answer) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
+    const usual = isStored(response) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
     // The leader's own client must get the response while its lease lasts.
-    const leaseLeft = releasableUntil({ answer: { ...answer, meta } }) - now();
+    const leaseLeft = releasableUntil({ response: { ...response, meta } }) - now();
     const whole = await gathered(body, max, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
     reading.end();
     this.#reservation?.end();
     this.#reservation = whole.kind === "bytes" ? bodyMemory.reserveFor(whole.bytes, undefined, holder) : undefined;
     crowd.isStreaming = whole.kind === "stream";
-    return contentOf({ ...answer, body: whole });
+    return contentOf({ ...response, body: whole });
   }
 
   /** Passes the reply on to the followers in the background, and returns what the leader's own client gets. */
@@ -143,7 +143,7 @@ export class Leader {
     void this.#share(reply).finally(() => this.end());
     if (reply.kind === "refused") return this.#client?.aborted ? REGION_FAILURES.late : reply;
     if (!this.#client?.aborted) return this.#reservation ? inPieces(reply, this.#memory, this.#ports) : reply;
-    discard(reply.answer.body);
+    discard(reply.response.body);
     return REGION_FAILURES.late;
   }
 
@@ -195,23 +195,23 @@ export class Leader {
       return;
     }
     crowd.lateLeaders = 0;
-    const { answer, region, share: grant } = reply;
-    const { meta } = answer;
+    const { response, region, share: grant } = reply;
+    const { meta } = response;
     const isOvertaken = meta?.overtaken !== undefined;
     if (isOvertaken) crowd.overtakenAt = this.#memory.now();
     const isCopied = reply.copy !== undefined || meta?.answered.by === "edge";
     const names = this.#learnNames(reply);
-    const isStreamed = grant !== undefined && answer.body.kind === "stream" && crowd.isStreaming;
+    const isStreamed = grant !== undefined && response.body.kind === "stream" && crowd.isStreaming;
     if (isStreamed) waitingList.width = LEADERS_OF_OWN;
     else this.#learnWidth(reply, isCopied);
-    let shared: SharedAnswer | undefined;
-    if (meta !== undefined && grant !== undefined && answer.body.kind !== "stream") {
-      shared = { answer: { ...answer, meta }, region, grant, variant: variantOf(this.#member.request, grant.vary) };
+    let shared: SharedResponse | undefined;
+    if (meta !== undefined && grant !== undefined && response.body.kind !== "stream") {
+      shared = { response: { ...response, meta }, region, grant, variant: variantOf(this.#member.request, grant.vary) };
       crowd.isStreaming = false;
     }
     const isSplit = names.some((name) => !crowd.names.includes(name));
     await waitingList.tell((follower) => {
-      const isLate = isOvertaken && !wasFetchedAfter(answer, follower.arrivedAt);
+      const isLate = isOvertaken && !wasFetchedAfter(response, follower.arrivedAt);
       if (shared !== undefined && !isLate && this.#memory.now() <= releasableUntil(shared)) {
         // mutant: late-followers
         if (follower.number <= this.#sentAfter || arrivedInTime(shared, follower.arrivedAt)) return shared;
@@ -225,9 +225,9 @@ export class Leader {
   }
 
   /** Remembers which fields select variants, so that each variant has its own leader. Even a scout's response shows them. */
-  #learnNames({ answer, share }: Replied): readonly string[] {
+  #learnNames({ response, share }: Replied): readonly string[] {
     const { key, serving } = this.#member.request;
-    const vary = varyOf(answer.fields);
+    const vary = varyOf(response.fields);
     const named = share?.vary ?? (vary.kind === "fields" ? vary.names : []);
     const names = named.length === 0 ? named : learnable(serving.admitted.route, named);
     if (names.length > 0 && names.join().length <= SELECTING_NAMES_CHARACTERS)
@@ -241,24 +241,24 @@ export class Leader {
     const usual = usualWidth(this.#member);
     let width: number = LEADERS_OF_OWN;
     if (isCopied) width = usual;
-    else if (reply.share !== undefined) width = isStored(reply.answer) ? EDGE_LIMITS.leadersOfHits : usual;
+    else if (reply.share !== undefined) width = isStored(reply.response) ? EDGE_LIMITS.leadersOfHits : usual;
     else if (!crowd.hadScout && this.#isScouts(reply)) {
       crowd.hadScout = true;
-      const hasTraits = doubtedTraits(reply.answer, this.#member.request.visitor).length > 0;
+      const hasTraits = doubtedTraits(reply.response, this.#member.request.visitor).length > 0;
       if (hasTraits) crowd.waitingList.width = Math.max(crowd.waitingList.width, EDGE_LIMITS.leadersOfHits);
       return;
     }
     // The data centre's store may answer requests for which the memory has no copy.
-    crowd.waitingList.width = reply.answer.meta?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
+    crowd.waitingList.width = reply.response.meta?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
     if (width === usual) widths.delete(crowd.hash);
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }
 
   /** Whether a response is one client's own only because its request was whole or got no connection, so that a fill follows. */
-  #isScouts({ kind, isOwn, answer }: Replied): boolean {
-    if (answer.meta?.handover !== undefined) return true;
-    const isPlain = isOwn && kind !== "referral" && answer.meta?.withheld === undefined;
-    return isPlain && findingOf(this.#member.request.serving, answer, this.#memory.now()) !== undefined;
+  #isScouts({ kind, isOwn, response }: Replied): boolean {
+    if (response.meta?.handover !== undefined) return true;
+    const isPlain = isOwn && kind !== "referral" && response.meta?.withheld === undefined;
+    return isPlain && findingOf(this.#member.request.serving, response, this.#memory.now()) !== undefined;
   }
 }
 
@@ -268,5 +268,5 @@ const isFromLoad = (reply: RegionsReply): boolean =>
   (reply.code === REGION_FAILURES.late.code || reply.code === REGION_FAILURES.overloaded.code);
 
 /** Whether the shard had the whole response when it answered. */
-const isStored = ({ meta }: UpstreamAnswer): boolean =>
+const isStored = ({ meta }: UpstreamResponse): boolean =>
   meta?.answered.outcome === "hit" || meta?.answered.outcome === "stale";

@@ -1,7 +1,7 @@
 // Which requests of an edge ask a shard the same question, and which of them may take the response to another one.
 // **Decided: conditions, ranges and request directives are a part of the question.** So a response is passed on as it
 // is, even a 304 or a 206, and the first request is sent unchanged, as a scout must be. The shard decides whether a
-// response may be shared at all (shard/answer/share-grant.ts). Invariant: a request takes only what the shard would
+// response may be shared at all (shard/response/share-grant.ts). Invariant: a request takes only what the shard would
 // have sent to it.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -14,17 +14,17 @@ import { isOriginError } from "../http/store.ts";
 import { candidateNames, variantKey } from "../http/vary.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
-import { type Mismatch, mayAnswer } from "../sharing/recipient.ts";
+import { type Mismatch, mayServe } from "../sharing/recipient.ts";
 import { unclearedTraits } from "../sharing/suitability.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import { lastOf, type ResponseMeta, type ShareGrant } from "../tier/wire.ts";
 
 /** An edge's clock measures at least this part of a time that a shard's clock has measured: each may drift. */
 const SLOWEST_CLOCK = 1 - 2 * PURGE_LIMITS.driftMargin;
 
 /** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
-export interface SharedAnswer {
-  readonly answer: UpstreamAnswer & { readonly meta: ResponseMeta };
+export interface SharedResponse {
+  readonly response: UpstreamResponse & { readonly meta: ResponseMeta };
   readonly region: RegionId;
   readonly grant: ShareGrant;
   /** The variant of the request that received it, by the grant's fields. */
@@ -62,39 +62,39 @@ export function questionOf(request: CopyRequest): string | undefined {
  * Whether a request certainly arrived while it could have joined the response at the shard. A later one may follow a
  * change by an unsafe method that the response lacks.
  */
-export const arrivedInTime = ({ answer, grant }: SharedAnswer, arrivedAt: EpochMillis): boolean =>
-  arrivedAt - answer.requestAt < Math.floor(grant.joinableFor * SLOWEST_CLOCK) - 1;
+export const arrivedInTime = ({ response, grant }: SharedResponse, arrivedAt: EpochMillis): boolean =>
+  arrivedAt - response.requestAt < Math.floor(grant.joinableFor * SLOWEST_CLOCK) - 1;
 
 /**
  * Until when the response may be released: rule 2 in control-plane/purge/README.md. One that needs no lease is not kept for
  * longer than others.
  */
 export const releasableUntil = ({
-  answer: { meta, requestAt, responseAt },
-}: Pick<SharedAnswer, "answer">): EpochMillis =>
+  response: { meta, requestAt, responseAt },
+}: Pick<SharedResponse, "response">): EpochMillis =>
   epochMillis(meta.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + meta.validFor);
 
 /** Whether a request with the same question may take the response now, or why not. */
 export function mayTake(
-  shared: SharedAnswer,
+  shared: SharedResponse,
   request: CopyRequest,
   now: EpochMillis,
 ): "yes" | Mismatch | "uncleared" | "expired" {
-  const { answer, grant, variant } = shared;
+  const { response, grant, variant } = shared;
   const { vary, cookies: guestCookies = [] } = grant;
   const pairing = { requestHeaders: selectingFields(request, vary), madeFor: { vary, variant } };
-  const verdict = mayAnswer({ ...answer, guestCookies }, request.visitor, pairing);
+  const verdict = mayServe({ ...response, guestCookies }, request.visitor, pairing);
   if (verdict !== "yes") return verdict;
-  const traits = isOriginError(answer.status) ? [] : unclearedTraits(answer, request.visitor, grant.cleared, now);
+  const traits = isOriginError(response.status) ? [] : unclearedTraits(response, request.visitor, grant.cleared, now);
   // mutant: followers-without-clearance
   if (traits.length > 0) return "uncleared";
   return now > releasableUntil(shared) ? "expired" : "yes";
 }
 
 /** The response for a request that has waited for it. Its times are those of its own wait. */
-export function collapsed({ answer }: SharedAnswer, { arrivedAt }: AdmittedRequest): UpstreamAnswer {
-  const { meta, responseAt } = answer;
-  const requestAt = epochMillis(Math.min(responseAt, Math.max(arrivedAt, answer.requestAt)));
+export function collapsed({ response }: SharedResponse, { arrivedAt }: AdmittedRequest): UpstreamResponse {
+  const { meta, responseAt } = response;
+  const requestAt = epochMillis(Math.min(responseAt, Math.max(arrivedAt, response.requestAt)));
   const timings = lastOf(meta.timings, millis(responseAt - requestAt));
   const { outcome, by } = meta.answered;
   const own: ResponseMeta = {
@@ -102,8 +102,8 @@ export function collapsed({ answer }: SharedAnswer, { arrivedAt }: AdmittedReque
     // A hit stays a hit, and an error an error. Only one request has caused the fill.
     answered: { outcome: outcome === "miss" || outcome === "revalidated" ? "collapsed" : outcome, by },
     cacheStatus: [...meta.cacheStatus, COLLAPSED_AT_EDGE],
-    validFor: meta.validFor === undefined ? undefined : millis(meta.validFor - (requestAt - answer.requestAt)),
+    validFor: meta.validFor === undefined ? undefined : millis(meta.validFor - (requestAt - response.requestAt)),
     timings,
   };
-  return { ...answer, meta: own, requestAt, timings };
+  return { ...response, meta: own, requestAt, timings };
 }

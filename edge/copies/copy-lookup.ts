@@ -40,7 +40,7 @@ export class CopyLookup {
   /** The response from a copy in memory, unless the edge should first look for a lease in the store. */
   inMemory(): Content | undefined {
     const found = this.#keep(this.#cache.inMemory(this.#request, this.#ports));
-    return found && this.#leaseStore() === undefined ? this.#answerFrom(found) : undefined;
+    return found && this.#leaseStore() === undefined ? this.#serveFrom(found) : undefined;
   }
 
   /** The response with the help of the store, which has copies that memory lacks, and long leases. */
@@ -48,11 +48,11 @@ export class CopyLookup {
     const [cache, request] = [this.#cache, this.#request];
     const stored = this.#held === undefined ? this.#keep(await cache.inStore(request, this.#ports)) : undefined;
     const store = this.#held && this.#leaseStore();
-    if (store === undefined) return stored && this.#answerFrom(stored);
+    if (store === undefined) return stored && this.#serveFrom(stored);
     await cache.leases.read({ admitted: request.serving.admitted, region: request.region }, store);
     // The copy may have expired or been dropped meanwhile.
     const found = this.#keep(cache.inMemory(request, this.#ports));
-    return found && this.#answerFrom({ ...found, from: stored?.from ?? found.from });
+    return found && this.#serveFrom({ ...found, from: stored?.from ?? found.from });
   }
 
   /** Counts the held copy's memory during calls to shards, until the reservation is ended. */
@@ -88,8 +88,8 @@ export class CopyLookup {
     return isWanted ? this.#ports.store : undefined;
   }
 
-  #answerFrom(found: FoundCopy): Content | undefined {
-    const answer = !this.#ports.mustConfirm && this.#cache.answer(found, this.#request, this.#ports);
-    return answer ? contentOf(answer) : undefined;
+  #serveFrom(found: FoundCopy): Content | undefined {
+    const response = !this.#ports.mustConfirm && this.#cache.serve(found, this.#request, this.#ports);
+    return response ? contentOf(response) : undefined;
   }
 }

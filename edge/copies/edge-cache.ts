@@ -1,7 +1,7 @@
 // What an edge serves by itself: copies of shards' hits, in this isolate's memory and in its data centre's store. A
 // copy is served while this isolate has a lease from its region (edge-lease.ts), no purge or change may have
 // invalidated it, and it is fresh. Otherwise its shard must confirm it. The shard decides what may be copied
-// (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy may serve a request.
+// (shard/response/copy-grant.ts); the HTTP code of all tiers decides whether a copy may serve a request.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -21,9 +21,9 @@ import { isUnvetted } from "../sharing/recipient.ts";
 import { isOwnPage, suits, unclearedTraits } from "../sharing/suitability.ts";
 import { isAsCleared } from "../sharing/traits.ts";
 import { EntryStore } from "../store/entries.ts";
-import { answerFrom } from "../store/release.ts";
+import { responseFrom } from "../store/release.ts";
 import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import type { CopyGrant, ResponseMeta, SegmentSet } from "../tier/wire.ts";
 import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyPorts, type CopyRequest, copyOf, variantOf } from "./copy.ts";
@@ -43,7 +43,7 @@ export interface FoundCopy {
   readonly from: "memory" | "store";
 }
 
-type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segmentsName">;
+type CopyContent = Pick<UpstreamResponse, "status" | "fields" | "body" | "segmentsName">;
 
 /** The counters that an edge uses for a region. */
 export type CountersOf = (region: RegionId) => Counters;
@@ -105,7 +105,7 @@ export class EdgeCache {
   /**
    * The response from a copy that was found in this task of the event loop; undefined if its shard has to be contacted.
    */
-  answer({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamAnswer | undefined {
+  serve({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamResponse | undefined {
     const { serving, region, key } = request;
     const { requiredPurges, route } = serving.admitted;
     const lease = this.leases.of(region);
@@ -127,11 +127,11 @@ export class EdgeCache {
       timings: {},
     };
     const content = this.#contentOf(copy, request, ports);
-    const answer = { ...content, kind: "answer", meta, requestAt: now, responseAt: now, timings: {} } as const;
-    if (copy.segments === undefined || !("segmentsName" in content)) return answer;
+    const response = { ...content, kind: "response", meta, requestAt: now, responseAt: now, timings: {} } as const;
+    if (copy.segments === undefined || !("segmentsName" in content)) return response;
     const head = { segments: copy.segments, details: { ttl: ttlOf(freshness, now) } };
     const mayRelease = (): boolean => lease.stateFor(route) !== undefined && lease.isAlive(copy);
-    return { ...answer, meta: { ...meta, head }, mayRelease };
+    return { ...response, meta: { ...meta, head }, mayRelease };
   }
 
   /**
@@ -144,8 +144,8 @@ export class EdgeCache {
     held: Copy | undefined,
     ports: CopyPorts,
   ): Promise<Content | Referral | undefined> {
-    const { answer } = reply;
-    const { meta, requestAt, status, fields } = answer;
+    const { response } = reply;
+    const { meta, requestAt, status, fields } = response;
     // Leases and copies under a version that this edge should no longer use are void.
     const isValid = meta !== undefined && meta.version === undefined;
     const { admitted } = request.serving;
@@ -154,7 +154,7 @@ export class EdgeCache {
     const grant = isValid && !isUnvetted(admitted.route, meta) ? reply.copy : undefined;
     if (reply.kind === "confirmation") {
       if (held !== undefined && grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
-      return held && contentOf({ ...answer, ...this.#contentOf(held, request, ports) });
+      return held && contentOf({ ...response, ...this.#contentOf(held, request, ports) });
     }
     const isShared = meta?.seen !== undefined && !reply.isOwn;
     if (grant === undefined && held === undefined) this.#avoidStore(request.url, UNSTORED_MILLIS);
@@ -169,12 +169,12 @@ export class EdgeCache {
       case "referral":
         return reply;
       case "manifest": {
-        const copy = keep(new Uint8Array(), reply.answer.meta.head.segments);
-        return { ...reply, answer: { ...reply.answer, segmentsName: segmentsName(request, copy) } };
+        const copy = keep(new Uint8Array(), reply.response.meta.head.segments);
+        return { ...reply, response: { ...reply.response, segmentsName: segmentsName(request, copy) } };
       }
       case "response": {
-        const body = await copiedBody(answer.body, { now: this.#now, waitUntil: ports.waitUntil }, keep);
-        return body && { ...reply, answer: { ...answer, body } };
+        const body = await copiedBody(response.body, { now: this.#now, waitUntil: ports.waitUntil }, keep);
+        return body && { ...reply, response: { ...response, body } };
       }
     }
   }
@@ -193,12 +193,12 @@ export class EdgeCache {
   #contentOf(copy: Copy, request: CopyRequest, { waitUntil }: CopyPorts): CopyContent {
     const { response, body, segments } = copy;
     if (segments === undefined) {
-      const content = answerFrom(request.serving, response, { kind: "bytes", bytes: body });
+      const content = responseFrom(request.serving, response, { kind: "bytes", bytes: body });
       const sent = sentBody(content.body, body, { now: this.#now, waitUntil });
       return sent === content.body ? content : { ...content, body: sent };
     }
     const unread = { kind: "stream", length: segments.total, open: () => sourceOf(NO_BODY) } as const;
-    const content = answerFrom(request.serving, response, unread);
+    const content = responseFrom(request.serving, response, unread);
     if (content.body.kind === "none") return content;
     return {
       status: response.status,

@@ -99,7 +99,7 @@ export class EdgeLease {
   take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseState | undefined {
     // What this edge knew when it sent the request may have been replaced since.
     if (!this.#learn(grant)) return undefined;
-    // mutant: edge-lease-from-the-answer, with addMillis(this.#now(), grant.validFor)
+    // mutant: edge-lease-from-the-response, with addMillis(this.#now(), grant.validFor)
     const until = addMillis(requestedAt, grant.validFor);
     const kind = grant.provisional ? "provisional" : "full";
     const earlier = this.#short[kind];

@@ -118,7 +118,7 @@ function matches(value: string, tag: string | undefined, equals: (left: string, 
  * conditions. Tags are compared weakly, because servers that encode on the fly weaken the tag of the 200 and omit it in
  * the 304. A `lenient` route accepts every 304.
  */
-export function answersFor(
+export function appliesToStored(
   stored: Pick<StoredResponse, "fields">,
   notModified: Fields,
   belief: Policy["notModified"] = "strict",

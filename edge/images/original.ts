@@ -11,11 +11,11 @@ import { hasWidth, JPEG, typeByName } from "../request/image-url.ts";
 import { GUEST_COOKIES_FIELD } from "../sharing/guest-cookies.ts";
 import { isForBrowsers } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
-import { bornAtOfAnswer } from "../upstream/origin-answer.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
+import { bornAtOfResponse } from "../upstream/origin-response.ts";
 
 /** A response for an image's URL without its size. */
-export type Original = Pick<UpstreamAnswer, "status" | "fields" | "body" | "meta" | "requestAt" | "responseAt">;
+export type Original = Pick<UpstreamResponse, "status" | "fields" | "body" | "meta" | "requestAt" | "responseAt">;
 
 /** Why no rendition is made of an original. */
 export type Objection = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
@@ -55,8 +55,8 @@ export function imageTypeOf(fields: Fields, url: string): string {
 }
 
 /** The freshness with which a fill's response with this head is stored; undefined if it is not stored. */
-export function freshnessOf(answer: Original, policy: Policy): StoredResponse["freshness"] | undefined {
-  const response = { ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt };
+export function freshnessOf(original: Original, policy: Policy): StoredResponse["freshness"] | undefined {
+  const response = { ...original, bornAt: bornAtOfResponse(original), receivedAt: original.responseAt };
   const decision = decideStore({ method: "GET", fields: new Fields() }, response, policy);
   return decision.kind === "store" ? decision.freshness : undefined;
 }

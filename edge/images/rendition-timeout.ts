@@ -24,21 +24,21 @@ export class RenditionWaits {
     this.#clock = clock;
   }
 
-  /** The response of `answer`, or undefined if it is late. Only a key's first request then continues. */
+  /** The response of `respond`, or undefined if it is late. Only a key's first request then continues. */
   async inTime(
     key: string,
-    answer: (signal: Cancellation) => Promise<TierResponse>,
+    respond: (signal: Cancellation) => Promise<TierResponse>,
   ): Promise<TierResponse | undefined> {
     const { now, after } = this.#clock;
     const isFirst = !this.#dueAt.has(key);
     const dueAt = this.#dueAt.get(key) ?? now() + IMAGE_LIMITS.renditionTimeoutMillis;
     this.#dueAt.set(key, dueAt);
     const signal = new Cancellation();
-    const answering = answer(signal).finally(() => isFirst && this.#dueAt.delete(key));
-    const response = await waitFor(answering, millis(Math.max(0, dueAt - now())), after);
+    const pending = respond(signal).finally(() => isFirst && this.#dueAt.delete(key));
+    const response = await waitFor(pending, millis(Math.max(0, dueAt - now())), after);
     if (response !== undefined) return response;
     if (!isFirst) signal.abort();
-    void answering.then(({ body }) => discard(body));
+    void pending.then(({ body }) => discard(body));
     return undefined;
   }
 }

@@ -18,7 +18,7 @@ import { notModifiedFields, versionOf, withoutOwnFields } from "../http/validate
 import { IMAGE_FIELD } from "../request/image-url.ts";
 import { withBodies } from "../segments/manifest.ts";
 import { FAILURES } from "../tier/failures.ts";
-import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type { TierRequest, TierResponse, UpstreamRequest, UpstreamResponse, UpstreamResult } from "../tier/tier.ts";
 import type { BehindResponse, RequestContext, ResponseMeta } from "../tier/wire.ts";
 import { rankOf } from "../upstream/demand.ts";
 import { IMAGE_FILL } from "./image-request.ts";
@@ -59,29 +59,29 @@ export async function renditionFor(
   });
 }
 
-function withoutOriginal({ counters, now }: RenditionPorts, reason: "private" | typeof NEEDS_SCOUT): UpstreamAnswer {
+function withoutOriginal({ counters, now }: RenditionPorts, reason: "private" | typeof NEEDS_SCOUT): UpstreamResponse {
   const fields = noteFields(reason, new Fields());
   if (reason === NEEDS_SCOUT) fields.set("cache-control", "no-store");
   else counters.count("meridian_images_total", { image: reason });
   const times = { requestAt: now(), responseAt: now(), timings: {} };
-  return { kind: "answer", madeOf: "image", status: NOTE_STATUS, fields, body: NO_BODY, ...times };
+  return { kind: "response", madeOf: "image", status: NOTE_STATUS, fields, body: NO_BODY, ...times };
 }
 
 /** Undefined if there is no memory for the original yet. */
 async function madeFrom(
-  original: UpstreamAnswer,
+  original: UpstreamResponse,
   { config, counters, now, transform }: RenditionPorts & { readonly transform: Transform },
   request: UpstreamRequest,
   route: Route,
-): Promise<UpstreamAnswer | undefined> {
-  const answer = (status: number, fields: Fields, body: Body, own?: Partial<ResponseMeta>): UpstreamAnswer => {
+): Promise<UpstreamResponse | undefined> {
+  const respond = (status: number, fields: Fields, body: Body, own?: Partial<ResponseMeta>): UpstreamResponse => {
     const { seen, bornAt, validFor, answered = { outcome: "miss", by: "origin" } as const } = original.meta ?? {};
     const meta = { v: 1, answered, cacheStatus: [], timings: {}, seen, bornAt, validFor, ...own } as const;
     return { ...original, madeOf: "image", status, fields, body, meta, responseAt: now() };
   };
-  const note = (reason: Objection | Untransformed): UpstreamAnswer => {
+  const note = (reason: Objection | Untransformed): UpstreamResponse => {
     if (reason !== "not-asked") counters.count("meridian_images_total", { image: reason });
-    return answer(NOTE_STATUS, noteFields(reason, original.fields), NO_BODY, { seen: request.vector, bornAt: now() });
+    return respond(NOTE_STATUS, noteFields(reason, original.fields), NO_BODY, { seen: request.vector, bornAt: now() });
   };
   const policy = policyOf(route, config.maxRetentionSeconds);
   const [{ url }, rendition] = [request.context, request.fields.get(IMAGE_FIELD) ?? ""];
@@ -91,14 +91,14 @@ async function madeFrom(
     leaveUnread(original);
     // A note would replace a stale rendition, which may be served during an outage.
     if (!isOriginError(original.status)) return note(objection);
-    return answer(original.status, Fields.from([["cache-control", "no-store"]]), NO_BODY);
+    return respond(original.status, Fields.from([["cache-control", "no-store"]]), NO_BODY);
   }
   const type = imageTypeOf(original.fields, url);
   const fields = inheritedFields(original, { rendition, type }, policy);
   if (fields.has("etag") && request.fields.get("if-none-match") === fields.get("etag")) {
     leaveUnread(original);
     counters.count("meridian_images_total", { image: "unchanged" });
-    return answer(304, fields, NO_BODY);
+    return respond(304, fields, NO_BODY);
   }
   const job = { body: original.body, type, rendition, rank: rankOf(request) };
   const result = await transform({
@@ -112,7 +112,7 @@ async function madeFrom(
   fields.set(IMAGE_FIELD, result.outcome);
   fields.set("content-type", result.type);
   fields.set("content-length", `${result.bytes.byteLength}`);
-  return answer(200, fields, { kind: "bytes", bytes: result.bytes });
+  return respond(200, fields, { kind: "bytes", bytes: result.bytes });
 }
 
 /** The original. One that may be a one-off is requested twice, so that the origin can confirm it (sharing/one-off.ts). */
@@ -126,7 +126,7 @@ async function confirmedOriginal(
     const response = await fetchFromOwnCache({ method, fields, context });
     if (!("status" in response)) return FAILURES.unknownPurge;
     const { origin } = response.meta.timings;
-    return { kind: "answer", ...response, requestAt, responseAt: now(), timings: origin ? { origin } : {} };
+    return { kind: "response", ...response, requestAt, responseAt: now(), timings: origin ? { origin } : {} };
   });
   const first = await fetchOriginal(fill);
   if (first.kind === "failure" || !first.meta?.isUnconfirmed) return first;
@@ -143,7 +143,7 @@ function fillOfOriginal(request: UpstreamRequest, fill: RequestContext["fill"]):
 }
 
 /** A manifest's body has no source yet, and opening it would request a segment. */
-function leaveUnread({ body, meta }: UpstreamAnswer): void {
+function leaveUnread({ body, meta }: UpstreamResponse): void {
   if (meta?.head === undefined) discard(body);
 }
 
@@ -152,7 +152,7 @@ const NOT_INHERITED = ["etag", "content-type", "accept-ranges"];
 
 /** The headers of a rendition and of its 304. */
 function inheritedFields(
-  original: UpstreamAnswer,
+  original: UpstreamResponse,
   { rendition, type }: Readonly<Record<"rendition" | "type", string>>,
   policy: Policy,
 ): Fields {

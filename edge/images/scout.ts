@@ -24,8 +24,8 @@ type Scout = ImageChoice & { readonly kind: "scout" };
 export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { image, sharing } = serving;
   if (image?.kind !== "rendition" || sharing?.original !== undefined) return undefined;
-  if (reply.kind !== "response" || reply.answer.fields.get(IMAGE_FIELD) !== NEEDS_SCOUT) return undefined;
-  discard(reply.answer.body);
+  if (reply.kind !== "response" || reply.response.fields.get(IMAGE_FIELD) !== NEEDS_SCOUT) return undefined;
+  discard(reply.response.body);
   // A HEAD would prepare no fill.
   const whole = { ...image.original, method: "GET" };
   const scout = { kind: "scout", whole, rendition: serving } as const;
@@ -36,9 +36,9 @@ export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): Admitte
 export function afterScout({ image, admitted }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   if (image?.kind !== "scout" || admitted.handling !== "lookup") return undefined;
   if (reply.kind === "refused" || reply.kind === "referral") return undefined;
-  const { answer, isOwn } = reply;
-  if (objectionToScout(image, answer, isOwn ? "own" : "shared") !== undefined) return undefined;
-  discard(answer.body);
+  const { response, isOwn } = reply;
+  if (objectionToScout(image, response, isOwn ? "own" : "shared") !== undefined) return undefined;
+  discard(response.body);
   const { rendition } = image;
   return { ...rendition, sharing: { ...rendition.sharing, original: isOwn ? "scouted" : "shared" } };
 }
@@ -51,10 +51,15 @@ export function objectionToScout(
 ): ImageReason | undefined {
   const { url, route, config } = whole.admitted;
   // The response to a visitor's own range or condition stands for the whole picture.
-  const answer = given.status === 206 || given.status === 304 ? { ...given, status: 200 } : given;
+  const response = given.status === 206 || given.status === 304 ? { ...given, status: 200 } : given;
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const objection = objectionTo(answer, { url, route, policy, rendition: renditionIn(rendition.fields, route) ?? "" });
+  const objection = objectionTo(response, {
+    url,
+    route,
+    policy,
+    rendition: renditionIn(rendition.fields, route) ?? "",
+  });
   if (objection !== undefined || made === "shared") return objection;
-  const isCacheable = findingOf(whole, answer, answer.responseAt) !== undefined;
-  return isCacheable && !mayBeOneOff(answer, { policy, url }) ? undefined : "private";
+  const isCacheable = findingOf(whole, response, response.responseAt) !== undefined;
+  return isCacheable && !mayBeOneOff(response, { policy, url }) ? undefined : "private";
 }

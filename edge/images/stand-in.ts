@@ -11,10 +11,10 @@ import { varyOf } from "../http/vary.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
 import { IMAGE_FIELD } from "../request/image-url.ts";
-import { mayAnswer } from "../sharing/recipient.ts";
+import { mayServe } from "../sharing/recipient.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { FAILURES } from "../tier/failures.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 import type { Original } from "./original.ts";
 import { afterScout, objectionToScout, scoutFor } from "./scout.ts";
@@ -29,9 +29,9 @@ export const nextForImage = (serving: AdmittedRequest, reply: RegionsReply): Adm
 /** The request for the original, if `reply` lacks the requested rendition. Its body is then discarded. */
 export function standInFor({ image, fields }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   if (image?.kind !== "rendition") return undefined;
-  const reason = reply.kind === "response" ? whyUnusable(reply.answer, fields, image.original) : "unavailable";
+  const reason = reply.kind === "response" ? whyUnusable(reply.response, fields, image.original) : "unavailable";
   if (reason === undefined) return undefined;
-  if (reply.kind !== "refused") discard(reply.answer.body);
+  if (reply.kind !== "refused") discard(reply.response.body);
   return { ...image.original, image: { kind: "stand-in", reason } };
 }
 
@@ -41,18 +41,18 @@ export function reasonIn(fields: Fields): ImageReason | undefined {
   return Object.hasOwn(IMAGE_REASONS, word) ? (word as ImageReason) : undefined;
 }
 
-/** Meridian negotiates the first two itself and handles CORS. `mayAnswer` checks cookies. */
-const ANSWERED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
+/** Meridian negotiates the first two itself and handles CORS. `mayServe` checks cookies. */
+const HANDLED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
 
-function whyUnusable(answer: UpstreamAnswer, sent: Fields, whole: AdmittedRequest): ImageReason | undefined {
-  const { status, fields, meta } = answer;
+function whyUnusable(response: UpstreamResponse, sent: Fields, whole: AdmittedRequest): ImageReason | undefined {
+  const { status, fields, meta } = response;
   if (meta?.failure === FAILURES.tooLate.code) return "slow";
   if (!fields.has(IMAGE_FIELD) || (status !== 200 && status !== 304)) return reasonIn(fields) ?? "unavailable";
   const vary = varyOf(fields);
-  const differs = (name: string) => !ANSWERED_HERE.includes(name) && whole.fields.get(name) !== sent.get(name);
+  const differs = (name: string) => !HANDLED_HERE.includes(name) && whole.fields.get(name) !== sent.get(name);
   if (vary.kind === "any" || vary.names.some(differs)) return "private";
   const visitor = visitorOf(whole.fields, whole.admitted, whole.admitted.route);
-  return mayAnswer(answer, visitor, "same-variant") === "yes" ? undefined : "private";
+  return mayServe(response, visitor, "same-variant") === "yes" ? undefined : "private";
 }
 
 /** Adds `Accept` to a response's `Vary`. */

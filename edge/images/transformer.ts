@@ -93,7 +93,7 @@ export class Transformer {
   }
 
   /** `attempt` requests an original. If `transform` returns undefined, so must it, and it runs again when there is memory. */
-  async run<Answer>(attempt: (transform: Transform) => Promise<Answer | undefined>): Promise<Answer> {
+  async run<Output>(attempt: (transform: Transform) => Promise<Output | undefined>): Promise<Output> {
     const { now } = this.#ports;
     let until: number | undefined;
     const left = (): Millis => {
@@ -104,8 +104,8 @@ export class Transformer {
     try {
       // A repeat needs a larger original than the last. A late job ends as `slow`.
       while (true) {
-        const answer = await attempt((job) => this.#transform(job, claim));
-        if (answer !== undefined) return answer;
+        const result = await attempt((job) => this.#transform(job, claim));
+        if (result !== undefined) return result;
         this.#reserve(claim, 0);
         this.#lastWaitForMemory = this.#lastWaitForMemory.then(() => this.#waitForMemory(claim));
         await this.#lastWaitForMemory;

@@ -18,9 +18,9 @@ export async function addressReader(env: Environment): Promise<Database> {
   while (reader === undefined && performance.now() < readingUntil) await scheduler.wait(5);
   if (reader === undefined) {
     readingUntil = performance.now() + DATABASE_READ_MILLIS;
-    const answer = await env.GEO?.fetch("http://disk/addresses.mmdb");
-    if (!answer?.ok) throw new Error("the local launcher provided no address database");
-    reader = openDatabase(await answer.arrayBuffer());
+    const response = await env.GEO?.fetch("http://disk/addresses.mmdb");
+    if (!response?.ok) throw new Error("the local launcher provided no address database");
+    reader = openDatabase(await response.arrayBuffer());
   }
   return reader;
 }

@@ -18,15 +18,15 @@ export function distant(target: Node, roundTrip: Millis, wait: Wait): Node {
     async fetch(url, init) {
       const signal = init?.signal ?? undefined;
       if (outward > 0) await wait(outward, signal);
-      const answer = target.fetch(url, init);
-      await Promise.allSettled([answer]);
+      const response = target.fetch(url, init);
+      await Promise.allSettled([response]);
       try {
         await wait(homeward, signal);
       } catch (abort) {
-        void answer.then(({ body }) => body?.cancel()).catch(() => undefined);
+        void response.then(({ body }) => body?.cancel()).catch(() => undefined);
         throw abort;
       }
-      return answer;
+      return response;
     },
   };
 }

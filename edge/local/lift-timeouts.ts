@@ -37,7 +37,7 @@ const LIFTED: readonly Lifted[] = [
     "forgetTimeoutMillis",
     "invalidationTimeoutMillis",
   ]),
-  lifted(API_LIMITS, ["hubAnswerMillis", "tagWarningMillis"]),
+  lifted(API_LIMITS, ["hubResponseMillis", "tagWarningMillis"]),
   lifted(HUB_LIMITS, [
     "peerTimeoutMillis",
     "hearTimeoutMillis",

@@ -10,7 +10,7 @@ import { WAITS_PATH } from "../../config/runtime/time/waits.ts";
 import { controlFetch } from "../../control-plane/worker.ts";
 import { ownHandlers } from "../../origin/own-code.worker.ts";
 import { explain } from "../serve/explain/explain.worker.ts";
-import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
+import { isOwnRequest, serveOwnRequest } from "../serve/own-requests.worker.ts";
 import { serve } from "../serve/serve.worker.ts";
 import { purgedUrls, warm } from "../serve/warm.worker.ts";
 import { allowance } from "../shard/isolate.worker.ts";
@@ -31,8 +31,8 @@ allowance.add(MAX_EARLY_FILLS);
 export class Control extends WorkerEntrypoint<Environment> {
   override async fetch(request: Request): Promise<Response> {
     for (const command of [setClock, takeWaits, takeReload, importToken]) {
-      const answer = await command(request, this.env);
-      if (answer !== undefined) return answer;
+      const response = await command(request, this.env);
+      if (response !== undefined) return response;
     }
     return controlFetch(request, this.env, this.ctx, {
       explain: async (query) => explain(this.env, query, await addressReader(this.env)),
@@ -48,7 +48,7 @@ export class Control extends WorkerEntrypoint<Environment> {
 export default {
   async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
     if (env.MERIDIAN_DOOR !== undefined) return throughDoor(request, env.MERIDIAN_DOOR, env);
-    if (isOwnRequest(request)) return answerOwnRequest(request, env);
+    if (isOwnRequest(request)) return serveOwnRequest(request, env);
     const recordOf = await databaseFor(request.headers, env);
     return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), recordOf);
   },

@@ -118,9 +118,9 @@ export class MeridianStub extends WorkerEntrypoint<
 
 async function callTest(env: WithServer, binding: string, method: string, args: unknown[]): Promise<unknown> {
   const chain: Chain = { binding, calls: [[method, await pack(method === "fetch" ? args.slice(0, 1) : args)]] };
-  const answer = await (env.MERIDIAN_TEST as Fetcher).fetch("http://test/", {
+  const response = await (env.MERIDIAN_TEST as Fetcher).fetch("http://test/", {
     method: "POST",
     body: JSON.stringify(chain),
   });
-  return resultOf(await answer.json());
+  return resultOf(await response.json());
 }

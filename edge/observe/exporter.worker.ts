@@ -101,7 +101,7 @@ export class Exporter<Settings> {
       return;
     }
     this.#buffer.done(batch);
-    this.#backoff.answered();
+    this.#backoff.responded();
     if (delivery.kind === "dropped") {
       log("warn", `the receiver of ${name} refuses a batch`, { lines, status: delivery.status });
     } else if (delivery.partly !== undefined) {

@@ -55,10 +55,10 @@ export class PageReader {
 
   #takes(record: RequestRecord): boolean {
     const { admitted, received } = record.request;
-    const { status, given, answeredAt } = record.response;
+    const { status, given, respondedAt } = record.response;
     if (status !== 200 || received.method !== "GET" || admitted.kind === "refused") return false;
     if (!/html/i.test(given?.fields.get("content-type") ?? "")) return false;
-    const period = Math.floor(answeredAt / PERIOD_MILLIS);
+    const period = Math.floor(respondedAt / PERIOD_MILLIS);
     if (period > this.#period) {
       [this.#period, this.#reads] = [period, []];
       this.#open.clear();

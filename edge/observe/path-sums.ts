@@ -39,7 +39,7 @@ export class PathSums {
   /** Counts a request. */
   add(record: RequestRecord, content: Content): void {
     const { admitted } = record.request;
-    const { status, answered, answeredAt: at } = record.response;
+    const { status, answered, respondedAt: at } = record.response;
     const name = admitted.kind === "refused" ? record.sentUrl : pathOf(admitted);
     const cause = record.cause();
     const latest = { at, status, content };

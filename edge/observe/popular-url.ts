@@ -77,7 +77,7 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
 
 /** Whether a request shows that its URL is public: the store has served it, or it is cacheable and no link. */
 function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
-  const { status, given, answeredAt: bornAt } = response;
+  const { status, given, respondedAt: bornAt } = response;
   if (status >= 400 || !isFromStoreOr(CACHEABLE, response)) return false;
   if (isFromStore(response)) return true;
   if (admitted.kind === "refused" || given === undefined) return false;

@@ -33,12 +33,12 @@ const regions = new Map<RegionId, RegionCheck>();
 /** Checks a cached response if it is one of the first after the hub's response. */
 export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
   const { requestId, arrivedAt, received, admitted } = request;
-  const { answeredAt, status, given } = response;
+  const { respondedAt, status, given } = response;
   if (given?.meta?.seen === undefined || admitted.kind === "refused") return;
   let check = regions.get(region);
   if (check === undefined) {
     // Isolates that start together, as after a deploy, query the hub at different times.
-    check = { requestedAt: answeredAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
+    check = { requestedAt: respondedAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
     regions.set(region, check);
   }
   if (check.purges?.isFor(arrivedAt)) {
@@ -57,8 +57,8 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
       log("error", "a response ignored a complete purge", { requestId, region, url });
     }
   }
-  if (answeredAt - check.requestedAt < EDGE_LIMITS.selfCheckMillis) return;
-  check.requestedAt = answeredAt;
+  if (respondedAt - check.requestedAt < EDGE_LIMITS.selfCheckMillis) return;
+  check.requestedAt = respondedAt;
   waitUntil(learnPurges(region, check, env));
 }
 

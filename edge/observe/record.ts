@@ -36,7 +36,7 @@ export interface RecordedRequest {
 }
 
 export interface RecordedResponse {
-  readonly answeredAt: EpochMillis;
+  readonly respondedAt: EpochMillis;
   /** The region that responded, if one did. */
   readonly region: RegionId | undefined;
   readonly route: string;
@@ -71,7 +71,7 @@ export class RequestRecord {
 
   /** From the request's arrival to the response's headers. */
   get took(): Millis {
-    return millis(this.response.answeredAt - this.request.arrivedAt);
+    return millis(this.response.respondedAt - this.request.arrivedAt);
   }
 
   /**
@@ -138,7 +138,7 @@ export class RequestRecord {
    */
   reportFor(region: RegionId): TracedResponse | undefined {
     const { requestId, received, admitted } = this.request;
-    const { answeredAt, route, status, answered, given } = this.response;
+    const { respondedAt, route, status, answered, given } = this.response;
     if (answered === undefined || answered.outcome === "hit") return undefined;
     if (admitted.kind === "refused" || !this.mayBeNamedIn(region)) return undefined;
     const { cacheStatus = [], timings = {} } = given?.meta ?? {};
@@ -149,7 +149,7 @@ export class RequestRecord {
     if (!isAtEdge) return undefined;
     return {
       requestId,
-      at: answeredAt,
+      at: respondedAt,
       tier: "edge",
       method: received.method,
       url: ownCopy(withoutSignature(admitted.url).slice(0, REPORTED_URL_CHARACTERS)),

@@ -36,7 +36,7 @@ export class Sampler {
    * requests are counted.
    */
   weigh(record: RequestRecord): number {
-    const second = Math.floor(record.response.answeredAt / 1_000);
+    const second = Math.floor(record.response.respondedAt / 1_000);
     if (second !== this.#second) {
       // A second without requests says that there are few again.
       const last = second === this.#second + 1 ? this.#requests : 0;

@@ -49,7 +49,7 @@ export function inFrontOf(
   const { fetchOrigin: _, ...others } = own;
   const handle = own.fetch === imported.fetch ? undefined : bound(own.fetch, own);
   register(platform, handle, bound(fetchOrigin, own));
-  return { ...others, fetch: (request, env, ctx) => answer(handle, meridian, request, env, ctx) };
+  return { ...others, fetch: (request, env, ctx) => respond(handle, meridian, request, env, ctx) };
 }
 
 /** Not with `bind`, which the proxies of OpenTelemetry's wrapper lack. */
@@ -71,7 +71,7 @@ function subclassOf(Own: OwnClass, meridian: Meridian, platform: Platform): OwnC
   );
   return class extends Own {
     override fetch(request: Request): Response | Promise<Response> {
-      return answer(bound(handle, this), meridian, request, this.env, this.ctx);
+      return respond(bound(handle, this), meridian, request, this.env, this.ctx);
     }
   };
 }
@@ -94,16 +94,16 @@ function register(platform: Platform, handle: object | undefined, hook: FetchOri
   });
 }
 
-const answer = (
+const respond = (
   handle: Handler["fetch"] | undefined,
   meridian: Meridian,
   ...[request, env, ctx]: Parameters<Handler["fetch"]>
 ): Response | Promise<Response> =>
   handle === undefined || isOwnRequest(request) || isForControlHost(request, env)
     ? meridian.fetch(request, env, ctx)
-    : answerVisitor(handle, meridian, request, env, ctx);
+    : respondToVisitor(handle, meridian, request, env, ctx);
 
-async function answerVisitor(
+async function respondToVisitor(
   handle: Handler["fetch"],
   meridian: Meridian,
   ...[sent, env, ctx]: Parameters<Handler["fetch"]>

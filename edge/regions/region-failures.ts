@@ -69,7 +69,7 @@ export const REGION_FAILURES = {
 } as const;
 
 /** The error for a request to which no region has replied. */
-export function failureOf(ended: Exclude<InOrder<unknown>, { readonly kind: "answer" }>): RegionFailure {
+export function failureOf(ended: Exclude<InOrder<unknown>, { readonly kind: "response" }>): RegionFailure {
   if (ended.kind === "lost") return ended.storage ? REGION_FAILURES.storageFailed : REGION_FAILURES.allLost;
   if (ended.kind === "overloaded") return { ...REGION_FAILURES.overloaded, region: ended.region };
   return REGION_FAILURES[ended.kind];

@@ -8,7 +8,15 @@ import type { Config, Route } from "../../config/schema/schema.ts";
 import { comparable, compiled, hostOf } from "../route/match-route.ts";
 import type { Admitted } from "./admit.ts";
 import { meets } from "./conditions.ts";
-import { type AnsweredRequest, isBackOffice, isEdit, isLoggingIn, isWrite, namesLogin, senderKindOf } from "./edits.ts";
+import {
+  type CompletedRequest,
+  isBackOffice,
+  isEdit,
+  isLoggingIn,
+  isWrite,
+  namesLogin,
+  senderKindOf,
+} from "./edits.ts";
 
 /** The back offices whose hosts and paths cover a normalized URL, whichever route takes its requests. */
 export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
@@ -35,17 +43,17 @@ export function isExempted(routes: readonly Route[], route: Route, url: string):
 }
 
 /** The route on whose behalf a request purges the site's pages; undefined if the request is no edit. */
-export function purgingRouteOf(answered: AnsweredRequest, { config, place }: Admitted): Route | undefined {
-  const { url, route, request } = answered;
-  if (route.invalidation === "site" && isEdit(answered)) return route;
-  const isLink = isActingLink(answered, config);
-  if (!isLink && (!isWrite(answered) || isExempted(config.routes, route, url))) return undefined;
+export function purgingRouteOf(completed: CompletedRequest, { config, place }: Admitted): Route | undefined {
+  const { url, route, request } = completed;
+  if (route.invalidation === "site" && isEdit(completed)) return route;
+  const isLink = isActingLink(completed, config);
+  if (!isLink && (!isWrite(completed) || isExempted(config.routes, route, url))) return undefined;
   const page = urlOnSite(request.get("referer"), url, config);
-  if (page === undefined || isLoggingIn(answered)) return undefined;
+  if (page === undefined || isLoggingIn(completed)) return undefined;
   return backOfficesOfPage(config.routes, page).find((office) => {
     const { mode, match } = office;
     if (match.when && !meets(match.when, { fields: request, country: place.country })) return false;
-    const inOffice = { ...answered, route: office };
+    const inOffice = { ...completed, route: office };
     const sender = senderKindOf(inOffice);
     // Guests may read the pages of a route that caches, such as `/wiki/*`.
     if (mode === "cache" && sender !== "member") return false;
@@ -54,7 +62,7 @@ export function purgingRouteOf(answered: AnsweredRequest, { config, place }: Adm
 }
 
 /** Whether a link was redirected within the site, other than for a login or to correct its final slash or scheme. */
-function isActingLink({ method, url, request, status, response }: AnsweredRequest, config: Config): boolean {
+function isActingLink({ method, url, request, status, response }: CompletedRequest, config: Config): boolean {
   if (method !== "GET" || status < 301 || status > 303) return false;
   // Images and scripts' calls are no links. A script that follows one for the browser requests HTML.
   if (request.has("sec-fetch-dest") && !request.get("accept")?.includes("text/html")) return false;

@@ -12,7 +12,7 @@ import { isSafe } from "../http/invalidate.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "./cookies.ts";
 
 /** A request that the origin has responded to. `url` is normalized. */
-export interface AnsweredRequest {
+export interface CompletedRequest {
   readonly method: string;
   readonly url: string;
   readonly route: Route;
@@ -25,7 +25,7 @@ export interface AnsweredRequest {
 }
 
 /** Whether the origin has carried out a POST, PUT or the like. Not so for a beacon, a 307, or a redirect to a login. */
-export function isWrite({ method, request, status, response }: AnsweredRequest): boolean {
+export function isWrite({ method, request, status, response }: CompletedRequest): boolean {
   if (isSafe(method) || status > 303 || request.get("sec-fetch-mode") === "no-cors") return false;
   return status < 300 || !namesLogin(response.get("location") ?? "");
 }
@@ -51,7 +51,7 @@ export const namesNoEdit = (url: string): boolean =>
   namesHeartbeat(url) || namesLogin(url) || namesOtherAction(url) || CART.test(pathOf(url));
 
 /** Whether a form or link is sent to a login or from one. A PUT or PATCH there saves a page of that name. */
-export const isLoggingIn = ({ method, url, request }: AnsweredRequest): boolean =>
+export const isLoggingIn = ({ method, url, request }: CompletedRequest): boolean =>
   (method === "POST" || method === "GET") &&
   [url, request.get("referer") ?? ""].some((one) => namesLogin(one.toLowerCase()));
 
@@ -60,7 +60,7 @@ export const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean
   invalidation === "site" && paths !== undefined && !paths.some((path) => path === "/*" || path === "*");
 
 /** Who has sent a request. `maybe-member`: it has a cookie that no list knows, which may be a login. */
-export function senderKindOf({ request, route, hasPassword }: AnsweredRequest): "member" | "maybe-member" | "guest" {
+export function senderKindOf({ request, route, hasPassword }: CompletedRequest): "member" | "maybe-member" | "guest" {
   const cookies = cookiesOf(request, route);
   const hasLogin = cookies.some(({ name, role }) => role === "session" || name === route.actions?.jwt?.cookie);
   if (hasLogin || hasPassword || [...request].some(([name]) => isCredential(name))) return "member";
@@ -68,15 +68,15 @@ export function senderKindOf({ request, route, hasPassword }: AnsweredRequest): 
 }
 
 /** Whether a write may have changed the site's pages. */
-export function isEdit(answered: AnsweredRequest): boolean {
-  const { url, route, request, status, response, at } = answered;
-  if (!isWrite(answered)) return false;
-  const sender = senderKindOf(answered);
+export function isEdit(completed: CompletedRequest): boolean {
+  const { url, route, request, status, response, at } = completed;
+  if (!isWrite(completed)) return false;
+  const sender = senderKindOf(completed);
   const isLogin = ({ name }: Cookie): boolean => roleOf({ name, value: "1" }, route) === "session";
   const set = response.all("set-cookie").map((line) => cookieSetBy(line, at));
   const logsIn = set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);
   if (isBackOffice(route)) {
-    if (namesHeartbeat(url) || isLoggingIn(answered)) return false;
+    if (namesHeartbeat(url) || isLoggingIn(completed)) return false;
     // An editor's cookie may be named like a guest's. But a guest who gets a session, or the form again, is logging in.
     const isFormAgain = status === 200 && pathOf(request.get("referer") ?? "") === pathOf(url);
     return sender !== "guest" || (request.has("cookie") && !logsIn && !isFormAgain);

@@ -94,7 +94,7 @@ export class Handshakes {
   }
 
   /** Reports the status of the response to a handshake that was sent. */
-  answered(handshake: Handshake, status: number, now: EpochMillis): void {
+  responded(handshake: Handshake, status: number, now: EpochMillis): void {
     const known = this.#stateOf(handshake, now);
     const others = known.attempts.filter((attempt) => attempt.handshake.form !== handshake.form);
     const pages = others.filter(({ state }) => state === "page");

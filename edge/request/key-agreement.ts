@@ -10,7 +10,7 @@
 import type { Config } from "../../config/schema/schema.ts";
 import { discard } from "../body/source.ts";
 import { routeNamed } from "../route/match-route.ts";
-import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
+import type { TierRequest, UpstreamResponse } from "../tier/tier.ts";
 import type { KeyRules, RequestContext, ResponseMeta } from "../tier/wire.ts";
 import { keyRulesOf } from "./cache-key.ts";
 
@@ -61,13 +61,13 @@ export function metaForSender(config: Config, { context }: TierRequest, meta: Re
 /** Another node's response, as far as its receiver may use it. The body of an unusable one is discarded. */
 export function underOwnKeyRules(
   { context }: TierRequest,
-  answer: UpstreamAnswer,
-): { readonly kind: "answer"; readonly answer: UpstreamAnswer } | { readonly kind: "other-release" } {
-  const { meta } = answer;
-  if (meta === undefined || meta.hasSameKeyRules) return { kind: "answer", answer };
-  if (!isForStore(context)) return { kind: "answer", answer: { ...answer, meta: { ...meta, ...NO_GRANTS } } };
+  response: UpstreamResponse,
+): { readonly kind: "response"; readonly response: UpstreamResponse } | { readonly kind: "other-release" } {
+  const { meta } = response;
+  if (meta === undefined || meta.hasSameKeyRules) return { kind: "response", response };
+  if (!isForStore(context)) return { kind: "response", response: { ...response, meta: { ...meta, ...NO_GRANTS } } };
   // A client's own response is stored nowhere, and must not be requested twice. But a 304 would renew a stored one.
-  if (meta.personal && answer.status !== 304) return { kind: "answer", answer };
-  discard(answer.body);
+  if (meta.personal && response.status !== 304) return { kind: "response", response };
+  discard(response.body);
   return { kind: "other-release" };
 }

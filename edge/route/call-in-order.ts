@@ -25,10 +25,10 @@ import type { RegionHealth } from "./region-health.ts";
 const MAX_ABORTS = 2;
 
 /** The response of one of the regions, or why there is none. */
-export type InOrder<Answer> =
+export type InOrder<RegionResponse> =
   | {
-      readonly kind: "answer";
-      readonly answer: Answer;
+      readonly kind: "response";
+      readonly response: RegionResponse;
       readonly onTheWay?: Millis | undefined;
       readonly region: RegionId;
     }
@@ -46,13 +46,13 @@ export type InOrder<Answer> =
   | { readonly kind: "lost"; readonly storage: boolean };
 
 /** One request, and how to send it. Neither function rejects. */
-export interface RegionQuestion<Answer> {
+export interface RegionQuestion<RegionResponse> {
   /** Best first. */
   readonly regions: readonly RegionId[];
   /** Whether it must not arrive twice. */
   readonly once: boolean;
   readonly isAlive: (region: RegionId) => Promise<boolean>;
-  readonly call: (region: RegionId) => Promise<CallResult<Answer>>;
+  readonly call: (region: RegionId) => Promise<CallResult<RegionResponse>>;
 }
 
 /**
@@ -106,15 +106,18 @@ export class RegionOrder {
   }
 
   /** Ends a region's turn. Undefined if the next region should be tried. */
-  end<Answer>({ region, sentAt }: Attempt, reply: CallResult<Answer>): InOrder<Answer> | undefined {
+  end<RegionResponse>(
+    { region, sentAt }: Attempt,
+    reply: CallResult<RegionResponse>,
+  ): InOrder<RegionResponse> | undefined {
     const { health, now } = this.#observer;
     if (reply.kind === "lost") health.failed(region, now());
     else if (reply.kind !== "late" && !("unsent" in reply)) {
-      const onTheWay = reply.kind === "answer" ? reply.onTheWay : undefined;
-      health.answered(region, { sentAt, at: now(), onTheWay });
+      const onTheWay = reply.kind === "response" ? reply.onTheWay : undefined;
+      health.responded(region, { sentAt, at: now(), onTheWay });
     }
     switch (reply.kind) {
-      case "answer":
+      case "response":
       case "overloaded":
         return { ...reply, region };
       case "late":
@@ -132,10 +135,10 @@ export class RegionOrder {
 }
 
 /** Tries the regions in order. */
-export async function callInOrder<Answer>(
-  question: RegionQuestion<Answer>,
+export async function callInOrder<RegionResponse>(
+  question: RegionQuestion<RegionResponse>,
   observer: Observer,
-): Promise<InOrder<Answer>> {
+): Promise<InOrder<RegionResponse>> {
   const { once, isAlive, call } = question;
   const order = new RegionOrder(question, observer);
   for (let attempt = order.next(); attempt !== undefined; attempt = order.next()) {

@@ -36,7 +36,7 @@ interface Pause {
   readonly until: EpochMillis;
   /** When the last probe was sent, after `until`. */
   probedAt?: EpochMillis;
-  hasAnsweredProbe?: true;
+  hasRespondedToProbe?: true;
 }
 
 interface HealthRecord {
@@ -77,7 +77,7 @@ export class RegionHealth {
   }
 
   /** Records that the region responded, which ends its pause unless the region is still slow. */
-  answered(region: RegionId, { sentAt, at, onTheWay }: Heard): void {
+  responded(region: RegionId, { sentAt, at, onTheWay }: Heard): void {
     const known = this.#of(region);
     if (onTheWay === undefined) {
       if (known.pause?.because === "lost") known.pause = undefined;
@@ -119,8 +119,8 @@ export class RegionHealth {
     if (pause === undefined || !isProbeDue(pause, now)) return undefined;
     pause.probedAt = now;
     // A failure in the meantime begins another pause, which this response does not end.
-    return isAlive(region).then((hasAnswered) => {
-      if (hasAnswered) pause.hasAnsweredProbe = true;
+    return isAlive(region).then((hasResponded) => {
+      if (hasResponded) pause.hasRespondedToProbe = true;
     });
   }
 
@@ -169,7 +169,7 @@ function nextPause(last: Pick<Pause, "count" | "since" | "because">, now: EpochM
 const isPaused = (pause: Pause | undefined, now: EpochMillis): boolean =>
   pause !== undefined && pause.from <= now && now < pause.until;
 
-const awaitsProbe = (pause: Pause | undefined): boolean => pause?.because === "lost" && !pause.hasAnsweredProbe;
+const awaitsProbe = (pause: Pause | undefined): boolean => pause?.because === "lost" && !pause.hasRespondedToProbe;
 
 const isAvoided = (pause: Pause | undefined, now: EpochMillis): boolean => isPaused(pause, now) || awaitsProbe(pause);
 

@@ -6,8 +6,8 @@ import { millis } from "../../config/runtime/units.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { contextOf } from "../request/context.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
-import type { ManifestAnswer } from "../tier/reply.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { ManifestResponse } from "../tier/reply.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import { type EdgeSegmentPorts, LargeResponse, type RefetchReason } from "./large-response.ts";
 import { NearSegments } from "./near-segments.ts";
 
@@ -29,18 +29,18 @@ interface JoinOptions extends Pick<EdgeSegmentPorts, "fetchFromOrigin"> {
 /** The response for which a manifest stands. */
 export function joinSegments(
   serving: AdmittedRequest,
-  { answer, region }: { readonly answer: ManifestAnswer; readonly region: RegionId },
+  { response, region }: { readonly response: ManifestResponse; readonly region: RegionId },
   { ring, isLast, fetchFromOrigin }: JoinOptions,
   ports: JoinPorts,
-): Promise<UpstreamAnswer | RefetchReason> {
+): Promise<UpstreamResponse | RefetchReason> {
   const { method, fields, admitted } = serving;
   const owners = ports.segmentOwners(serving, region);
-  const { segments, details } = answer.meta.head;
+  const { segments, details } = response.meta.head;
   // Only a manifest that the edge has copied has a name.
-  const { segmentsName: name } = answer;
+  const { segmentsName: name } = response;
   const store = name === undefined ? undefined : ports.store(admitted);
   const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };
   const near = nearPorts && name ? new NearSegments(nearPorts, name, segments, details.ttl) : undefined;
   const request = { method, fields, context: contextOf(serving, ring, millis(0)) };
-  return new LargeResponse({ ...owners, near, fetchFromOrigin }, request, answer, isLast).begin();
+  return new LargeResponse({ ...owners, near, fetchFromOrigin }, request, response, isLast).begin();
 }

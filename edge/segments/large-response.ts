@@ -16,8 +16,8 @@ import type { ByteRange } from "../http/range.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import { releaseFailure } from "../store/release.ts";
 import { FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
-import type { ManifestAnswer } from "../tier/reply.ts";
-import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
+import type { ManifestResponse } from "../tier/reply.ts";
+import type { TierRequest, UpstreamFailure, UpstreamResponse, UpstreamResult } from "../tier/tier.ts";
 import type { ResponseMeta } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError, type WindowMode } from "./assemble.ts";
 import { segmentIn, segmentRequest, withContent } from "./manifest.ts";
@@ -48,8 +48,8 @@ export interface EdgeSegmentPorts {
 /** A response whose first bytes have arrived, and the shard's response that brought them. */
 interface BegunResponse {
   readonly kind: "begun";
-  readonly answer: UpstreamAnswer;
-  readonly first: UpstreamAnswer | "near" | undefined;
+  readonly response: UpstreamResponse;
+  readonly first: UpstreamResponse | "near" | undefined;
 }
 
 type Start = BegunResponse | { readonly kind: "replaced" } | UpstreamFailure;
@@ -68,13 +68,13 @@ const FROM_NEAR: SegmentMeta = { answered: { outcome: "hit", by: "edge" }, cache
 export class LargeResponse {
   readonly #ports: EdgeSegmentPorts;
   readonly #request: TierRequest;
-  readonly #manifest: ManifestAnswer;
+  readonly #manifest: ManifestResponse;
   readonly #isLast: boolean;
   /** Segments that this response had fetched before it read them. They are stored by then. */
   readonly #fetchedEarly = new Set<number>();
 
   /** `head`: a shard's response to `request`. `isLast`: the request fails if the object was replaced. */
-  constructor(ports: EdgeSegmentPorts, request: TierRequest, manifest: ManifestAnswer, isLast: boolean) {
+  constructor(ports: EdgeSegmentPorts, request: TierRequest, manifest: ManifestResponse, isLast: boolean) {
     this.#isLast = isLast;
     this.#ports = ports;
     this.#request = request;
@@ -83,14 +83,14 @@ export class LargeResponse {
   }
 
   /** The response, or an error in its place. */
-  async begin(): Promise<UpstreamAnswer | RefetchReason> {
+  async begin(): Promise<UpstreamResponse | RefetchReason> {
     if (this.#isEdgeHit) return this.#beginNear();
     // Both may find it replaced, and its owner invalidates it before responding. The next fill must begin after that,
     // or it would not be stored.
     const [started, survey] = await Promise.all([this.#start(), this.#survey()]);
     if (started.kind !== "begun") return this.#instead(started);
     if (survey.kind === "surveyed" && !this.#isOutlived(started)) return this.#released(started, started, survey.share);
-    discard(started.answer.body);
+    discard(started.response.body);
     if (survey.kind === "replaced") return this.#instead(survey);
     // 1. The first segment is sent under a lease.
     // 2. The lease expires during the survey, or before the first bytes arrive. A purge may be complete by now.
@@ -99,7 +99,7 @@ export class LargeResponse {
       const again = await this.#start("owner");
       if (again.kind !== "begun") return this.#instead(again);
       if (!this.#isOutlived(again)) return this.#released(again, started, survey.share);
-      discard(again.answer.body);
+      discard(again.response.body);
       if (between(this.#manifest.requestAt, this.#ports.now()) >= LIMITS.requestBudgetMillis) break;
     }
     return this.#instead(FAILURES.tooLate);
@@ -115,7 +115,7 @@ export class LargeResponse {
   }
 
   /** The response from the data centre's store, under the edge's own lease. */
-  async #beginNear(): Promise<UpstreamAnswer | "not-near"> {
+  async #beginNear(): Promise<UpstreamResponse | "not-near"> {
     const { head: manifest, ...meta } = this.#manifest.meta;
     const indexes = segmentsWith(manifest.segments, bytesWanted(this.#request, this.#manifest, manifest.segments));
     // A single segment is looked for at once.
@@ -123,8 +123,8 @@ export class LargeResponse {
       return "not-near";
     const started = await this.#start();
     if (started.kind !== "begun") return "not-near";
-    if (this.#manifest.mayRelease?.()) return { ...started.answer, meta: { ...meta, inSegments: true } };
-    discard(started.answer.body);
+    if (this.#manifest.mayRelease?.()) return { ...started.response, meta: { ...meta, inSegments: true } };
+    discard(started.response.body);
     return "not-near";
   }
 
@@ -150,12 +150,12 @@ export class LargeResponse {
       const segmentQuery = isFirst ? { index, headSeen } : { index };
       const result = await segment(segmentRequest(this.#request, this.#manifest, segmentQuery, need));
       const opened = segmentIn(result, { ...segments, index });
-      if (isFirst && result.kind === "answer") first = result;
-      const hasOtherKeyRules = result.kind === "answer" && result.meta?.hasSameKeyRules === false;
+      if (isFirst && result.kind === "response") first = result;
+      const hasOtherKeyRules = result.kind === "response" && result.meta?.hasSameKeyRules === false;
       const source = near === undefined || hasOtherKeyRules ? opened.source : near.storing(index, opened.source);
       return { source, isStored: opened.isStored && !this.#fetchedEarly.has(index) };
     };
-    const answer = withContent(this.#request, this.#manifest, (range: ByteRange) => {
+    const response = withContent(this.#request, this.#manifest, (range: ByteRange) => {
       const served = Promise.withResolvers<ServedBytes>();
       onOpen(served.promise);
       near?.closeAfter(served.promise);
@@ -173,7 +173,7 @@ export class LargeResponse {
         return rest;
       });
     });
-    const source = sourceOf(answer.body);
+    const source = sourceOf(response.body);
     const taken: Uint8Array[] = [];
     try {
       // A multipart body starts with the headers of its first part.
@@ -185,8 +185,8 @@ export class LargeResponse {
       return cause.reason === "replaced" ? { kind: "replaced" } : cause.reason;
     }
     const rest: ByteSource = { read: async () => taken.shift() ?? source.read(), cancel: () => source.cancel() };
-    const length = Number(answer.fields.get("content-length"));
-    return { kind: "begun", answer: { ...answer, body: { kind: "stream", length, open: () => rest } }, first };
+    const length = Number(response.fields.get("content-length"));
+    return { kind: "begun", response: { ...response, body: { kind: "stream", length, open: () => rest } }, first };
   }
 
   /** Nothing is surveyed if the origin has just sent or confirmed the manifest. */
@@ -223,7 +223,7 @@ export class LargeResponse {
     const { after, segment } = this.#ports;
     this.#fetchedEarly.add(index);
     const status = segment(segmentRequest(this.#request, this.#manifest, { index }, "now")).then((result) => {
-      if (result.kind === "answer") discard(result.body);
+      if (result.kind === "response") discard(result.body);
       return result.status;
     });
     return (await waitFor(status, millis(VERSION_CHECK_MILLIS), after)) === SEGMENT_REPLACED;
@@ -247,10 +247,10 @@ export class LargeResponse {
   }
 
   /** `fetching`: the first start, which shows where the first segment came from. */
-  #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamAnswer {
+  #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamResponse {
     const first = fetching.first === "near" ? FROM_NEAR : fetching.first?.meta;
     const meta = { ...this.#metaOf(first, share), validFor: this.#validFor(begun) };
-    return this.#afterWait({ ...begun.answer, meta: { ...meta, inSegments: true } });
+    return this.#afterWait({ ...begun.response, meta: { ...meta, inSegments: true } });
   }
 
   /** A response whose manifest is stored is not a hit if its bytes have to be fetched. */
@@ -276,7 +276,7 @@ export class LargeResponse {
   }
 
   /** What the client gets instead of a response that could not begin. */
-  #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "replaced" {
+  #instead(reason: Exclude<Start, BegunResponse>): UpstreamResponse | "replaced" {
     if (reason.kind === "replaced" && !this.#isLast) return "replaced";
     const failure = reason.kind === "replaced" ? FAILURES.alwaysPurged : reason;
     const { vector = EMPTY_VECTOR, drained = [], timings } = this.#manifest.meta;
@@ -286,11 +286,11 @@ export class LargeResponse {
   }
 
   /** The wait counts as the shards' time. As time on the way, it would make the region look slow. */
-  #afterWait(answer: UpstreamAnswer & { readonly meta: ResponseMeta }): UpstreamAnswer {
+  #afterWait(response: UpstreamResponse & { readonly meta: ResponseMeta }): UpstreamResponse {
     const responseAt = this.#ports.now();
-    const before = answer.meta.timings;
-    const timings = { ...before, shard: millis((before.shard ?? 0) + between(answer.responseAt, responseAt)) };
-    return { ...answer, responseAt, timings, meta: { ...answer.meta, timings } };
+    const before = response.meta.timings;
+    const timings = { ...before, shard: millis((before.shard ?? 0) + between(response.responseAt, responseAt)) };
+    return { ...response, responseAt, timings, meta: { ...response.meta, timings } };
   }
 }
 

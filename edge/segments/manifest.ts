@@ -14,7 +14,7 @@ import type { ByteRange } from "../http/range.ts";
 import { withoutOwnFields } from "../http/validate.ts";
 import { selectContent } from "../store/release.ts";
 import { ORIGIN_FAILURES, reportsChallenge, SEGMENT_FAILURES } from "../tier/failures.ts";
-import { contentOf, type ManifestAnswer } from "../tier/reply.ts";
+import { contentOf, type ManifestResponse } from "../tier/reply.ts";
 import type { TierRequest, Upstream, UpstreamResult } from "../tier/tier.ts";
 import type { RequestContext, SegmentRequest } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
@@ -27,23 +27,23 @@ export const takesManifest = ({ takesHead, askedAs, tier }: RequestContext): boo
 /** The response to `request` that a manifest stands for, with the request's range applied. `openAt` provides the bytes. */
 export function withContent(
   { method, fields: requestHeaders, context: { requestId } }: TierRequest,
-  answer: ManifestAnswer,
+  response: ManifestResponse,
   openAt: (range: ByteRange) => ByteSource,
-): ManifestAnswer {
-  const length = answer.meta.head.segments.total;
-  const fields = Fields.from(answer.fields);
+): ManifestResponse {
+  const length = response.meta.head.segments.total;
+  const fields = Fields.from(response.fields);
   fields.set("content-length", `${length}`);
   const body: Body = { kind: "stream", length, open: () => openAt({ first: 0, last: length - 1 }), openAt };
   return {
-    ...answer,
-    ...selectContent({ method, fields: requestHeaders, requestId }, { status: answer.status, fields }, body),
+    ...response,
+    ...selectContent({ method, fields: requestHeaders, requestId }, { status: response.status, fields }, body),
   };
 }
 
 /** The request for a segment of the object whose manifest was the response to `request`. */
 export function segmentRequest(
   request: TierRequest,
-  { fields, meta }: ManifestAnswer,
+  { fields, meta }: ManifestResponse,
   segment: Pick<SegmentRequest, "index" | "headSeen">,
   need: Need,
 ): TierRequest {
@@ -81,15 +81,15 @@ export const withBodies =
   (upstream: Upstream): Upstream =>
   async (request) => {
     const result = await upstream({ ...request, context: { ...request.context, takesHead: "shield" } });
-    const reply = result.kind === "answer" ? contentOf(result) : undefined;
+    const reply = result.kind === "response" ? contentOf(result) : undefined;
     if (reply?.kind !== "manifest") return result;
-    const { answer } = reply;
-    discard(answer.body);
-    const { segments } = answer.meta.head;
+    const { response } = reply;
+    discard(response.body);
+    const { segments } = response.meta.head;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
-      const forSegment = segmentRequest(request, answer, { index }, need);
+      const forSegment = segmentRequest(request, response, { index }, need);
       const result = await upstream({ ...forSegment, keyed: request.keyed, vector: request.vector });
       return segmentIn(result, { ...segments, index });
     };
-    return withContent(request, answer, (range) => assemble(segments, range, open, () => undefined));
+    return withContent(request, response, (range) => assemble(segments, range, open, () => undefined));
   };

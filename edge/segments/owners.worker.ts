@@ -40,9 +40,9 @@ export function segmentPorts(
         after,
       });
       if (reply.kind === "lost" && reply.storage) return SEGMENT_FAILURES.noStorage;
-      if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
-      knownNodes.rings.learn(region, reply.answer.meta?.ring);
-      return reply.answer;
+      if (reply.kind !== "response") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
+      knownNodes.rings.learn(region, reply.response.meta?.ring);
+      return reply.response;
     },
     async stored(request, indexes) {
       const { segment } = request.context;
@@ -69,8 +69,8 @@ async function queryStored(node: Node, request: TierRequest, indexes: readonly n
   const init = { ...toNodeInit({ ...request, method: "PUT" }), body: JSON.stringify(indexes) };
   try {
     return await within(after, SHARD_LIMITS.heldTimeoutMillis, async (signal) => {
-      const answer = await node.fetch(`${NODE_URL}/held`, { ...init, signal });
-      return answer.ok ? await answer.json<number[]>() : [];
+      const response = await node.fetch(`${NODE_URL}/held`, { ...init, signal });
+      return response.ok ? await response.json<number[]>() : [];
     });
   } catch {
     // The segments themselves are requested next, and that request reports the failure.

@@ -7,13 +7,13 @@ import { type ByteSource, discard } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import type { ByteRange } from "../http/range.ts";
 import { ORIGIN_FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { SegmentError } from "./assemble.ts";
 import { coveredBy } from "./segments.ts";
 
 /** Sends the client's request to the origin, with these headers in place of its own range and conditions. */
-export type FetchPart = (part: Fields) => Promise<UpstreamAnswer>;
+export type FetchPart = (part: Fields) => Promise<UpstreamResponse>;
 
 /** The failures that concern only a segment's owner, so that the edge's own request may succeed. */
 const RESUMABLE: readonly SegmentError["reason"][] = [SEGMENT_FAILURES.noStorage, ORIGIN_FAILURES.challenged];
@@ -55,10 +55,10 @@ async function restOf(
   { first, last }: ByteRange,
   fetchPart: FetchPart,
 ): Promise<ByteSource | undefined> {
-  const answer = await fetchPart(
+  const response = await fetchPart(
     Fields.from(Object.entries({ range: `bytes=${first}-${last}`, "if-range": set.etag })),
   );
-  const covered = coveredBy(answer, set);
-  if (covered === undefined || covered.first > first || covered.last < last) return void discard(answer.body);
-  return sourceOf(partOf(answer.body, { first: first - covered.first, last: last - covered.first }));
+  const covered = coveredBy(response, set);
+  if (covered === undefined || covered.first > first || covered.last < last) return void discard(response.body);
+  return sourceOf(partOf(response.body, { first: first - covered.first, last: last - covered.first }));
 }

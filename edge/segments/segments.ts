@@ -69,15 +69,15 @@ export const segmentKey = (key: string, { index, etag, total, size, variant }: S
 export const ownedKey = (key: string, segment: SegmentRequest | undefined): string =>
   segment === undefined ? key : segmentKey(key, segment);
 
-interface AnswerHead {
+interface ResponseHead {
   readonly status: number;
   readonly fields: Fields;
 }
 
 /** Whether a response is the requested segment: these bytes of this version, and nothing else. */
-export function isSegment(answer: AnswerHead, requested: SegmentRequest): boolean {
-  if (answer.status !== 206 || answer.fields.get("etag") !== requested.etag) return false;
-  const contentRange = readContentRange(answer.fields.get("content-range"));
+export function isSegment(response: ResponseHead, requested: SegmentRequest): boolean {
+  if (response.status !== 206 || response.fields.get("etag") !== requested.etag) return false;
+  const contentRange = readContentRange(response.fields.get("content-range"));
   const { first, last } = rangeOf(requested, requested.index);
   return (
     contentRange !== undefined &&
@@ -91,7 +91,7 @@ export function isSegment(answer: AnswerHead, requested: SegmentRequest): boolea
  * Why a response is not the requested segment: the object was replaced, or it is the same and the origin sent other
  * bytes than requested, as it may (RFC 9110 sections 14.2, 15.3.7).
  */
-export function mismatchOf({ status, fields }: AnswerHead, { etag, total }: SegmentSet): "replaced" | "unranged" {
+export function mismatchOf({ status, fields }: ResponseHead, { etag, total }: SegmentSet): "replaced" | "unranged" {
   const contentRange = fields.get("content-range");
   switch (status) {
     case 200:
@@ -118,7 +118,7 @@ const matchesLength = (value: string | undefined, length: number): boolean =>
 /**
  * The bytes of the object that a response contains; undefined if it has another version or does not identify its range.
  */
-export function coveredBy({ status, fields }: AnswerHead, set: SegmentSet): ByteRange | undefined {
+export function coveredBy({ status, fields }: ResponseHead, set: SegmentSet): ByteRange | undefined {
   if (fields.get("etag") !== set.etag) return undefined;
   if (status === 200 && matchesLength(fields.get("content-length"), set.total))
     return { first: 0, last: set.total - 1 };

@@ -12,7 +12,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { type AdmittedRequest, type RefusedRequest, refused } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { type Handshake, type HandshakeVerdict, handshakeOf } from "../request/handshakes.ts";
-import type { ClientAnswer } from "./deliver.ts";
+import type { ClientResponse } from "./deliver.ts";
 import { directRequestOf } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
@@ -28,7 +28,7 @@ const TOO_MANY_HANDSHAKES = refused(
   "connection_limit_reached",
 );
 
-type HandshakeAnswer = ClientAnswer | RefusedRequest;
+type HandshakeResponse = ClientResponse | RefusedRequest;
 
 /**
  * The origin's response to a handshake: 101 with the socket, or another status with content. A refusal of ours if no
@@ -39,16 +39,16 @@ export async function connect(
   serving: AdmittedRequest,
   edge: EdgeIsolate,
   ports: EdgePorts,
-): Promise<HandshakeAnswer | "ordinary"> {
+): Promise<HandshakeResponse | "ordinary"> {
   const { admitted, fields } = serving;
   const { route, url, client } = admitted;
   if (route.websocket === true || route.mode === "bypass") return send(serving, edge, ports);
   const handshake = handshakeOf(keyOfAdmitted(admitted, fields).key, url, fields, client.address);
   const verdict = await awaitVerdict(handshake, edge, ports);
   if (verdict !== "send") return verdict === "wait" ? TOO_MANY_HANDSHAKES : verdict;
-  const answer = await send(serving, edge, ports);
-  edge.handshakes.answered(handshake, answer.status, edge.now());
-  return answer;
+  const response = await send(serving, edge, ports);
+  edge.handshakes.responded(handshake, response.status, edge.now());
+  return response;
 }
 
 /** "wait" if the handshake may not wait any longer. */
@@ -67,13 +67,13 @@ async function awaitVerdict(
   return verdict;
 }
 
-async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePorts): Promise<HandshakeAnswer> {
+async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePorts): Promise<HandshakeResponse> {
   const { request, countedIn } = directRequestOf(serving, undefined, edge);
-  const answer = await ports.fetchFromOrigin(request, serving.admitted, countedIn);
-  if (answer.kind === "failure") {
-    return answer.proxyError === TOO_MANY_HANDSHAKES.proxyError ? TOO_MANY_HANDSHAKES : NO_CONNECTION;
+  const response = await ports.fetchFromOrigin(request, serving.admitted, countedIn);
+  if (response.kind === "failure") {
+    return response.proxyError === TOO_MANY_HANDSHAKES.proxyError ? TOO_MANY_HANDSHAKES : NO_CONNECTION;
   }
-  const { status, fields, body, upgrade } = answer;
+  const { status, fields, body, upgrade } = response;
   // A route that forwards every handshake must not become a way to fetch its pages past the cache.
   if (serving.admitted.route.websocket === true && upgrade === undefined && status < 300) {
     discard(body);

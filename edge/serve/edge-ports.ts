@@ -18,8 +18,8 @@ import type {
   CallResult,
   SharingReport,
   TierRequest,
-  UpstreamAnswer,
   UpstreamRequest,
+  UpstreamResponse,
   UpstreamResult,
 } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
@@ -48,7 +48,7 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   /** Reads the request's content if the cache needs it, or takes it as an upload. */
   settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
   /** The request's context limits the time until the response's header. */
-  fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamAnswer>>;
+  fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamResponse>>;
   /** Undefined if there is no response in time. */
   renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */
@@ -58,7 +58,10 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   /** Tells a shard what a request has shown. A report may be lost. */
   reportSharing(to: ShardId, report: SharingReport): Promise<void>;
   /** Now and then compares a hit with what its origin sends, in the background. */
-  checkOrigin(serving: AdmittedRequest, reply: { readonly answer: UpstreamAnswer; readonly region: RegionId }): void;
+  checkOrigin(
+    serving: AdmittedRequest,
+    reply: { readonly response: UpstreamResponse; readonly region: RegionId },
+  ): void;
   /** Counts and logs an answered request. */
   record(request: RecordedRequest, response: RecordedResponse): void;
   /** The body to send for a miss. The advisor reads a few on their way. */

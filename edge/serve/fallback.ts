@@ -12,8 +12,8 @@ import { policyOf } from "../http/stored-response.ts";
 import { REGION_FAILURES } from "../regions/region-failures.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { FAILURES, ORIGIN_FAILURES, SHIELD_FAILURES } from "../tier/failures.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
-import { isChallenge } from "../upstream/origin-answer.ts";
+import type { UpstreamResponse } from "../tier/tier.ts";
+import { isChallenge } from "../upstream/origin-response.ts";
 import { withoutShards } from "./direct.ts";
 
 /**
@@ -47,7 +47,7 @@ export const troubleOf = (code: string): ShardTrouble | undefined =>
   FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
 
 /** The trouble that a shard's answer shows, if any. A shard of an earlier release forwards a challenge as it came. */
-export function troubleIn({ fields, meta }: Pick<UpstreamAnswer, "fields" | "meta">): ShardTrouble | undefined {
+export function troubleIn({ fields, meta }: Pick<UpstreamResponse, "fields" | "meta">): ShardTrouble | undefined {
   if (meta?.failure !== undefined) return troubleOf(meta.failure);
   return isChallenge(fields) ? "challenged" : undefined;
 }

@@ -27,7 +27,7 @@ import { joinSegments } from "../segments/join.ts";
 import { sharingOf } from "../sharing/referral.ts";
 import type { VisitorInfo } from "../sharing/visitor.ts";
 import { type Content, contentOf, type Referral, replyOf } from "../tier/reply.ts";
-import { type CacheKey, type CallResult, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
+import { type CacheKey, type CallResult, timeOnTheWay, type UpstreamResponse } from "../tier/tier.ts";
 import { isHeldBack } from "../upstream/only-once.ts";
 import { fetchPart, withoutShards } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
@@ -81,8 +81,8 @@ export class RegionCalls {
     this.#silent = undefined;
     const reply = silent === undefined ? given : await silent.choose(given);
     const mayResend = this.#client !== undefined && (silent !== undefined || !query.isUndated);
-    if (!mayResend || reply.kind !== "response" || !isHeldBack(reply.answer)) return { query, reply };
-    discard(reply.answer.body);
+    if (!mayResend || reply.kind !== "response" || !isHeldBack(reply.response)) return { query, reply };
+    discard(reply.response.body);
     const regions = query.regions.slice(query.regions.indexOf(reply.region));
     return this.fetch({ ...query, regions, isUndated: query.isUndated || silent === undefined });
   }
@@ -111,20 +111,23 @@ export class RegionCalls {
         )
           return REGION_FAILURES.allLost;
         const result = await this.#send(query, region, sends);
-        if (result.kind === "answer" && isOutlived(result.answer, now())) discard(result.answer.answer.body);
+        if (result.kind === "response" && isOutlived(result.response, now())) discard(result.response.response.body);
         else sent = result;
       }
       // The request may have been carried out, even if its response is lost.
       if (!isLost && !isSafe(serving.method)) this.#edge.copiesUnder(config).changed(region, keyed.url);
       const ended = order.end(attempt, sent ?? { kind: "late" });
       if (ended === undefined) continue;
-      if (ended.kind !== "answer") return failureOf(ended);
+      if (ended.kind !== "response") return failureOf(ended);
       regions.learnRoundTrip(serving.admitted, region, ended.onTheWay);
       if (isSafe(serving.method)) {
-        purgeAfterLink(serving, ended.answer.answer, this.#edge, this.#ports);
-        return { ...ended.answer, region };
+        purgeAfterLink(serving, ended.response.response, this.#edge, this.#ports);
+        return { ...ended.response, region };
       }
-      return { ...contentOf(await afterInvalidation(serving, ended.answer.answer, this.#edge, this.#ports)), region };
+      return {
+        ...contentOf(await afterInvalidation(serving, ended.response.response, this.#edge, this.#ports)),
+        region,
+      };
     }
     return failureOf(order.failure);
   }
@@ -163,9 +166,9 @@ export class RegionCalls {
       isForAll: leader?.isForAll,
     };
     const reply = this.#ports.fetchFromShard(to, { method, fields, context, content, upload }, call);
-    const take = (answer: UpstreamAnswer) => this.#take(query, to, answer, exchange);
+    const take = (response: UpstreamResponse) => this.#take(query, to, response, exchange);
     const sent = await (silence === undefined ? reply : Promise.race([reply, silence.promise]));
-    if (sent !== undefined) return sent.kind === "answer" ? take(sent.answer) : sent;
+    if (sent !== undefined) return sent.kind === "response" ? take(sent.response) : sent;
     this.#silent = new SilentCall(to.region, reply, take);
     return { kind: "lost" };
   }
@@ -174,27 +177,27 @@ export class RegionCalls {
   async #take(
     query: RegionQuery,
     from: ChosenShard,
-    answer: UpstreamAnswer,
+    response: UpstreamResponse,
     exchange: CopyExchange | undefined,
   ): Promise<Decoded> {
     const { serving, keyed } = query;
     const { method, upload } = serving;
     const { regions, version, now } = this.#edge;
     const leader = this.#client?.leader;
-    regions.learnShards(from, keyed.key, answer);
-    if (answer.meta?.isNews) this.#ports.waitUntil(sendWarmHints(query, from.region, this.#edge, this.#ports));
+    regions.learnShards(from, keyed.key, response);
+    if (response.meta?.isNews) this.#ports.waitUntil(sendWarmHints(query, from.region, this.#edge, this.#ports));
     // A safe request waits for the other version and is served again, so it needs no renewal in the background.
-    const isConfirmed = version.heard(answer.requestAt, answer.meta?.version, this.#ports);
+    const isConfirmed = version.heard(response.requestAt, response.meta?.version, this.#ports);
     if (!isConfirmed && !isSafe(method)) version.renewSoon(this.#ports);
-    const decoded = replyOf(answer);
+    const decoded = replyOf(response);
     const reply = exchange ? await exchange.take(decoded) : decoded;
     // Its body failed while it was being copied, or it confirms a copy that was not named.
     if (reply === undefined || reply.kind === "confirmation") return { kind: "refused" };
     const sharing = query.visitor && sharingOf(serving, reply, now());
     if (query.visitor && sharing) this.#edge.privateRequests.learn(keyed.key, query.visitor, sharing);
     // An upload takes time on the way, however near the region is.
-    const onTheWay = upload === undefined ? timeOnTheWay(reply.answer) : undefined;
-    return { kind: "answer", answer: leader ? await leader.gather(reply) : reply, onTheWay };
+    const onTheWay = upload === undefined ? timeOnTheWay(reply.response) : undefined;
+    return { kind: "response", response: leader ? await leader.gather(reply) : reply, onTheWay };
   }
 }
 
@@ -227,13 +230,13 @@ export async function joinObject(
   const isLast = replaced + 1 >= SHARD_LIMITS.fetchAttempts;
   const direct = withoutShards(serving);
   const fetchFromOrigin = direct && ((part: Fields) => fetchPart(direct, part, edge, ports));
-  const answer = await joinSegments(serving, manifest, { ring, isLast, fetchFromOrigin }, ports);
-  if (typeof answer !== "string") return { ...manifest, kind: "response", answer };
-  return { again: answer === "replaced" ? { ...serving, replaced: replaced + 1 } : serving };
+  const response = await joinSegments(serving, manifest, { ring, isLast, fetchFromOrigin }, ports);
+  if (typeof response !== "string") return { ...manifest, kind: "response", response };
+  return { again: response === "replaced" ? { ...serving, replaced: replaced + 1 } : serving };
 }
 
 /** A response may be released only under the lease of the shard that sent it: rule 2 in control-plane/purge/README.md. */
-function isOutlived({ isOwn, answer: { meta, requestAt } }: Content | Referral, now: number): boolean {
+function isOutlived({ isOwn, response: { meta, requestAt } }: Content | Referral, now: number): boolean {
   if (meta?.validFor === undefined || isOwn) return false;
   // No purge concerns an error of Meridian's own. As a late reply, it would lead round a full limiter or an open breaker.
   if (meta.answered.by === "none") return false;

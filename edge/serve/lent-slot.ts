@@ -10,7 +10,7 @@ import { discard } from "../body/source.ts";
 import { isOriginError } from "../http/store.ts";
 import { STALE_AFTER_MILLIS } from "../shard/cached-request.ts";
 import type { Handover } from "../tier/wire.ts";
-import type { ClientAnswer } from "./deliver.ts";
+import type { ClientResponse } from "./deliver.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
 /** How long the report of a header waits for the end of its body. Most bodies end sooner, and need only one report. */
@@ -20,23 +20,23 @@ type SlotPorts = Pick<EdgePorts, "after" | "waitUntil" | "reportSlot">;
 
 /** Holds the slot while the origin is busy with `fetching`. Undefined if the origin fails or hangs, and the shard has a stale response. */
 export async function underLentSlot(
-  fetching: Promise<ClientAnswer>,
+  fetching: Promise<ClientResponse>,
   { region, slot, hasStale }: Handover,
   ports: SlotPorts,
-): Promise<ClientAnswer | undefined> {
+): Promise<ClientResponse | undefined> {
   if (slot !== undefined) {
     const to = { region, shard: slot.shard };
     ports.waitUntil(hold(fetching, (update) => ports.reportSlot(to, { v: 1, id: slot.id, ...update }), ports));
   }
   if (!hasStale) return fetching;
-  const answer = await waitFor(fetching, millis(STALE_AFTER_MILLIS), ports.after);
-  if (answer !== undefined && !isOriginError(answer.status)) return answer;
+  const response = await waitFor(fetching, millis(STALE_AFTER_MILLIS), ports.after);
+  if (response !== undefined && !isOriginError(response.status)) return response;
   void fetching.then(({ body }) => discard(body));
   return undefined;
 }
 
 async function hold(
-  fetching: Promise<ClientAnswer>,
+  fetching: Promise<ClientResponse>,
   report: (update: Pick<SlotReport, "state" | "header">) => Promise<void>,
   { after, waitUntil }: SlotPorts,
 ): Promise<void> {

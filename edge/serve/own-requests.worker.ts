@@ -14,7 +14,7 @@ export const isOwnRequest = ({ headers }: Request): boolean =>
   headers.has(DEPLOYMENT_FIELD) || headers.has(OWN_FETCH_FIELD);
 
 /** Answers such a request. */
-export async function answerOwnRequest(request: Request, env: Environment): Promise<Response> {
+export async function serveOwnRequest(request: Request, env: Environment): Promise<Response> {
   if (!request.headers.has(OWN_FETCH_FIELD)) {
     const isSame = env.VERSION?.id === request.headers.get(DEPLOYMENT_FIELD);
     // Only a client that knows the version's id causes calls to the regions.

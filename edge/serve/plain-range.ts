@@ -13,10 +13,10 @@ import type { AdmittedRequest } from "../request/admit.ts";
 export function forPlainRange(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { method, fields } = serving;
   if (method !== "GET" || !fields.has("range") || !fields.has("accept-encoding")) return undefined;
-  if (reply.kind !== "response" || plainMeta(reply.answer.fields)?.encoding === undefined) return undefined;
-  const plain = { status: reply.answer.status, fields: decodedFields(reply.answer.fields) };
+  if (reply.kind !== "response" || plainMeta(reply.response.fields)?.encoding === undefined) return undefined;
+  const plain = { status: reply.response.status, fields: decodedFields(reply.response.fields) };
   // Any length shows whether the range applies.
   if (selectRange(fields.get("range"), fields.get("if-range"), plain, 1).kind === "whole") return undefined;
-  discard(reply.answer.body);
+  discard(reply.response.body);
   return { ...serving, fields: fields.only((name) => name !== "accept-encoding") };
 }

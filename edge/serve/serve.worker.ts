@@ -25,10 +25,10 @@ import { needsProblemPage, problemPage } from "./problem-page.worker.ts";
  * Answers a client. Never throws: errors become problem documents. `recordOf` returns the place of an address in the
  * local run. In production, the platform knows it.
  */
-export const serve: typeof answerClient = (request, env, waitUntil, recordOf) =>
-  withRequestClock(() => answerClient(request, env, waitUntil, recordOf));
+export const serve: typeof serveClient = (request, env, waitUntil, recordOf) =>
+  withRequestClock(() => serveClient(request, env, waitUntil, recordOf));
 
-async function answerClient(
+async function serveClient(
   sent: Request,
   env: Environment,
   waitUntil: (work: Promise<unknown>) => void,
@@ -50,7 +50,7 @@ async function answerClient(
   const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, recordOf };
   const request = new EdgeRequest(ports.edge, ports, arrived);
   try {
-    const response = responseOf(await request.answer(), sent);
+    const response = responseOf(await request.respond(), sent);
     // own-worker.worker.ts does that after the team's code.
     return needsProblemPage(sent, response) && !ownHandlers().includes("fetch")
       ? await problemPage(response)

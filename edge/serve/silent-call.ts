@@ -6,23 +6,23 @@ import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { discard } from "../body/source.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import { type Content, type Referral, replyOf } from "../tier/reply.ts";
-import type { CallResult, UpstreamAnswer } from "../tier/tier.ts";
+import type { CallResult, UpstreamResponse } from "../tier/tier.ts";
 import { isHeldBack } from "../upstream/only-once.ts";
 
 /** Learns from a shard's answer, and decodes it. */
-type Take = (answer: UpstreamAnswer) => Promise<CallResult<Content | Referral>>;
+type Take = (response: UpstreamResponse) => Promise<CallResult<Content | Referral>>;
 
 /** Whether another region's reply answers the client without a further request to the origin. */
 const isFromCache = (reply: RegionsReply): boolean =>
-  (reply.kind === "response" || reply.kind === "manifest") && reply.answer.meta?.answered.by !== "none";
+  (reply.kind === "response" || reply.kind === "manifest") && reply.response.meta?.answered.by !== "none";
 
 /** One such call. Its owner must call `choose`. */
 export class SilentCall {
   readonly #region: RegionId;
-  readonly #reply: Promise<CallResult<UpstreamAnswer>>;
+  readonly #reply: Promise<CallResult<UpstreamResponse>>;
   readonly #take: Take;
 
-  constructor(region: RegionId, reply: Promise<CallResult<UpstreamAnswer>>, take: Take) {
+  constructor(region: RegionId, reply: Promise<CallResult<UpstreamResponse>>, take: Take) {
     this.#region = region;
     this.#reply = reply;
     this.#take = take;
@@ -35,18 +35,18 @@ export class SilentCall {
   async choose(other: RegionsReply): Promise<RegionsReply> {
     // mutant: silent-shard-not-awaited
     const mustWait = !isFromCache(other);
-    if (!mustWait) void this.#reply.then((late) => late.kind === "answer" && discard(late.answer.body));
+    if (!mustWait) void this.#reply.then((late) => late.kind === "response" && discard(late.response.body));
     const own = mustWait ? await this.#ownReply() : undefined;
-    if (own !== undefined && other.kind !== "refused") discard(other.answer.body);
+    if (own !== undefined && other.kind !== "refused") discard(other.response.body);
     return own ?? other;
   }
 
   /** Waits for the end of the call. Undefined if it brings nothing that is the client's own. */
   async #ownReply(): Promise<RegionsReply | undefined> {
     const late = await this.#reply;
-    if (late.kind !== "answer") return undefined;
-    if (!replyOf(late.answer).isOwn || isHeldBack(late.answer)) return void discard(late.answer.body);
-    const taken = await this.#take(late.answer);
-    return taken.kind === "answer" ? { ...taken.answer, region: this.#region } : undefined;
+    if (late.kind !== "response") return undefined;
+    if (!replyOf(late.response).isOwn || isHeldBack(late.response)) return void discard(late.response.body);
+    const taken = await this.#take(late.response);
+    return taken.kind === "response" ? { ...taken.response, region: this.#region } : undefined;
   }
 }

@@ -22,20 +22,20 @@ export function takesOvertaken(
   if (tier === "shield") return isOffered === true;
   // mutant: overtaken-without-repetition
   if (overtaken === 0 && waitedFor === undefined && !isRepetition(result)) return false;
-  return wasFetchedAfter(result.answer, arrivedAt - atLeast(waitedFor ?? millis(0)));
+  return wasFetchedAfter(result.response, arrivedAt - atLeast(waitedFor ?? millis(0)));
 }
 
 /** Whether this tier or the next has already repeated the fetch, after a purge had overtaken its 304. */
 const isRepetition = (result: StoredResult | UnstoredResult): boolean =>
-  (result.kind === "stored" && result.isRepetition === true) || result.answer.meta?.overtaken === "again";
+  (result.kind === "stored" && result.isRepetition === true) || result.response.meta?.overtaken === "again";
 
 /** Adds when the origin was asked. A shard needs that of every fetch, since it may learn a purge before its shield. */
 export function withFetchTime(
   { arrivedAt }: ShardRequest,
   response: TierResponse,
-  { answer }: StoredResult | UnstoredResult,
+  { response: upstream }: StoredResult | UnstoredResult,
 ): TierResponse {
-  const at = fetchedAt(answer);
+  const at = fetchedAt(upstream);
   return at === undefined
     ? response
     : { ...response, meta: { ...response.meta, fetchedAfter: between(arrivedAt, at) } };

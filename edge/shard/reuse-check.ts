@@ -13,12 +13,12 @@ import { selectingNames, unlistedIn } from "../request/withheld.ts";
 import { decide, mayStandBy, type SharingDecision } from "../sharing/decide.ts";
 import type { Known } from "../sharing/known.ts";
 import { type Predictor, presentOf } from "../sharing/predictor.ts";
-import { mayAnswer } from "../sharing/recipient.ts";
+import { mayServe } from "../sharing/recipient.ts";
 import { suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { StoredResult, UnstoredResult } from "./fetch/flight.ts";
-import { answersFromPart } from "./fetch/part-wanted.ts";
+import { canServeFromPart } from "./fetch/part-wanted.ts";
 import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
 import type { LeaseUse, PurgeState } from "./purges/purge-state.ts";
@@ -164,15 +164,15 @@ export class ReuseCheck {
   /** Whether a fetched response has the bytes and the variant that a request asks for. */
   #fits(shardRequest: ShardRequest, result: StoredResult): boolean {
     if (result.buffer !== undefined && !result.buffer.joinable) return false;
-    if (!answersFromPart(shardRequest.request, result.entry)) return false;
+    if (!canServeFromPart(shardRequest.request, result.entry)) return false;
     // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
     const pairing = { requestHeaders: shardRequest.request.fields, madeFor: result };
-    return mayAnswer(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
+    return mayServe(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }
 
   /** Whether a fetched response has been purged, or was fetched without a lease and is past `releasableUntil`. */
   isOutdated(shardRequest: ShardRequest, result: StoredResult): boolean {
-    const isPurged = result.answer.meta?.overtaken !== undefined || this.entryVerdict(result.entry) === "hard";
+    const isPurged = result.response.meta?.overtaken !== undefined || this.entryVerdict(result.entry) === "hard";
     return isPurged || this.#isTooOld(shardRequest, result);
   }
 
@@ -194,16 +194,16 @@ export class ReuseCheck {
    */
   releasableUntil(shardRequest: ShardRequest, result: StoredResult | UnstoredResult): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
-    const { answer } = result;
+    const { response } = result;
     const { purgeState, now } = this.#ports;
     const isNew =
-      answer.status !== 304 || (result.kind === "stored" && isProvenByConfirmation(result.entry.response.fields));
+      response.status !== 304 || (result.kind === "stored" && isProvenByConfirmation(result.entry.response.fields));
     if (!isNew) return epochMillis(0);
-    const wasLeasedFor = answer.meta?.validFor ?? LIMITS.leaseMillis;
+    const wasLeasedFor = response.meta?.validFor ?? LIMITS.leaseMillis;
     // mutant: sync-with-a-hub-that-is-cut-off, with now() - purgeState.syncAge
-    const syncedAt = Math.min(now() - purgeState.syncAge, answer.requestAt + LIMITS.hearingMillis);
-    const bySync = answer.meta === undefined ? syncedAt + LIMITS.leaseMillis : 0;
-    return epochMillis(Math.max(bySync, answer.requestAt + wasLeasedFor));
+    const syncedAt = Math.min(now() - purgeState.syncAge, response.requestAt + LIMITS.hearingMillis);
+    const bySync = response.meta === undefined ? syncedAt + LIMITS.leaseMillis : 0;
+    return epochMillis(Math.max(bySync, response.requestAt + wasLeasedFor));
   }
 
   /** How long the receiver may use a response, counted from its request: until the lease ends, or else `until`. */
@@ -222,7 +222,7 @@ export class ReuseCheck {
   entryToConfirm(shardRequest: ShardRequest, found: Found): Entry | undefined {
     if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
     // A 304 would not bring the bytes that a part lacks.
-    if (!answersFromPart(shardRequest.request, found.entry)) return undefined;
+    if (!canServeFromPart(shardRequest.request, found.entry)) return undefined;
     // mutant: a-date-proves-without-a-lease
     return this.trust(shardRequest) !== "ask" || isProvenByConfirmation(found.entry.response.fields)
       ? found.entry
@@ -231,11 +231,11 @@ export class ReuseCheck {
 
   /** Whether an unstored response may be older than a purge. Purges do not apply to one client's own response. */
   isPurgedUnstored(shardRequest: ShardRequest, result: UnstoredResult): boolean {
-    const { answer, seen, shared, reason } = result;
-    const isForAll = shared || reason === "fill-differs" || answer.meta?.differs === true;
-    if (!isForAll && (answer.meta === undefined || answer.meta.personal === true)) return false;
-    if (answer.meta?.overtaken !== undefined || this.#isTooOld(shardRequest, result)) return true;
-    return this.#ports.purgeState.purges.verdict(purgeTargetOf(shardRequest.url, answer), seen) === "hard";
+    const { response, seen, shared, reason } = result;
+    const isForAll = shared || reason === "fill-differs" || response.meta?.differs === true;
+    if (!isForAll && (response.meta === undefined || response.meta.personal === true)) return false;
+    if (response.meta?.overtaken !== undefined || this.#isTooOld(shardRequest, result)) return true;
+    return this.#ports.purgeState.purges.verdict(purgeTargetOf(shardRequest.url, response), seen) === "hard";
   }
 
   /** An entry that may be released, with the stamp for the requesting tier. */
@@ -245,8 +245,8 @@ export class ReuseCheck {
   }
 
   /** The stamp of an unkept response for the requesting tier. */
-  stampOfUnstored({ url, request }: ShardRequest, { answer, seen }: UnstoredResult): Vector {
-    return stampFor(request.context, this.#ports.purgeState.purges, purgeTargetOf(url, answer), seen);
+  stampOfUnstored({ url, request }: ShardRequest, { response, seen }: UnstoredResult): Vector {
+    return stampFor(request.context, this.#ports.purgeState.purges, purgeTargetOf(url, response), seen);
   }
 }
 

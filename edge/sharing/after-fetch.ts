@@ -16,7 +16,7 @@ import type { TierRequest } from "../tier/tier.ts";
 import { decide, mayWaitFor, type SharingDecision, uncleared, type Visit } from "./decide.ts";
 import { type Known, limitsEverybody } from "./known.ts";
 import { isDisagreement } from "./reasons.ts";
-import { type MadeFor, mayAnswer, mayAnswerOthers } from "./recipient.ts";
+import { type MadeFor, mayServe, mayServeOthers } from "./recipient.ts";
 import { equalsFill, type Head, type Shareability } from "./suitability.ts";
 
 /**
@@ -36,7 +36,7 @@ export interface ErrorMadeFor extends MadeFor {
 
 /** A fetched response that is not stored. */
 export interface Unstored {
-  readonly answer: Head;
+  readonly response: Head;
   /** Why it is not stored, as a detail of `Cache-Status`. */
   readonly reason: string;
   /** Whether it is an error that other waiting requests may get. Then `madeFor` is present. */
@@ -85,7 +85,7 @@ const retryAs = (flightKind: FlightKind, failedFor?: string): AfterFetch => ({
 /** What a waiting request does with a response that is not stored. */
 export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, now: EpochMillis): AfterFetch {
   const { visitor, isLeader } = waiter;
-  const { answer, madeFor, vary, reason } = fetched;
+  const { response, madeFor, vary, reason } = fetched;
   if (waiter.isWhole) return isLeader ? TAKE : { kind: "retry" };
   if (contradictsWord(waiter, fetched)) return retryAs("own-request");
   if (reason === WIDENED_RANGE) return retryAs("own-fill");
@@ -100,12 +100,12 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
   const isLikeFill = equalsFill(visitor);
   if (madeFor !== undefined) {
     const sharing = decide(known, waiter, undefined, now);
-    return sharing.kind === "private" && !isLikeFill ? sharing : afterSharedError(waiter, answer, madeFor);
+    return sharing.kind === "private" && !isLikeFill ? sharing : afterSharedError(waiter, response, madeFor);
   }
   // A cacheable response to a HEAD or a range is not stored, but a fill is still the right way to get it.
   const isCacheable = vary === undefined && !isDisagreement(reason) && waiter.shareability === "shareable";
-  const isCleared = uncleared(known, visitor, answer, now).length === 0 && mayAnswerOthers(answer, visitor);
-  const fillSuffices = answer.status === 416 || (isCacheable && (isLikeFill || isCleared));
+  const isCleared = uncleared(known, visitor, response, now).length === 0 && mayServeOthers(response, visitor);
+  const fillSuffices = response.status === 416 || (isCacheable && (isLikeFill || isCleared));
   if (isLeader && (isLikeFill || fillSuffices)) return TAKE;
   return insteadOfResponse(waiter, fetched, { isLikeFill, fillSuffices });
 }
@@ -114,13 +114,13 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
  * Whether a fill's response shows that `sameForAll` is wrong for this visitor. A guest may take a private one, but its
  * new session would log a member out.
  */
-function contradictsWord({ visitor, policy }: Waiter, { answer, shared, reason }: Unstored): boolean {
+function contradictsWord({ visitor, policy }: Waiter, { response, shared, reason }: Unstored): boolean {
   if (!visitor.isVouchedFor || shared) return false;
   if (reason === "vary-withheld") return true;
-  const { status, fields } = answer;
+  const { status, fields } = response;
   const named = varyOf(fields);
   if (named.kind === "fields" && named.names.some((name) => visitor.withheld.includes(name))) return true;
-  if (mayAnswer(answer, visitor, "same-variant") !== "yes") return true;
+  if (mayServe(response, visitor, "same-variant") !== "yes") return true;
   const { directives } = selectDirectives(fields, policy.targets);
   const isPrivate = directives.private || (directives.noStore && status < 400) || fields.has("set-cookie");
   return visitor.traits.length > 0 && (isPrivate || status === 401 || status === 403);
@@ -130,16 +130,16 @@ function contradictsWord({ visitor, policy }: Waiter, { answer, shared, reason }
  * Whether a shared error may be a 429 for fills alone. They have no client's address, so an origin that limits each
  * client counts them all as one. Scouts must show that visitors get a 429 too.
  */
-export function mayBeLimitOfFills(known: Known, { visitor }: Visit, { answer, shared, madeFor }: Unstored): boolean {
+export function mayBeLimitOfFills(known: Known, { visitor }: Visit, { response, shared, madeFor }: Unstored): boolean {
   // A visitor with credentials never takes a fill's 429 (recipient.ts).
   if (madeFor?.sender !== undefined || equalsFill(visitor) || visitor.unkeyed === "credentials") return false;
-  return shared && answer.status === 429 && !limitsEverybody(known);
+  return shared && response.status === 429 && !limitsEverybody(known);
 }
 
 function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): AfterFetch {
   const { visitor, request, failedFor } = waiter;
   // mutant: errors-for-all-waiters
-  const verdict = mayAnswer(error, visitor, { requestHeaders: request.fields, madeFor });
+  const verdict = mayServe(error, visitor, { requestHeaders: request.fields, madeFor });
   if (verdict === "other-variant") return { kind: "retry", learned: madeFor.vary };
   if (verdict !== "yes") return retryAs("own-request");
   const { sender } = madeFor;
@@ -155,7 +155,7 @@ function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): A
 /** How a request continues that cannot have the fill's response. */
 function insteadOfResponse(
   { visitor, request, waits, isLeader, shareability, discardsDifferent }: Waiter,
-  { answer, vary, reason }: Unstored,
+  { response, vary, reason }: Unstored,
   { isLikeFill, fillSuffices }: Readonly<Record<"isLikeFill" | "fillSuffices", boolean>>,
 ): AfterFetch {
   const differs = isDisagreement(reason);
@@ -164,7 +164,7 @@ function insteadOfResponse(
   if (vary !== undefined) return { kind: "retry", learned: vary };
   // Fills that waited at a shield share one more fill, because the page may just have changed. So do requests that equal
   // a fill after an error, so that a failing origin does not get each of them.
-  const isOwnError = isOriginError(answer.status) && isLikeFill;
+  const isOwnError = isOriginError(response.status) && isLikeFill;
   const sharesAgain = (visitor.isFill && waits.length === 0) || (isOwnError && mayWaitFor(waits, "fill"));
   if (differs && sharesAgain) return DECIDE_AGAIN;
   if (fillSuffices || visitor.isFill || isOwnError) return retryAs("own-fill");

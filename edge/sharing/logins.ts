@@ -43,7 +43,7 @@ interface Remembered {
 type Site = Pick<Admitted, "host" | "route" | "config" | "client">;
 type Login = NonNullable<RequestContext["logins"]>[number];
 
-interface Answered {
+interface ResponseHead {
   readonly status: number;
   readonly fields: Fields;
 }
@@ -56,7 +56,7 @@ export class KnownLogins {
   learn(
     site: Site,
     request: { readonly method: string; readonly fields: Fields },
-    response: Answered | undefined,
+    response: ResponseHead | undefined,
     now: EpochMillis,
   ): void {
     const isForm = !isSafe(request.method);
@@ -117,7 +117,7 @@ export class KnownLogins {
 /** Classifies an `HttpOnly` cookie that is set in response to a GET. `sent`: the request's cookie of that name. */
 function cookieStatusBy(
   site: Site,
-  { status, fields }: Answered,
+  { status, fields }: ResponseHead,
   sent: Cookie | undefined,
   now: EpochMillis,
 ): CookieStatus {

@@ -43,7 +43,7 @@ export type Mismatch =
   | "set-cookie";
 
 /** Whether a response may serve a visitor, or why not. "same-variant": a lookup has already matched the variant. */
-export function mayAnswer(
+export function mayServe(
   response: OfferedResponse,
   visitor: VisitorInfo,
   pairing: Pairing | "same-variant",
@@ -54,7 +54,7 @@ export function mayAnswer(
   const { names } = vary;
   // mutant: vary-on-client-fields-ignored
   if (names.some((name) => visitor.clientFields.includes(name))) return "vary";
-  // mutant: any-variant-answers
+  // mutant: any-variant-is-served
   if (pairing !== "same-variant" && !isSameVariant(pairing)) return "other-variant";
   // mutant: guest-without-a-cookie
   if (missesCookies(visitor, guestCookies)) return "set-cookie";
@@ -72,10 +72,10 @@ export function mayAnswer(
 }
 
 /** Whether a response may serve any request but the one for which it was fetched. */
-export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorInfo): boolean =>
-  mayAnswer(response, visitor, "same-variant") !== "vary";
+export const mayServeOthers = (response: OfferedResponse, visitor: VisitorInfo): boolean =>
+  mayServe(response, visitor, "same-variant") !== "vary";
 
-/** Whether a response comes from a node of an older release, which may have skipped `mayAnswer`. */
+/** Whether a response comes from a node of an older release, which may have skipped `mayServe`. */
 export const isUnvetted = ({ forward }: Route, meta: ResponseMeta): boolean =>
   forward === "all" && meta.cacheStatus.length > 0 && meta.vetted === undefined;
 

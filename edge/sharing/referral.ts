@@ -28,9 +28,9 @@ export interface ReferredRequest extends Pick<Finding, "isAtShield"> {
 export function referredToShield(
   serving: AdmittedRequest,
   home: RegionId,
-  { isOwn, answer, region }: Content & { readonly region: RegionId },
+  { isOwn, response, region }: Content & { readonly region: RegionId },
 ): ReferredRequest | undefined {
-  const isStored = !isOwn && answer.meta?.answered.outcome !== "stale";
+  const isStored = !isOwn && response.meta?.answered.outcome !== "stale";
   return isStored && region !== home ? { serving, region: home, isAtShield: true } : undefined;
 }
 
@@ -76,9 +76,9 @@ export function reportCacheable(
 /** Whether a shard's reply shows that the request is private; undefined if it shows nothing, as an error does. */
 export function sharingOf(
   serving: AdmittedRequest,
-  { kind, isOwn, answer }: Content | Referral,
+  { kind, isOwn, response }: Content | Referral,
   now: EpochMillis,
 ): "private" | "shared" | undefined {
-  if (serving.method !== "GET" || answer.status >= 400 || answer.meta?.handover !== undefined) return undefined;
-  return kind === "referral" || (isOwn && findingOf(serving, answer, now) === undefined) ? "private" : "shared";
+  if (serving.method !== "GET" || response.status >= 400 || response.meta?.handover !== undefined) return undefined;
+  return kind === "referral" || (isOwn && findingOf(serving, response, now) === undefined) ? "private" : "shared";
 }

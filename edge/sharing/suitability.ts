@@ -16,7 +16,7 @@ import { cookiesSetBy, GUEST_COOKIES_FIELD, isDeletion, missesCookies } from "./
 import { wholeStatus } from "./outline.ts";
 import { hasLifetime, objectionToRest } from "./ranges.ts";
 import type { PrivateReason } from "./reasons.ts";
-import { mayAnswer } from "./recipient.ts";
+import { mayServe } from "./recipient.ts";
 import { leavesSite } from "./redirects.ts";
 import { isCleared, traitsInDoubt } from "./traits.ts";
 import type { Trait, VisitorInfo } from "./visitor.ts";
@@ -77,7 +77,7 @@ export function objectionTo(response: StoredResponse, visitor: VisitorInfo, poli
 /** The part of `objectionTo` that does not depend on the response's lifetime. */
 export function objectionByHead(response: Head, visitor: VisitorInfo): PrivateReason | undefined {
   const { unkeyed, wants } = visitor;
-  const verdict = mayAnswer(response, visitor, "same-variant");
+  const verdict = mayServe(response, visitor, "same-variant");
   if (verdict !== "yes" && verdict !== "other-variant") return verdict;
   if (visitor.hasBarredCookie && !(wants === "asset" && holdsFile(response))) return "cookie";
   if (unkeyed === "nothing" || visitor.isTrusted) return undefined;
@@ -95,23 +95,23 @@ export type Shareability =
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly unless?: readonly string[] };
 
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
-export function shareabilityOf(answer: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
-  const { status } = answer;
-  if (!isOriginError(status)) return shareabilityOfContent(answer, visitor, policy);
+export function shareabilityOf(response: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
+  const { status } = response;
+  if (!isOriginError(status)) return shareabilityOfContent(response, visitor, policy);
   // An error never shows that its URL is private.
   const isShareable =
-    isListedError(status, policy) && shareabilityOfContent(answer, visitor, policy).kind === "shareable";
+    isListedError(status, policy) && shareabilityOfContent(response, visitor, policy).kind === "shareable";
   return { kind: isShareable ? "shareable" : "nothing" };
 }
 
-function shareabilityOfContent(answer: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
-  if (answer.status === 412 || answer.status === 416) return { kind: "nothing" };
-  const given = withoutPlatformCookies(answer.fields);
-  const unless = cookiesSetBy(given, answer.receivedAt);
+function shareabilityOfContent(received: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
+  if (received.status === 412 || received.status === 416) return { kind: "nothing" };
+  const given = withoutPlatformCookies(received.fields);
+  const unless = cookiesSetBy(given, received.receivedAt);
   // Deleting a cookie that the visitor lacks changes nothing.
   const isIdle = unless.length > 0 && unless.every(isDeletion) && !missesCookies(visitor, unless);
   const fields = isIdle ? given.only((name) => name !== "set-cookie") : given;
-  const response = { ...answer, fields, status: wholeStatus(answer.status) };
+  const response = { ...received, fields, status: wholeStatus(received.status) };
   const decision = decideStore({ method: "GET", url: visitor.url, fields, personal: false }, response, policy);
   if (decision.kind === "refuse") {
     const { reason } = decision;
@@ -123,7 +123,7 @@ function shareabilityOfContent(answer: StoreResponse, visitor: VisitorInfo, poli
   const clientFields = visitor.isForwarded ? visitor.clientFields : [];
   const reason =
     objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy) ??
-    (answer.status === 206 ? objectionToRest(stored) : undefined);
+    (received.status === 206 ? objectionToRest(stored) : undefined);
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 

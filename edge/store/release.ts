@@ -90,7 +90,7 @@ export function releaseEntry(request: TierRequest, entry: Entry, body: Body, rel
   const { method, fields, context } = request;
   const stored = entry.response;
   const meta = metaOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.freshness.bornAt });
-  return { ...answerFrom({ method, fields, requestId: context.requestId }, stored, body), meta };
+  return { ...responseFrom({ method, fields, requestId: context.requestId }, stored, body), meta };
 }
 
 /** A request, as far as it selects what a response contains. */
@@ -106,7 +106,7 @@ function bodiless(status: number, fields: Fields, body: Body): Omit<TierResponse
 }
 
 /** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
-export function answerFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "meta"> {
+export function responseFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "meta"> {
   switch (evaluateConditions(request.fields, stored)) {
     case "not-modified":
       return bodiless(304, notModifiedFields(stored.fields), body);
@@ -123,16 +123,16 @@ export function selectContent(
   stored: Pick<StoredResponse, "status" | "fields">,
   body: Body,
 ): Omit<TierResponse, "meta"> {
-  const answer = (status: number, fields: Fields, part: Body) =>
+  const respond = (status: number, fields: Fields, part: Body) =>
     request.method === "HEAD"
       ? bodiless(status, withLength(status, fields, part), body)
       : { status, fields, body: part };
   const length = lengthOf(body);
-  if (request.method !== "GET" || length === undefined) return answer(stored.status, stored.fields, body);
+  if (request.method !== "GET" || length === undefined) return respond(stored.status, stored.fields, body);
   const range = selectRange(request.fields.get("range"), request.fields.get("if-range"), stored, length);
   switch (range.kind) {
     case "whole":
-      return answer(stored.status, stored.fields, body);
+      return respond(stored.status, stored.fields, body);
     case "unsatisfiable": {
       return bodiless(416, Fields.from([["content-range", `bytes */${length}`]]), body);
     }
@@ -140,17 +140,17 @@ export function selectContent(
       const fields = Fields.from(stored.fields);
       fields.set("content-range", `bytes ${range.first}-${range.last}/${length}`);
       fields.set("content-length", `${range.last - range.first + 1}`);
-      return answer(206, fields, partOf(body, range));
+      return respond(206, fields, partOf(body, range));
     }
     case "parts": {
-      if (!canReadInOrder(body, range.parts)) return answer(stored.status, stored.fields, body);
+      if (!canReadInOrder(body, range.parts)) return respond(stored.status, stored.fields, body);
       const { fields: of } = stored;
       // The bytes were written before this request had an id, so the boundary cannot occur in them.
       const several = partsOf(body, range.parts, { fields: of, length }, `meridian-${request.requestId}`);
       const fields = Fields.from(of);
       fields.set("content-type", several.contentType);
       fields.set("content-length", `${several.length}`);
-      return answer(206, fields, several.body);
+      return respond(206, fields, several.body);
     }
   }
 }

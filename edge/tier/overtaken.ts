@@ -12,7 +12,7 @@
 
 import { type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
-import type { UpstreamAnswer } from "./tier.ts";
+import type { UpstreamResponse } from "./tier.ts";
 
 /** The least that this node's clock measures for a time, positive or negative, that another node has measured. */
 export const atLeast = (time: Millis): number => Math.floor(time - 2 * PURGE_LIMITS.driftMargin * Math.abs(time));
@@ -21,15 +21,15 @@ export const atLeast = (time: Millis): number => Math.floor(time - 2 * PURGE_LIM
  * The earliest instant, by this node's clock, at which the origin can have been contacted for this response. Undefined
  * if its body was stored before, as for a hit or a 304.
  */
-export function fetchedAt({ status, meta, madeOf, requestAt }: UpstreamAnswer): EpochMillis | undefined {
+export function fetchedAt({ status, meta, madeOf, requestAt }: UpstreamResponse): EpochMillis | undefined {
   if (status === 304 && meta?.overtaken === undefined) return undefined;
   if (meta === undefined || madeOf === "under-way") return requestAt;
   return meta.fetchedAfter === undefined ? undefined : epochMillis(requestAt + atLeast(meta.fetchedAfter));
 }
 
 /** Whether the origin was certainly contacted for this response after `instant`. */
-export function wasFetchedAfter(answer: UpstreamAnswer, instant: number): boolean {
-  const at = fetchedAt(answer);
+export function wasFetchedAfter(response: UpstreamResponse, instant: number): boolean {
+  const at = fetchedAt(response);
   // mutant: overtaken-for-later-requests, with at !== undefined
   return at !== undefined && instant < at;
 }

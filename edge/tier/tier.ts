@@ -72,8 +72,8 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly urgency?: (() => Urgency) | undefined;
 }
 
-export interface UpstreamAnswer {
-  readonly kind: "answer";
+export interface UpstreamResponse {
+  readonly kind: "response";
   readonly status: number;
   readonly fields: Fields;
   readonly body: Body;
@@ -108,7 +108,7 @@ export interface UpstreamAnswer {
  * The time until the response's headers, without what the tier reports as spent there and beyond. Undefined if it
  * reports nothing.
  */
-export const timeOnTheWay = ({ meta, requestAt, responseAt }: UpstreamAnswer): Millis | undefined =>
+export const timeOnTheWay = ({ meta, requestAt, responseAt }: UpstreamResponse): Millis | undefined =>
   meta && millis(Math.max(0, responseAt - requestAt - timeSpent(meta.timings)));
 
 /** Why there is no response, as reported to the client (RFC 9457, RFC 9209). */
@@ -126,11 +126,16 @@ export interface UpstreamFailure {
   readonly slot?: LentSlot | undefined;
 }
 
-export type UpstreamResult = UpstreamAnswer | UpstreamFailure;
+export type UpstreamResult = UpstreamResponse | UpstreamFailure;
 
 /** How a call to one region ended. `onTheWay`: see `timeOnTheWay`. An `unsent` response is the sender's own. */
-export type CallResult<Answer> =
-  | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined; readonly unsent?: true }
+export type CallResult<RegionResponse> =
+  | {
+      readonly kind: "response";
+      readonly response: RegionResponse;
+      readonly onTheWay?: Millis | undefined;
+      readonly unsent?: true;
+    }
   /** The region did not respond within the request's time, or the client disconnected before. */
   | { readonly kind: "late" }
   /** It refused the request because it is overloaded. */
@@ -150,7 +155,7 @@ export type CallResult<Answer> =
 
 /** The reply of a remote shard. */
 export type ShardReply =
-  | CallResult<UpstreamAnswer>
+  | CallResult<UpstreamResponse>
   /** Only from a shield: it knows fewer purges than the request, and could not catch up. */
   | { readonly kind: "behind"; readonly vector: Vector };
 

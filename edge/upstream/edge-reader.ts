@@ -8,7 +8,7 @@ import { selectDirectives } from "../http/targeted.ts";
 import type { Admitted } from "../request/admit.ts";
 import { shareabilityOf } from "../sharing/suitability.ts";
 import { asFill, visitorOf } from "../sharing/visitor.ts";
-import type { UpstreamAnswer, UpstreamRequest } from "../tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse } from "../tier/tier.ts";
 import type { Doubt, Reader } from "./replicas.ts";
 
 const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
@@ -24,27 +24,27 @@ export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader
   if (replica !== undefined) return { place, replica, doubt: async () => undefined };
   // mutant: handovers-fail-over
   if (fallback === "no-free-connection") return { place, doubt: async () => ({ ...CACHEABLE, kind: "primary-only" }) };
-  const doubt: Reader["doubt"] = async (answer) => {
+  const doubt: Reader["doubt"] = async (response) => {
     // mutant: edges-trust-replicas
     if (route.mode !== "cache") return undefined;
-    if (answer === undefined) return fallback !== undefined || request.fields.has("range") ? CACHEABLE : undefined;
-    return answer === "unseen" || isCacheable(answer, request, admitted) ? CACHEABLE : undefined;
+    if (response === undefined) return fallback !== undefined || request.fields.has("range") ? CACHEABLE : undefined;
+    return response === "unseen" || isCacheable(response, request, admitted) ? CACHEABLE : undefined;
   };
   return { place, doubt };
 }
 
 function isCacheable(
-  answer: UpstreamAnswer,
+  received: UpstreamResponse,
   { fields, context }: UpstreamRequest,
   { route, config }: Admitted,
 ): boolean {
   // A renewed session adds a cookie to the same page that guests get from the cache.
-  const given = answer.fields.only((name) => name !== "set-cookie");
-  const response = { ...answer, fields: given, bornAt: answer.responseAt, receivedAt: answer.responseAt };
+  const given = received.fields.only((name) => name !== "set-cookie");
+  const response = { ...received, fields: given, bornAt: received.responseAt, receivedAt: received.responseAt };
   const own = visitorOf(fields, context, route);
   // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may cache it.
-  const { sMaxAge, maxAge } = selectDirectives(answer.fields, targetsOf(route)).directives;
-  const expiresLater = (parseHttpDate(given.get("expires")) ?? 0) > answer.responseAt;
+  const { sMaxAge, maxAge } = selectDirectives(received.fields, targetsOf(route)).directives;
+  const expiresLater = (parseHttpDate(given.get("expires")) ?? 0) > received.responseAt;
   const visitor = (sMaxAge ?? maxAge ?? expiresLater) ? asFill(own) : own;
   return shareabilityOf(response, visitor, policyOf(route, config.maxRetentionSeconds)).kind === "shareable";
 }

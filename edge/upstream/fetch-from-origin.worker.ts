@@ -34,7 +34,7 @@ import { allowsPort80, atPort80, isCertificateChallenge, PLAIN_HTTP } from "../r
 import { originPath } from "../request/rewrite.ts";
 import { type NamedRequest, nameSite, presentAsSameOrigin } from "../request/site-names.ts";
 import { lacksConnection, originFailed } from "../tier/failures.ts";
-import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse, UpstreamResult } from "../tier/tier.ts";
 import { clientToCharge, rankOf, wantedBy } from "./demand.ts";
 import { orderKey, originOrder } from "./origin-order.ts";
 import { fetchFromNearest, isOtherFile, type Reader } from "./replicas.ts";
@@ -64,15 +64,15 @@ export async function fetchFromOrigin(
   const skippedPassword = route.actions?.password && isCertificateChallenge(request.method, request.context.url);
   if (request.context.privateBy === PLAIN_HTTP && (skippedPassword || !isBoundBucket(access.env, route.origin)))
     return fetchOverPlainHttp(request, route, own, access);
-  const answer =
+  const result =
     originGroup(route.origin, access.config).length === 1
-      ? (await attempt(route.origin, request, route, access)).answer
+      ? (await attempt(route.origin, request, route, access)).result
       : await fetchFromNearest(request, { route, config: access.config }, access.readerOf, (names, sent) =>
           fetchInTurn(names, sent, route, access),
         );
-  if (own.shadow !== undefined && answer.kind === "answer")
-    sendShadow(own.shadow, answer.status, request, route, access);
-  return answer;
+  if (own.shadow !== undefined && result.kind === "response")
+    sendShadow(own.shadow, result.status, request, route, access);
+  return result;
 }
 
 /**
@@ -104,9 +104,9 @@ async function fetchOverPlainHttp(
   );
   const outcome = await fetchFromPort80(env, name, origin, sent);
   if (outcome.kind === "failure") return originFailed(outcome, name);
-  const answer = answerOf(outcome, request, named, outcome.requestAt);
-  countReply(counters, name, answer, lengthOf(answer.body));
-  return answer;
+  const response = responseOf(outcome, request, named, outcome.requestAt);
+  countReply(counters, name, response, lengthOf(response.body));
+  return response;
 }
 
 /** Sends a safe request also to an origin that is being tried out, unless that one is busy. */
@@ -130,10 +130,10 @@ function sendShadow(
     context: { ...context, demand: { uses: 0, waits: false } },
   };
   const compare = async (): Promise<void> => {
-    const { answer } = await attempt(origin, mirrored, route, access);
-    if (lacksConnection(answer)) return;
-    access.counters.count("meridian_shadow_requests_total", { origin, compared: compareStatus(status, answer) });
-    discardAnswer(answer);
+    const { result } = await attempt(origin, mirrored, route, access);
+    if (lacksConnection(result)) return;
+    access.counters.count("meridian_shadow_requests_total", { origin, compared: compareStatus(status, result) });
+    discardResult(result);
   };
   access.waitUntil(compare());
 }
@@ -155,7 +155,7 @@ async function fetchInTurn(
       : resendable(upload as ReadableStream<Uint8Array>, request.fields.get("content-length"));
   const whole = (): UpstreamRequest => (reopen === undefined ? request : { ...request, upload: reopen() });
   const isSafe = upload === undefined && (method === "GET" || method === "HEAD");
-  const { answer, by } = await fetchWithFailover(
+  const { result, by } = await fetchWithFailover(
     names.map((name) => ({
       name,
       readiness: () => clientOf(name).readiness(check.clientHost),
@@ -167,22 +167,22 @@ async function fetchInTurn(
       kind: isSafe ? "safe" : upload === undefined || reopen !== undefined ? "resendable" : "upload",
       hasTime: () => Date.now() < until && signal?.aborted !== true,
       // An edge that takes the request over may get a better response than an earlier origin's error page.
-      isResponse: (answer) => answer.kind === "answer" || lacksConnection(answer),
-      discard: discardAnswer,
+      isResponse: (result) => result.kind === "response" || lacksConnection(result),
+      discard: discardResult,
       waitUntil,
     },
   );
   const [first = by] = names;
   // If all of them fail, the breakers and the client's error report that.
-  if (by !== first && answer.kind === "answer") {
+  if (by !== first && result.kind === "response") {
     counters.count("meridian_origin_failovers_total", { origin: first });
     log("warn", "a request went to another origin", { requestId: context.requestId, origin: first, instead: by });
   }
-  return answer.kind === "failure" || by === route.origin ? answer : { ...answer, origin: by };
+  return result.kind === "failure" || by === route.origin ? result : { ...result, origin: by };
 }
 
-function discardAnswer(answer: UpstreamResult): void {
-  if (answer.kind === "answer") discard(answer.body);
+function discardResult(result: UpstreamResult): void {
+  if (result.kind === "response") discard(result.body);
 }
 
 /** The headers of a check: as on a shared fill, nothing in them comes from a client. */
@@ -209,13 +209,13 @@ async function attempt(
     countFailure(counters, origin, outcome.error);
     if (outcome.error === "bucket-redirect")
       log("warn", "a bucket redirects", { requestId, origin, bucketRegion: outcome.bucketRegion });
-    return { answer: originFailed(outcome, origin), elsewhere: FAILURES[outcome.error].elsewhere };
+    return { result: originFailed(outcome, origin), elsewhere: FAILURES[outcome.error].elsewhere };
   }
-  const answer = answerOf(outcome, request, named, sentAt);
-  countReply(counters, origin, answer, lengthOf(answer.body));
+  const result = responseOf(outcome, request, named, sentAt);
+  countReply(counters, origin, result, lengthOf(result.body));
   const { failoverStatuses } = config.origins[route.origin] as Origin;
-  const isUnusable = failoverStatuses.includes(outcome.status) || isOtherFile(request, answer, { route, config });
-  return { answer, elsewhere: isUnusable ? "safe" : "none" };
+  const isUnusable = failoverStatuses.includes(outcome.status) || isOtherFile(request, result, { route, config });
+  return { result, elsewhere: isUnusable ? "safe" : "none" };
 }
 
 /** The request as the origin of this name gets it, and the names in it. */
@@ -248,7 +248,7 @@ function addressed(
     stored: request.stored,
     isPassed: context.passes,
     signal: request.signal,
-    keepsLateAnswer: context.tier !== "edge" && !context.passes,
+    keepsLateResponse: context.tier !== "edge" && !context.passes,
     client: clientToCharge(context),
     rank: rankOf(request),
     wants: wantedBy(request),
@@ -260,12 +260,12 @@ function addressed(
 }
 
 /** An origin's response under the site's name. */
-function answerOf(
+function responseOf(
   response: OriginResponse<WebSocket>,
   { context, isOwn }: UpstreamRequest,
   named: NamedRequest,
   sentAt: number,
-): UpstreamAnswer {
+): UpstreamResponse {
   const { status, requestAt, responseAt, socket, busy } = response;
   const given = Fields.from(response.fields);
   given.delete(RETURNED_FIELD);
@@ -277,7 +277,7 @@ function answerOf(
   adoptTags(fields, named.route.tagHeader);
   const timings = { origin: millis(responseAt - sentAt) };
   return {
-    kind: "answer",
+    kind: "response",
     status,
     fields,
     body: bodyOf(response, fields),

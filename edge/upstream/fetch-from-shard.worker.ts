@@ -14,7 +14,7 @@ import { sendAlong } from "../observe/counters.worker.ts";
 import { underOwnKeyRules } from "../request/key-agreement.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import { markedExact } from "../tier/earlier-releases.ts";
-import { readNodeAnswer, toNodeInit, toReportInit } from "../tier/message.worker.ts";
+import { readNodeResponse, toNodeInit, toReportInit } from "../tier/message.worker.ts";
 import { type ShardReply, type SharingReport, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
 import { knownNodes } from "./known-nodes.worker.ts";
@@ -43,8 +43,8 @@ export async function fetchFromShard(
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, counters);
   const { init, arrived } = sendAlong(shardId, toNodeInit(markedExact(request)));
-  const isAnswering = (): boolean => load.isAnswering(now());
-  const call = { path: "/request", init, budgetMillis, isAnswering, ...waiting };
+  const isResponding = (): boolean => load.isResponding(now());
+  const call = { path: "/request", init, budgetMillis, isResponding, ...waiting };
   const reached = await reach(() => nodesOf(env).shard(region, shard), call);
   switch (reached.kind) {
     case "late":
@@ -61,13 +61,14 @@ export async function fetchFromShard(
       break;
   }
   const { response } = reached;
-  const answer = readNodeAnswer(response, requestAt, now());
-  if (answer?.meta !== undefined) {
+  const shardResponse = readNodeResponse(response, requestAt, now());
+  if (shardResponse?.meta !== undefined) {
     arrived();
     // How long an upload takes depends on its client.
-    const onTheWay = request.upload === undefined ? timeOnTheWay(answer) : undefined;
-    if (onTheWay !== undefined) load.answered(answer.meta.isIdle ? millis(0) : onTheWay, answer.responseAt);
-    return underOwnKeyRules(request, answer);
+    const onTheWay = request.upload === undefined ? timeOnTheWay(shardResponse) : undefined;
+    if (onTheWay !== undefined)
+      load.responded(shardResponse.meta.isIdle ? millis(0) : onTheWay, shardResponse.responseAt);
+    return underOwnKeyRules(request, shardResponse);
   }
   if (response.status === 409) {
     const behind = await response.json<BehindResponse>().catch(() => undefined);

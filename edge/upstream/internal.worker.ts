@@ -16,7 +16,7 @@ import {
  * Responds to a peer, or refuses: 401 without a valid signature, 404 without such a node, 507 if the node's storage is
  * unusable.
  */
-export async function answerPeer(request: Request, env: Environment): Promise<Response> {
+export async function respondToPeer(request: Request, env: Environment): Promise<Response> {
   const region = ownRegion(env);
   if (region === undefined) return new Response("no such node\n", { status: 404 });
   const self = { region, startedAt: Number(env.MERIDIAN_STARTED_AT ?? 0) };

@@ -5,20 +5,24 @@
 import type { Route } from "../../config/schema/schema.ts";
 import { type ChangeExtent, changeOf, extentOf } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
-import type { TierRequest, Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../tier/tier.ts";
+import type { TierRequest, Upstream, UpstreamFailure, UpstreamRequest, UpstreamResponse } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 
 export interface PassPorts {
   readonly routes: readonly Route[];
   readonly upstream: Upstream;
   /** Invalidates a change. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects. */
-  readonly invalidate: (change: Change, extent: ChangeExtent, answer: UpstreamAnswer) => Promise<string | undefined>;
+  readonly invalidate: (
+    change: Change,
+    extent: ChangeExtent,
+    response: UpstreamResponse,
+  ) => Promise<string | undefined>;
 }
 
 /** A response that may be released, and what its tier reports about it. */
 export interface Passed {
   readonly kind: "passed";
-  readonly answer: UpstreamAnswer;
+  readonly response: UpstreamResponse;
   readonly outcome: Outcome & { readonly kind: "forwarded" };
 }
 
@@ -28,13 +32,13 @@ export async function pass(
   route: Route,
   { routes, upstream, invalidate }: PassPorts,
 ): Promise<Passed | UpstreamFailure> {
-  const answer = await upstream(request);
-  if (answer.kind === "failure") return answer;
+  const result = await upstream(request);
+  if (result.kind === "failure") return result;
   const extent = extentOf(request.method, route);
-  const change = extent && changeOf(request.method, request.context.url, answer, routes, request.fields);
-  const failed = change && (await invalidate(change, extent, answer));
+  const change = extent && changeOf(request.method, request.context.url, result, routes, request.fields);
+  const failed = change && (await invalidate(change, extent, result));
   const { reason, detail } = bypassReason(request, route);
-  const { status, origin, whyPrimary } = answer;
+  const { status, origin, whyPrimary } = result;
   const outcome = {
     kind: "forwarded",
     reason,
@@ -44,7 +48,7 @@ export async function pass(
     whyPrimary,
     detail: failed ?? detail,
   } as const;
-  return { kind: "passed", answer, outcome };
+  return { kind: "passed", response: result, outcome };
 }
 
 /** Why the cache takes no part in a forwarded request, as `Cache-Status` names it. */

@@ -41,7 +41,7 @@ export interface NodeRequest extends ProbeOptions {
   readonly signal?: CancelSignal | undefined;
   readonly after: After;
   /** Whether the node has just responded to another request. */
-  readonly isAnswering?: () => boolean;
+  readonly isResponding?: () => boolean;
 }
 
 /**
@@ -91,7 +91,7 @@ const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
 
 /** Calls `giveUp` when a silent node has failed its probe, or the budget is used up. Returns the function that stops it. */
 function watch(
-  { budgetMillis, after, isAnswering, usesSlowProbe, onSilent }: NodeRequest,
+  { budgetMillis, after, isResponding, usesSlowProbe, onSilent }: NodeRequest,
   probe: (timeout: Millis) => Promise<boolean>,
   giveUp: (reached: Reached) => void,
 ): () => void {
@@ -103,14 +103,14 @@ function watch(
     return after(delay, then);
   };
   const check = async (allowed: number): Promise<void> => {
-    if (left > 0 && isAnswering?.()) {
+    if (left > 0 && isResponding?.()) {
       stopTimer = wait(LIMITS.aliveProbeAfterMillis, () => check(allowed));
       return;
     }
     if (onSilent !== undefined) stopTimer = after(millis(LIMITS.aliveProbeTimeoutMillis), onSilent);
-    const isAnswered = await probe(millis(allowed));
+    const hasResponded = await probe(millis(allowed));
     stopTimer();
-    if (!isAnswered) giveUp({ kind: "unreachable", cause: "no sign of life" });
+    if (!hasResponded) giveUp({ kind: "unreachable", cause: "no sign of life" });
     else if (!isStopped) stopTimer = wait(LATER_PROBES.pause, checkAgain);
   };
   const checkAgain = (): unknown => (left > 0 ? check(LATER_PROBES.timeout) : giveUp(LATE));

@@ -31,7 +31,7 @@ export class Shedding {
   /** How many requests may be sent; undefined while the node is not overloaded. */
   #room: number | undefined;
   #sentAt: EpochMillis | undefined;
-  #answeredAt: EpochMillis | undefined;
+  #respondedAt: EpochMillis | undefined;
   /** When the queue last grew, or was short enough. */
   #movedAt = 0;
   /** Late responses without one in time among them, and the longest delay that is accounted for. */
@@ -51,13 +51,13 @@ export class Shedding {
   }
 
   /** Whether the node has just responded to another request, so that it is busy if it does not respond to this one. */
-  isAnswering(now: EpochMillis): boolean {
-    return this.#answeredAt !== undefined && between(this.#answeredAt, now) < LIMITS.aliveProbeAfterMillis;
+  isResponding(now: EpochMillis): boolean {
+    return this.#respondedAt !== undefined && between(this.#respondedAt, now) < LIMITS.aliveProbeAfterMillis;
   }
 
   /** Records how long a response took, without the time that the node reports as its own. */
-  answered(took: Millis, now: EpochMillis): void {
-    this.#answeredAt = now;
+  responded(took: Millis, now: EpochMillis): void {
+    this.#respondedAt = now;
     const hasGrown = this.#hasQueueGrown(took, now);
     // mutant: no-shedding
     if (hasGrown) this.#room ??= 0;

@@ -127,11 +127,11 @@ export class EdgeVersion {
     // During an outage the regions are queried together, so that a request waits for only one timeout.
     for (const batch of this.#areRegionsSilent ? [regions] : regions.map((region) => [region])) {
       const question = ++this.#questionCount;
-      const answer = await firstAnswer(batch.map((region) => ports.queryVersion(region, { v: 1, handledUnder })));
-      if (answer === undefined) continue;
+      const response = await firstResponse(batch.map((region) => ports.queryVersion(region, { v: 1, handledUnder })));
+      if (response === undefined) continue;
       this.#confirm(sentAt);
-      await this.#adopt(answer, question, before, ports);
-      this.heard(sentAt, answer.version, ports);
+      await this.#adopt(response, question, before, ports);
+      this.heard(sentAt, response.version, ports);
       return this.#differsFrom(before, ports);
     }
     this.#areRegionsSilent = true;
@@ -210,9 +210,9 @@ export class EdgeVersion {
 }
 
 /** Undefined if no shard responds. */
-function firstAnswer(answers: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
+function firstResponse(responses: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
   return new Promise((resolve) => {
-    const handled = answers.map((pending) => pending.then((answer) => answer && resolve(answer)));
+    const handled = responses.map((pending) => pending.then((response) => response && resolve(response)));
     void Promise.all(handled).then(() => resolve(undefined));
   });
 }

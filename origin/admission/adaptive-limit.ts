@@ -6,12 +6,12 @@
 // It keeps no timer and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { type Answer, Answers } from "./answers.ts";
 import { Experiment } from "./experiment.ts";
 import { FEW, OwnTime } from "./own-time.ts";
+import { RecentResponses, type ResponseSample } from "./recent-responses.ts";
 
 /** An answer is late if it takes this many times the own time, and so much longer. One late answer shows nothing. */
-const LATE = { times: 1.5, millis: 300, answers: 2 } as const;
+const LATE = { times: 1.5, millis: 300, responses: 2 } as const;
 /** No adaptive limit begins while even the late answers take less. */
 const HARMLESS_MILLIS = 2_000;
 /** The stay at the origin that an adaptive limit aims at: so many own times, and a least time, which is long until a trial has helped. */
@@ -45,11 +45,11 @@ interface Running {
 }
 
 /** Ends the measurement of a request. Only the first call counts. */
-export type EndWait = (result: "answered" | "abandoned", now: EpochMillis) => void;
+export type EndWait = (result: "responded" | "abandoned", now: EpochMillis) => void;
 
 /** One shard's adaptive limit for one origin. */
 export class AdaptiveLimit {
-  readonly #answers = new Answers();
+  readonly #responses = new RecentResponses();
   /** Oldest first. */
   readonly #pending = new Set<Sent>();
   readonly #own = new OwnTime();
@@ -66,7 +66,7 @@ export class AdaptiveLimit {
 
   /** Whether the origin may well have been working on a request for so many milliseconds. */
   explains(waited: number, now: EpochMillis): boolean {
-    return this.isBehind(now) || waited < STAY.times * this.#answers.quickest;
+    return this.isBehind(now) || waited < STAY.times * this.#responses.quickest;
   }
 
   get isInExperiment(): boolean {
@@ -82,7 +82,7 @@ export class AdaptiveLimit {
     this.#advanceExperiment(now, running);
     // mutant: hanging-pages-count, with 0
     const probe = now - this.#sentAt >= SILENCE_MILLIS ? this.#pending.size + this.#probes(now) : 0;
-    return Math.max(probe, this.#experiment?.run.max ?? this.#byAnswers(now));
+    return Math.max(probe, this.#experiment?.run.max ?? this.#byResponses(now));
   }
 
   /** Records that a request is sent. */
@@ -91,25 +91,25 @@ export class AdaptiveLimit {
     // A shard under its adaptive limit may have few requests, while the other shards fill the origin's queue.
     const shownAbove = this.isBehind(request.at)
       ? Number.POSITIVE_INFINITY
-      : this.#own.shownAbove(among, this.#answers.slowest);
+      : this.#own.shownAbove(among, this.#responses.slowest);
     this.#sentAt = request.at;
     this.#experiment?.run.sent(request, request.at);
     return (result, now) => {
       if (!this.#pending.has(request)) return;
       const took = Math.max(1, now - request.at);
       if (result === "abandoned") return this.#forget(request, 0);
-      if (this.#isHeld(request, now, this.#answers.slowest)) return this.#release(request);
+      if (this.#isHeld(request, now, this.#responses.slowest)) return this.#release(request);
       this.#forget(request, took);
       this.#learn({ at: now, took }, shownAbove);
       this.#releaseOvertakenBy(request, now);
     };
   }
 
-  #byAnswers(now: EpochMillis): number {
+  #byResponses(now: EpochMillis): number {
     if (!this.isBehind(now)) return Number.POSITIVE_INFINITY;
     const min = this.#verdict === "helps" ? STAY.millis : STAY.unprovenMillis;
     const stay = Math.max(min, STAY.times * this.#own.millis);
-    const more = this.#answers.loadAt(now, (took) => Math.min(GROWTH * took, stay));
+    const more = this.#responses.loadAt(now, (took) => Math.min(GROWTH * took, stay));
     return FEW + Math.floor(more);
   }
 
@@ -117,36 +117,36 @@ export class AdaptiveLimit {
     return Math.max(LATE.times * this.#own.millis, this.#own.millis + LATE.millis);
   }
 
-  #learn(answer: Answer, shownAbove: number): void {
-    const { at: now, took } = answer;
-    const answers = this.#answers;
-    answers.add(answer);
-    this.#own.add(answer, { shownAbove, slowest: answers.slowest });
+  #learn(sample: ResponseSample, shownAbove: number): void {
+    const { at: now, took } = sample;
+    const responses = this.#responses;
+    responses.add(sample);
+    this.#own.add(sample, { shownAbove, slowest: responses.slowest });
     // An adaptive limit that only silence has caused ends with an answer in time.
-    const isCalm = answers.slowest <= this.#lateAbove && this.#queuedSince === undefined;
+    const isCalm = responses.slowest <= this.#lateAbove && this.#queuedSince === undefined;
     if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
-    if (took <= this.#lateAbove || answers.slowerThan(this.#lateAbove) < LATE.answers) return;
+    if (took <= this.#lateAbove || responses.slowerThan(this.#lateAbove) < LATE.responses) return;
     if (took >= HARMLESS_MILLIS || this.isBehind(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "useless" && this.isBehind(now)) this.#verdict = "open";
   }
 
   /** One more request now and then shows whether only the others hang. Unknown long polls may be many, and need more. */
   #probes(now: EpochMillis): number {
-    const { latestAt, slowest } = this.#answers;
+    const { latestAt, slowest } = this.#responses;
     const hasStopped = now - latestAt >= SILENCE_MILLIS && slowest < SILENCE_MILLIS;
     return hasStopped && [...this.#pending].every(({ mayBePoll }) => mayBePoll) ? FEW + 1 : 1;
   }
 
   #isSilent(now: EpochMillis): boolean {
     const since = now - Math.max(SILENCE_MILLIS, STAY.times * this.#own.millis);
-    if (this.#answers.latestAt >= since) return false;
+    if (this.#responses.latestAt >= since) return false;
     return [...this.#pending].filter(({ at, mayBePoll }) => at < since && !mayBePoll).length > SLOW_PAGES;
   }
 
   /** Requests that a much later one has overtaken wait for no worker, and must not block the rest of the site. */
   #releaseOvertakenBy({ at }: Sent, now: EpochMillis): void {
     for (const request of this.#pending) {
-      const margin = SILENCE_MILLIS + (this.#isHeld(request, now, 0) ? 0 : 2 * this.#answers.slowest);
+      const margin = SILENCE_MILLIS + (this.#isHeld(request, now, 0) ? 0 : 2 * this.#responses.slowest);
       if (at - request.at > margin) this.#release(request);
     }
   }
@@ -181,12 +181,12 @@ export class AdaptiveLimit {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
     // Slots that downloads hold, and an adaptive limit that is still growing, explain a queue without an overload.
     const { size } = this.#pending;
-    const isBusy = size > Math.max(EXPERIMENT_MAX, running / 2) && this.#byAnswers(now) > size + FEW;
-    const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#answers.slowest > this.#lateAbove);
+    const isBusy = size > Math.max(EXPERIMENT_MAX, running / 2) && this.#byResponses(now) > size + FEW;
+    const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#responses.slowest > this.#lateAbove);
     const isDue = isLate ? queuedFor >= QUEUED_MILLIS.forExperiment : isJoint && isBusy;
     if (!isDue) return undefined;
     const max = Math.max(FEW, Math.min(EXPERIMENT_MAX, size >> 2));
-    return { run: new Experiment(this.#pending, { max, before: this.#answers.slowest }), isJoint };
+    return { run: new Experiment(this.#pending, { max, before: this.#responses.slowest }), isJoint };
   }
 
   #endExperiment({ run: { slowest, before }, isJoint }: Running, now: EpochMillis): void {

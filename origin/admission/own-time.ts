@@ -3,7 +3,7 @@
 // gradually, so a service behind the origin has become slower. It reads no clock.
 // **Decided: the slowest such answer counts.** One quick page would otherwise throttle a healthy origin.
 
-import type { Answer } from "./answers.ts";
+import type { ResponseSample } from "./recent-responses.ts";
 
 /** A request among so few has not queued at the origin. */
 export const FEW = 2;
@@ -28,7 +28,10 @@ export class OwnTime {
   }
 
   /** Learns from an answer, which `slowest` includes. */
-  add({ at, took }: Answer, { shownAbove, slowest }: { readonly shownAbove: number; readonly slowest: number }): void {
+  add(
+    { at, took }: ResponseSample,
+    { shownAbove, slowest }: { readonly shownAbove: number; readonly slowest: number },
+  ): void {
     const decay = 0.5 ** (Math.max(0, at - this.#learnedAt) / HALF_LIFE_MILLIS);
     this.#learnedAt = at;
     this.#load = decay * this.#load + (Math.min(took, this.millis) * Math.LN2) / HALF_LIFE_MILLIS;

@@ -64,8 +64,8 @@ async function serve(shop: Shop, request: IncomingMessage, response: ServerRespo
     write(response, { status: 413, fields: [["Connection", "close"]], body: "" });
     return;
   }
-  const answer = shop.answer({ method, url, headers: request.headers, body });
-  write(response, method === "GET" || method === "HEAD" ? conditional(answer, request.headers) : answer);
+  const reply = shop.respond({ method, url, headers: request.headers, body });
+  write(response, method === "GET" || method === "HEAD" ? conditional(reply, request.headers) : reply);
 }
 
 /**

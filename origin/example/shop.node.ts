@@ -7,7 +7,7 @@ import { plainPage } from "./pages.ts";
 import { drawPng } from "./pictures.node.ts";
 import { html, json, type Reply, type ReplyFields } from "./reply.ts";
 import { RequestLog } from "./request-log.ts";
-import { answerVisit, pictureReply, type ShopVisit } from "./storefront.ts";
+import { pictureReply, respondToVisit, type ShopVisit } from "./storefront.ts";
 
 /** Errors are sent as many frameworks send them: not to be stored, and with a cookie. */
 const FAILED: ReplyFields = [
@@ -22,8 +22,8 @@ export class Shop {
   #flaky = 0;
 
   /** Answers a request, with 404 if the shop has nothing at that path. */
-  answer(visit: ShopVisit): Reply {
-    return this.#localCorner(visit) ?? answerVisit(visit, { kind: "local", versions: this.#versions });
+  respond(visit: ShopVisit): Reply {
+    return this.#localCorner(visit) ?? respondToVisit(visit, { kind: "local", versions: this.#versions });
   }
 
   #localCorner(visit: ShopVisit): Reply | undefined {

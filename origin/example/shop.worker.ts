@@ -6,7 +6,7 @@ import { WorkerEntrypoint } from "cloudflare:workers";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { readAhead } from "../read-ahead.ts";
 import { conditional, type Reply } from "./reply.ts";
-import { answerVisit, MAX_FORM_BYTES } from "./storefront.ts";
+import { MAX_FORM_BYTES, respondToVisit } from "./storefront.ts";
 
 /** The example shop. It needs no bindings, and ignores the host of a request's URL. */
 export class ExampleShop extends WorkerEntrypoint {
@@ -17,7 +17,7 @@ export class ExampleShop extends WorkerEntrypoint {
     const { method } = request;
     const headers = Object.fromEntries(request.headers);
     const visit = { method, url: new URL(request.url), headers, body: new TextDecoder().decode(form.bytes) };
-    const reply = answerVisit(visit, { kind: "public", now: epochMillis(Date.now()) });
+    const reply = respondToVisit(visit, { kind: "public", now: epochMillis(Date.now()) });
     return responseOf(method === "GET" || method === "HEAD" ? conditional(reply, headers) : reply);
   }
 }

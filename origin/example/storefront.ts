@@ -63,7 +63,7 @@ const notFound = (title: string, advice: string): Reply =>
 const versionsOf = (edition: Edition): Versions => (edition.kind === "local" ? edition.versions : new Map());
 
 /** Answers a request, with 404 if the shop has nothing at that path. */
-export const answerVisit = (visit: ShopVisit, edition: Edition): Reply =>
+export const respondToVisit = (visit: ShopVisit, edition: Edition): Reply =>
   route(visit, edition) ?? notFound("Not found", "There is nothing here. /corners lists what there is.");
 
 function route(visit: ShopVisit, edition: Edition): Reply | undefined {

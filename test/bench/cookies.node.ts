@@ -83,7 +83,7 @@ let issuedIds = 0;
 const pageAt = (path: string): string => `<!doctype html><title>${path}</title>${"<p>Some text.</p>".repeat(100)}`;
 
 /** Responds like a web server that compresses its pages. */
-function answer({ url, headers: requestHeaders }: Request, { ttlSeconds }: Traffic, { setsId }: Row): Response {
+function respond({ url, headers: requestHeaders }: Request, { ttlSeconds }: Traffic, { setsId }: Row): Response {
   const page = Buffer.from(pageAt(new URL(url).pathname));
   const isGzip = requestHeaders.get("accept-encoding")?.includes("gzip") === true;
   const body = isGzip ? gzipSync(page) : page;
@@ -122,26 +122,26 @@ async function originRequests(start: StartIsolate, traffic: Traffic, row: Row): 
   };
   const origin = (request: Request): Response => {
     requests.push({ at: time.now });
-    return answer(request, traffic, row);
+    return respond(request, traffic, row);
   };
   const platform = new Platform({ time, usage: new Usage(), start, chances, config, origin });
   const edges = Array.from({ length: SITE.isolates }, (_, index) => ({
     colo: "AMS",
     script: start({ time, chance: chances.of(`edge ${index}`), fetch: platform.fetching(FREE), timers: FREE }),
   }));
-  let unanswered = traffic.views.length;
+  let pending = traffic.views.length;
   const visit = async (view: View): Promise<void> => {
     const fields = fieldsOf(view, row.setsId ? [VISITOR_ID] : []);
     const response = await platform.serve(edges[view.visitor % edges.length] as Edge, `pages/${view.page}`, { fields });
     await verify(response, `/pages/${view.page}`, row.setsId && view.cookies === undefined ? 1 : 0);
-    unanswered -= 1;
+    pending -= 1;
   };
   for (const view of traffic.views) {
     await time.run(view.at);
     void visit(view);
   }
   await time.run(time.now + 60_000);
-  if (unanswered > 0) throw new Error(`${unanswered} views got no answer`);
+  if (pending > 0) throw new Error(`${pending} views got no answer`);
   return requests;
 }
 

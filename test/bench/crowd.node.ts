@@ -44,13 +44,13 @@ interface Crowd {
   readonly url: string;
   readonly clients: number;
 }
-interface Answers {
+interface CrowdResult {
   readonly counts: Record<string, number>;
   readonly slowest: number;
 }
 
 /** Sends a crowd. It runs in a process of its own, because the front door needs the launcher's. */
-async function send({ url, clients }: Crowd): Promise<Answers> {
+async function send({ url, clients }: Crowd): Promise<CrowdResult> {
   const counts: Record<string, number> = {};
   const startedAt = performance.now();
   const visit = (visitor: number) =>
@@ -137,7 +137,7 @@ async function measure(): Promise<void> {
       const before = processorOf(pid);
       const url = `${values.edge ? cdn.cluster.edges.weur : cdn.cluster.frontDoor}/${page}/${round}`;
       sender.send({ url, clients: Number(values.clients) } satisfies Crowd);
-      const [{ counts, slowest }] = (await once(sender, "message")) as [Answers];
+      const [{ counts, slowest }] = (await once(sender, "message")) as [CrowdResult];
       const figures = [
         `${fetches}`.padStart(15),
         slowest.toFixed(0).padStart(11),

@@ -35,7 +35,7 @@ const phaseNamed = (name: string): Phase => ({ name, took: [], failed: 0, elsewh
 const phases = [phaseNamed("before"), phaseNamed("in progress when it began"), phaseNamed("after")] as const;
 
 const site = await startSite();
-site.answersIn = Number(values["origin-millis"]);
+site.respondsIn = Number(values["origin-millis"]);
 for (const region of REGIONS)
   for (let page = 0; page < pages; page += 1) await site.visit(region, `/${page}`, { headers: navigationFields(page) });
 

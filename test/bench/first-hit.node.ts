@@ -64,11 +64,11 @@ function visit(path: string): ReturnType<typeof cdn.request> {
 /** Notes the time of a request under `name`. Throws if its `Cache-Status` is not as expected. */
 async function measure(name: string, path: string, expected: RegExp): Promise<void> {
   const startedAt = performance.now();
-  const answer = await visit(path);
+  const response = await visit(path);
   const took = performance.now() - startedAt;
-  const status = cacheStatusOf(answer);
-  if (answer.status !== 200 || !expected.test(status) || status.includes("cut-off")) {
-    throw new Error(`${name}: ${answer.status} ${status}`);
+  const status = cacheStatusOf(response);
+  if (response.status !== 200 || !expected.test(status) || status.includes("cut-off")) {
+    throw new Error(`${name}: ${response.status} ${status}`);
   }
   times.set(name, [...(times.get(name) ?? []), took]);
 }

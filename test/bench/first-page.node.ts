@@ -39,10 +39,10 @@ async function firstPage({ name, path, expected }: (typeof ROWS)[number]): Promi
   await replaceIsolate(cdn, "enam", CENTRE);
   await sleep(PAUSE_MILLIS);
   const startedAt = performance.now();
-  const answer = await cdn.visit(path, SAO_PAULO);
+  const response = await cdn.visit(path, SAO_PAULO);
   const took = performance.now() - startedAt;
-  const status = cacheStatusOf(answer);
-  if (answer.status !== 200 || !expected.test(status)) throw new Error(`${name}: ${answer.status} ${status}`);
+  const status = cacheStatusOf(response);
+  if (response.status !== 200 || !expected.test(status)) throw new Error(`${name}: ${response.status} ${status}`);
   return took;
 }
 

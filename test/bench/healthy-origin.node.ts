@@ -58,7 +58,7 @@ const LOADS: readonly Load[] = [
 const PAGE = Array.from({ length: 400 }, (_, index) => `<li>Product ${index * 7_919}</li>`).join("");
 const FILE = { millis: 0, type: "text/css", control: "public, max-age=600", body: "p {}" };
 /** By the first segment of the path. */
-const ANSWERS: Readonly<Record<string, typeof FILE>> = {
+const RESPONSES: Readonly<Record<string, typeof FILE>> = {
   pages: { ...FILE, millis: 300, type: "text/html", body: PAGE },
   _next: { ...FILE, millis: 2_000, type: "image/webp", body: "x".repeat(30_000) },
   cart: { millis: 500, type: "text/html", control: "private, no-store", body: PAGE },
@@ -66,7 +66,7 @@ const ANSWERS: Readonly<Record<string, typeof FILE>> = {
 
 let [originRequests, atOrigin, serial] = [0, 0, 0];
 const origin = createServer({ keepAliveTimeout: 0 }, async ({ url = "" }, response) => {
-  const { millis, type, control, body } = ANSWERS[url.split("/")[1] ?? ""] ?? FILE;
+  const { millis, type, control, body } = RESPONSES[url.split("/")[1] ?? ""] ?? FILE;
   originRequests += 1;
   atOrigin += 1;
   await sleep(millis);

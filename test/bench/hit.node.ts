@@ -33,14 +33,14 @@ interface StoreCalls {
   readonly writes: number;
 }
 
-/** A kind of request. `path` returns the next request's path. `answer` is its `Cache-Status`. */
+/** A kind of request. `path` returns the next request's path. `cacheStatus` is its `Cache-Status`. */
 interface Kind {
   readonly name: string;
   readonly path: (count: number) => string;
   /** The Accept-Encoding of the client; a browser's if undefined. */
   readonly accepts?: string;
-  readonly answer?: RegExp;
-  /** Each request's calls to the store. If given, a block counts only if all its responses have `answer`. */
+  readonly cacheStatus?: RegExp;
+  /** Each request's calls to the store. If given, a block counts only if all its responses have `cacheStatus`. */
   readonly store?: StoreCalls;
   /** How many URLs it requests in turn, if more than one must be known to the cache. */
   readonly urls?: number;
@@ -71,7 +71,7 @@ const pageHit = (name: string, path: string, accepts: string): Kind => ({
   name: `page hit, ${name}`,
   path: () => path,
   accepts,
-  answer: HIT,
+  cacheStatus: HIT,
   floor: OBJECT_PAGE,
 });
 
@@ -79,54 +79,54 @@ const pageMiss = (name: string, path: string, accepts: string): Kind => ({
   name: `page miss, ${name}`,
   path: (count) => `${path}?${count}`,
   accepts,
-  answer: MISS,
+  cacheStatus: MISS,
   floor: OBJECT_FETCH_PAGE,
 });
 
 /** In the order of a round. A floor runs right before the kinds that it is compared with. */
 const ALL_KINDS: readonly Kind[] = [
-  { name: "nginx hit", path: () => "/hit", answer: /nginx; HIT/, by: "nginx", floor: WORKER },
+  { name: "nginx hit", path: () => "/hit", cacheStatus: /nginx; HIT/, by: "nginx", floor: WORKER },
   bare("Worker with a hit's fields", "/bare-fields"),
   WORKER,
-  { name: "edge hit", path: () => "/edge/hit", answer: /meridian-edge; ?hit/, floor: WORKER },
+  { name: "edge hit", path: () => "/edge/hit", cacheStatus: /meridian-edge; ?hit/, floor: WORKER },
   {
     name: "store hit",
     path: (count) => `/edge/from-store?${count % URLS_IN_TURN}`,
     urls: URLS_IN_TURN,
-    answer: /^meridian-edge; ?hit.*detail=store/,
+    cacheStatus: /^meridian-edge; ?hit.*detail=store/,
     store: { reads: 1, writes: 0 },
     floor: WORKER,
   },
   bare("Durable Object with a hit's messages", "/bare-object-facts"),
   OBJECT,
-  { name: "hit", path: () => "/hit", answer: HIT, floor: OBJECT },
+  { name: "hit", path: () => "/hit", cacheStatus: HIT, floor: OBJECT },
   {
     name: "hit, default route",
     path: (count) => `/edge/from-shard?${count % URLS_IN_TURN}`,
     urls: URLS_IN_TURN,
-    answer: /^meridian-shard; ?hit(?!.*collapsed)/,
+    cacheStatus: /^meridian-shard; ?hit(?!.*collapsed)/,
     store: { reads: 1, writes: 1 },
     floor: OBJECT,
   },
-  { name: "shard hit", path: () => "/shard-alone", answer: HIT, floor: OBJECT },
+  { name: "shard hit", path: () => "/shard-alone", cacheStatus: HIT, floor: OBJECT },
   FETCH,
-  { name: "nginx miss", path: (count) => `/miss?${count}`, answer: /nginx; MISS/, by: "nginx", floor: FETCH },
+  { name: "nginx miss", path: (count) => `/miss?${count}`, cacheStatus: /nginx; MISS/, by: "nginx", floor: FETCH },
   OBJECT_FETCH,
   // A stored response that has expired costs one fill. A new URL costs a scout, and then a fill for later visitors.
   {
     name: "miss, expired",
     path: (count) => `/expired?${count % URLS_IN_TURN}`,
     urls: URLS_IN_TURN,
-    answer: STALE,
+    cacheStatus: STALE,
     floor: OBJECT_FETCH,
   },
-  { name: "miss, new URL", path: (count) => `/miss?${count}`, answer: MISS, floor: OBJECT_FETCH },
+  { name: "miss, new URL", path: (count) => `/miss?${count}`, cacheStatus: MISS, floor: OBJECT_FETCH },
   bare("Durable Object that fetches twice", "/bare-object-fetch-twice"),
   TWO_OBJECTS_FETCH,
   {
     name: "miss, new URL, shield elsewhere",
     path: (count) => `/far/miss?${count}`,
-    answer: /meridian-shield; ?fwd=(?:uri-)?miss/,
+    cacheStatus: /meridian-shield; ?fwd=(?:uri-)?miss/,
     floor: TWO_OBJECTS_FETCH,
   },
   // A page of text, on a route that does not compress and on one that does.
@@ -225,7 +225,7 @@ async function block(kind: Kind, target: Target, milliseconds = settings.millis)
       const { statusCode, headers, body } = await sendNext(kind, target);
       await body.dump();
       if (statusCode !== 200) throw new Error(`${kind.name}: the answer is a ${statusCode}`);
-      if (kind.store && !kind.answer?.test(`${headers["cache-status"]}`)) stray = `${headers["cache-status"]}`;
+      if (kind.store && !kind.cacheStatus?.test(`${headers["cache-status"]}`)) stray = `${headers["cache-status"]}`;
       requests += 1;
     }
   };
@@ -265,7 +265,7 @@ async function becomesReady(kind: Kind, target: Target): Promise<void> {
     bytesOf.set(kind.name, (await body.arrayBuffer()).byteLength);
     // A shard reports this in its metadata, from which the edge creates the header.
     const said = String(headers["cache-status"] ?? headers["meridian-internal-facts"] ?? "");
-    ready = statusCode === 200 && (kind.answer?.test(said) ?? true) ? ready + 1 : 0;
+    ready = statusCode === 200 && (kind.cacheStatus?.test(said) ?? true) ? ready + 1 : 0;
     if (performance.now() > giveUpAt) throw new Error(`${kind.name}: a ${statusCode} with Cache-Status: ${said}`);
   }
 }

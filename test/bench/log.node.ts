@@ -11,7 +11,7 @@ import { MAX_BODY_BYTES } from "./log/logged-site.ts";
 import { HELP, type Options, optionsOf } from "./log/options.node.ts";
 import { reportWaits } from "./log/wait-report.node.ts";
 
-const SHOWN_WRONG_ANSWERS = 5;
+const SHOWN_WRONG_RESPONSES = 5;
 
 function refuse(problem: string): never {
   console.error(`${problem}\n${HELP}`);
@@ -36,7 +36,7 @@ function describe({ requests, skipped, unordered, isCut }: AccessLog): void {
 function conclude({ refused, wrong }: Verdict): void {
   if (refused > 0) console.log(`Requests that Meridian refused as invalid: ${refused}`);
   console.log(`Simulated, from an empty cache. Wrong answers: ${wrong.size}`);
-  for (const [{ method, target }, got] of wrong.entries().take(SHOWN_WRONG_ANSWERS)) {
+  for (const [{ method, target }, got] of wrong.entries().take(SHOWN_WRONG_RESPONSES)) {
     console.error(`${method} ${target} got ${got}`);
   }
   if (wrong.size > 0) process.exitCode = 1;

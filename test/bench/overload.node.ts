@@ -56,13 +56,13 @@ const ONSET_MILLIS = 5_000;
 
 interface Results {
   /** Responses: when they were requested, since the load began, and how long they took. */
-  readonly answered: { readonly at: number; readonly took: number }[];
+  readonly responses: { readonly at: number; readonly took: number }[];
   /** How long it took to refuse a request with 503 and Retry-After. */
   readonly refusals: number[];
   late: number;
   otherErrors: number;
 }
-const noResults = (): Results => ({ answered: [], refusals: [], late: 0, otherErrors: 0 });
+const noResults = (): Results => ({ responses: [], refusals: [], late: 0, otherErrors: 0 });
 
 async function send(page: number, at: number, results: Results): Promise<void> {
   const requestedAt = performance.now();
@@ -75,7 +75,7 @@ async function send(page: number, at: number, results: Results): Promise<void> {
     });
     await body.dump();
     const took = performance.now() - requestedAt;
-    if (statusCode === 200) results.answered.push({ at, took });
+    if (statusCode === 200) results.responses.push({ at, took });
     else if (statusCode === 503 && headers["retry-after"] !== undefined) results.refusals.push(took);
     else results.otherErrors += 1;
   } catch {
@@ -116,14 +116,14 @@ try {
   const time = (waits: readonly number[], share: number): string =>
     waits.length === 0 ? "-" : `${quantile(waits, share).toFixed(0)} ms`;
   for (const times of values.loads.split(",").map(Number)) {
-    const { answered, refusals, late, otherErrors } = await load(CAPACITY * times);
-    const atFirst = answered.filter(({ at }) => at < ONSET_MILLIS).length;
-    const waits = answered.map(({ took }) => took);
+    const { responses, refusals, late, otherErrors } = await load(CAPACITY * times);
+    const atFirst = responses.filter(({ at }) => at < ONSET_MILLIS).length;
+    const waits = responses.map(({ took }) => took);
     table.push([
       times,
       CAPACITY * times,
       ((atFirst * 1000) / ONSET_MILLIS).toFixed(1),
-      ((answered.length - atFirst) / (seconds - ONSET_MILLIS / 1000)).toFixed(1),
+      ((responses.length - atFirst) / (seconds - ONSET_MILLIS / 1000)).toFixed(1),
       time(waits, 0.5),
       time(waits, 0.99),
       (refusals.length / seconds).toFixed(1),

@@ -20,11 +20,11 @@ import { quantile } from "./ratios.ts";
 
 interface PurgeRun {
   readonly id: string;
-  readonly answeredMillis: number;
+  readonly responseMillis: number;
 }
 
 /** The parts of the API's receipt that are used here. */
-interface ReceiptAnswer {
+interface ReceiptResponse {
   readonly id: string;
   readonly state: string;
   readonly acceptedAt: string;
@@ -85,20 +85,20 @@ async function purge(number: number): Promise<void> {
   const via = regions[number % regions.length];
   const tags = Array.from({ length: scopes }, (_, index) => `product-${number}-${index}`);
   const requestedAt = performance.now();
-  const answer = await pool.request({
+  const response = await pool.request({
     path: `/v1/purges?via=${via}`,
     method: "POST",
     headers,
     body: JSON.stringify({ tags, wait: values.wait, timeoutSeconds: 30 }),
   });
-  const text = await answer.body.text();
-  const { statusCode } = answer;
+  const text = await response.body.text();
+  const { statusCode } = response;
   if (statusCode >= 300) {
     refused.set(statusCode, (refused.get(statusCode) ?? 0) + 1);
     if (refused.size === 1 && refused.get(statusCode) === 1) console.error(text);
     return;
   }
-  runs.push({ id: (JSON.parse(text) as { id: string }).id, answeredMillis: performance.now() - requestedAt });
+  runs.push({ id: (JSON.parse(text) as { id: string }).id, responseMillis: performance.now() - requestedAt });
 }
 
 const cpu = (): Map<RegionId, number> =>
@@ -115,14 +115,14 @@ async function offer(): Promise<void> {
   await Promise.all(purges);
 }
 
-async function receipts(): Promise<ReceiptAnswer[]> {
-  const all: ReceiptAnswer[] = [];
+async function receipts(): Promise<ReceiptResponse[]> {
+  const all: ReceiptResponse[] = [];
   let cursor = "";
   do {
     const path = `/v1/purges?limit=${LIMITS.receiptsPage}${cursor === "" ? "" : `&cursor=${encodeURIComponent(cursor)}`}`;
     const { status, json } = await cdn.api(path);
     if (status !== 200) throw new Error(`the list of purges is a ${status}: ${JSON.stringify(json)}`);
-    const page = json as { purges: ReceiptAnswer[]; cursor?: string };
+    const page = json as { purges: ReceiptResponse[]; cursor?: string };
     all.push(...page.purges);
     cursor = page.cursor ?? "";
   } while (cursor !== "");
@@ -177,7 +177,7 @@ try {
   table.push(
     show(
       `${values.wait}, as the client sees it, ms`,
-      runs.map((run) => run.answeredMillis),
+      runs.map((run) => run.responseMillis),
       0,
     ),
     show("applied everywhere, after accepted, ms", applied, 0),

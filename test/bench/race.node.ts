@@ -12,7 +12,7 @@ import type { Step } from "./log/traffic.ts";
 import { NGINX } from "./nginx.node.ts";
 import { checkoutAt, readOptions, wholeNumber } from "./options.node.ts";
 import { generatedVisits } from "./pages/generated-site.ts";
-import { ANSWERERS, load, view } from "./race/browser.node.ts";
+import { load, RESPONDERS, view } from "./race/browser.node.ts";
 import {
   type Contestant,
   ROUTE_SETTINGS,
@@ -75,14 +75,14 @@ async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<str
   const counted = views.filter((_, index) => steps[index]?.isCounted);
   const requests = sum(steps.map(({ files }) => 1 + files.length));
   const wrong = sum(views.map((one) => one.wrong));
-  const answerers = counted.flatMap((one) => one.answerers);
-  const shares = ANSWERERS.map((tier) => answerers.filter((one) => one === tier).length / answerers.length);
+  const responders = counted.flatMap((one) => one.responders);
+  const shares = RESPONDERS.map((tier) => responders.filter((one) => one === tier).length / responders.length);
   if (wrong > 0) process.exitCode = 1;
   return {
     "by the clock": summary(counted.map(({ clockMillis }) => clockMillis)),
     "by its trips": summary(counted.map(({ tripMillis }) => tripMillis)),
     "beyond them": summary(counted.map(({ clockMillis, tripMillis }) => clockMillis - tripMillis)),
-    [`${ANSWERERS.join(" / ")}, %`]: shares.map((share) => Math.round(100 * share)).join(" / "),
+    [`${RESPONDERS.join(" / ")}, %`]: shares.map((share) => Math.round(100 * share)).join(" / "),
     "origin requests": `${originLoad.requests} of ${requests}`,
     "origin MB": Number((originLoad.bytes / 1e6).toFixed(1)),
     "processor ms a request": Object.entries(cdn.cpuMicros())

@@ -43,9 +43,9 @@ async function visitAll(): Promise<number> {
     const waiting = PAGES.values();
     const visit = async (): Promise<void> => {
       for (const path of waiting) {
-        const answer = await cdn.visit(path, place);
-        const isHit = /meridian-(?:shard|edge);hit/.test(cacheStatusOf(answer));
-        if (isHit && answer.text.includes(`Edition ${edition}<`)) hits += 1;
+        const response = await cdn.visit(path, place);
+        const isHit = /meridian-(?:shard|edge);hit/.test(cacheStatusOf(response));
+        if (isHit && response.text.includes(`Edition ${edition}<`)) hits += 1;
       }
     };
     await Promise.all(Array.from({ length: VISITORS }, visit));

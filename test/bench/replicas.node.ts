@@ -46,10 +46,10 @@ async function miss(server: keyof typeof servers, from: string, round: number): 
   const path = `/${server}/${from}-${round}`;
   servers[server].pages.set(path, { body: BODY });
   const startedAt = performance.now();
-  const answer = await cdn.visit(path, from);
+  const response = await cdn.visit(path, from);
   const took = performance.now() - startedAt;
-  const status = cacheStatusOf(answer);
-  if (answer.status !== 200 || /;hit/.test(status)) throw new Error(`${path}: ${answer.status} ${status}`);
+  const status = cacheStatusOf(response);
+  if (response.status !== 200 || /;hit/.test(status)) throw new Error(`${path}: ${response.status} ${status}`);
   return took;
 }
 

@@ -15,7 +15,7 @@ const [BEFORE, MODIFIED] = ["Sat, 01 Jan 2000 00:00:00 GMT", "Mon, 01 Jan 2001 0
 async function siteWith(headers, { compresses = false, route = {} } = {}) {
   const site = await SlowSite.start(script, { route, pageAt: () => ({}) });
   const statuses = [];
-  function answer(request) {
+  function respond(request) {
     const received = Object.fromEntries(request.headers);
     if (received["if-match"] === '"old"' || received["if-unmodified-since"] === BEFORE)
       return new Response(null, { status: 412 });
@@ -35,7 +35,7 @@ async function siteWith(headers, { compresses = false, route = {} } = {}) {
     return new Response(part ?? body, { status: part ? 206 : 200, headers: own });
   }
   site.platform.parts.origin = (request) => {
-    const response = answer(request);
+    const response = respond(request);
     statuses.push(response.status);
     return response;
   };

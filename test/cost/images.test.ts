@@ -298,8 +298,8 @@ describe("visitors get the same pictures with and without images", () => {
   };
   const PAUSES = { "at once": 10, "in turn": 5_000 };
 
-  async function play(images, answer, pause, cookie) {
-    const site = await siteWith({ route: { images }, pageAt: (_, request) => answer(request) });
+  async function play(images, respond, pause, cookie) {
+    const site = await siteWith({ route: { images }, pageAt: (_, request) => respond(request) });
     // A site in use has spent its early fills.
     for (const from of DATA_CENTRES)
       for (let file = 0; file < 6; file++) await site.get(`/${from}/${file}.gif`, {}, { from });
@@ -311,11 +311,11 @@ describe("visitors get the same pictures with and without images", () => {
 
   describe.each(Object.entries(PAUSES))("%s, in three regions", (_, pause) => {
     test.each(Object.keys(PICTURES))("%s", async (name) => {
-      const [answer, right] = PICTURES[name];
+      const [respond, right] = PICTURES[name];
       const isOwn = right === own;
       const cookie = (visitor) => (isOwn || name.includes("member") ? `id=${visitor}` : "");
       for (const images of [undefined, {}]) {
-        const texts = await play(images, answer, pause, cookie);
+        const texts = await play(images, respond, pause, cookie);
         expect(
           texts.filter((text, visitor) => !right(visitor).test(text)),
           `images: ${images}`,

@@ -31,7 +31,7 @@ export const COLLAPSE: Trouble = { shards: 1, visitsPerSecond: 16, workersLeft: 
 export interface Overload {
   /** Means of the overload's last ten seconds. */
   readonly atOnce: number;
-  readonly answersPerSecond: number;
+  readonly responsesPerSecond: number;
   readonly requests: number;
   readonly visits: readonly Visited[];
   /** What the meter of the shield's region knows a second before the visitors stop coming. */
@@ -49,7 +49,7 @@ export async function overload(
   await site.until(site.visit("/start"));
   await site.pass(5_000);
   const jobs = new Set<{ left: number; readonly done: (response: Response) => void }>();
-  const seen = { atOnce: 0, answersPerSecond: 0, requests: 0 };
+  const seen = { atOnce: 0, responsesPerSecond: 0, requests: 0 };
   Object.assign(site.platform.parts, {
     origin: () => {
       seen.requests += 1;
@@ -76,7 +76,7 @@ export async function overload(
       job.left -= TICK_MILLIS * speed;
       if (job.left > 0) continue;
       jobs.delete(job);
-      seen.answersPerSecond += 1_000 * counted;
+      seen.responsesPerSecond += 1_000 * counted;
       job.done(new Response("tea", { headers: HEADERS }));
     }
   }

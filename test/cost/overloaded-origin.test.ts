@@ -17,7 +17,7 @@ test.each([1, 2])("with 32 slots and seed %i, it gets few requests, none twice, 
 });
 
 test("with the default slots of one shard, it works off its backlog, and every visitor gets the page", async () => {
-  const { answersPerSecond, visits } = await overload(start, COLLAPSE, 3);
+  const { responsesPerSecond, visits } = await overload(start, COLLAPSE, 3);
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
-  expect(answersPerSecond).toBeGreaterThan(7);
+  expect(responsesPerSecond).toBeGreaterThan(7);
 });

@@ -189,15 +189,15 @@ export class Platform {
   /** Sends a command of the control API to a region's hub. Rejects if it is not accepted. */
   async command(region: RegionId, path: string, command: object): Promise<void> {
     const request = new Request(`https://node${path}`, { method: "POST", body: JSON.stringify(command) });
-    const answer = await this.#object(`hub:${region}`).handle(request);
-    if (!answer.ok) throw new Error(`${path} got a ${answer.status}: ${await answer.text()}`);
+    const response = await this.#object(`hub:${region}`).handle(request);
+    if (!response.ok) throw new Error(`${path} got a ${response.status}: ${await response.text()}`);
   }
 
   /** An object's response to a caller that is not counted. */
   async look(name: string, path: string): Promise<unknown> {
-    const answer = this.beginLook(name, path);
+    const result = this.beginLook(name, path);
     await this.parts.time.run(this.parts.time.now + 1_000);
-    return answer;
+    return result;
   }
 
   /** The same, but the caller lets time pass. */
@@ -233,11 +233,11 @@ export class Platform {
       if (this.fault === "silent") await unlessAborted(request.signal, new Promise(() => undefined));
       if (this.fault !== undefined)
         throw Object.assign(new Error(this.fault), { overloaded: this.fault === "overloaded" });
-      const answer = await unlessAborted(request.signal, this.#object(name).handle(request));
-      if (answer.status === 204 && answer.headers.get(FACTS_FIELD)?.includes('"confirmed":true'))
+      const response = await unlessAborted(request.signal, this.#object(name).handle(request));
+      if (response.status === 204 && response.headers.get(FACTS_FIELD)?.includes('"confirmed":true'))
         usage.confirmations += 1;
       await unlessAborted(request.signal, waited(time, oneWay(region, from) + back));
-      return answer;
+      return response;
     } finally {
       waits(-1);
     }
@@ -295,10 +295,10 @@ class EmulatedObject {
 
   async handle(request: Request): Promise<Response> {
     return this.#during(async () => {
-      const answer = await this.#awake().fetch(request);
-      const { status } = answer;
-      const headers = new Headers(answer.headers);
-      const body = answer.body === null ? null : await answer.arrayBuffer();
+      const response = await this.#awake().fetch(request);
+      const { status } = response;
+      const headers = new Headers(response.headers);
+      const body = response.body === null ? null : await response.arrayBuffer();
       if (body !== null) headers.set("content-length", `${body.byteLength}`);
       if (new URL(request.url).pathname === "/request")
         void this.#during(() => waited(this.#platform.parts.time, TRANSFER_MILLIS));

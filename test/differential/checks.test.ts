@@ -1,11 +1,11 @@
 // The differential test can fail: caches with known bugs, in this process, must each be caught by the right check.
 
 import { describe, expect, test } from "vitest";
-import { differenceIn } from "./checks/answers.ts";
 import { failuresIn } from "./checks/failures.ts";
 import { hitProblemsOf, isPlain } from "./checks/hits.ts";
 import { needsField } from "./checks/limits.ts";
 import { loadProblemsOf } from "./checks/load.ts";
+import { differenceIn } from "./checks/responses.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
 import { Origin } from "./origin.ts";
 import { originsOf, play, type Run, seedsFrom } from "./play.ts";
@@ -36,12 +36,12 @@ function runsAt(sites: readonly Site[], policy: Policy): Promise<Run[]> {
   });
 }
 
-const forwarding: Policy = (request, origin) => origin.answer(request);
+const forwarding: Policy = (request, origin) => origin.respond(request);
 
 /** Stores every success with a lifetime under its target. */
 const naive: Policy = (request, origin, store) => {
-  if (request.method !== "GET") return origin.answer(request);
-  const response = store.get(request.target) ?? origin.answer(request);
+  if (request.method !== "GET") return origin.respond(request);
+  const response = store.get(request.target) ?? origin.respond(request);
   if (response.status === 200 && !isPrivate(response)) store.set(request.target, response);
   return response;
 };
@@ -49,18 +49,18 @@ const naive: Policy = (request, origin, store) => {
 const anonymous = ({ target }: Request): Request => ({ method: "GET", target, fields: {} });
 
 /** Serves everybody the response to an anonymous request. */
-const stripping: Policy = (request, origin) => origin.answer(request.method === "GET" ? anonymous(request) : request);
+const stripping: Policy = (request, origin) => origin.respond(request.method === "GET" ? anonymous(request) : request);
 
 /** Forwards every request, and follows the first ones for each cacheable URL with a fill, until the store is emptied. */
 const filling =
   (times: number): Policy =>
   (request, origin, store) => {
-    const response = origin.answer(request);
+    const response = origin.respond(request);
     const { route, story } = origin.site;
     const names = Array.from({ length: times }, (_, time) => `${time} ${withoutCampaign(request.target)}`);
     const name = names.find((one) => !store.has(one));
     const mayFill = route !== "bypass" && story !== "failing" && !isPrivate(response);
-    if (mayFill && name !== undefined) store.set(name, origin.answer(anonymous(request)));
+    if (mayFill && name !== undefined) store.set(name, origin.respond(anonymous(request)));
     return response;
   };
 
@@ -72,7 +72,7 @@ const overloadedIn = (runs: readonly Run[]): Site[] =>
 const changing =
   (change: (response: Response) => Partial<Response>): Policy =>
   (request, origin) => {
-    const response = origin.answer(request);
+    const response = origin.respond(request);
     return { ...response, ...change(response) };
   };
 
@@ -140,7 +140,7 @@ describe("a proxy that gives everybody the anonymous response", () => {
   test("is excused for a needed header only where no strong tag shows the difference", async () => {
     const scouting: Policy = (request, origin, store) => {
       const isFirst = !origin.arrivals.some(({ target }) => target === request.target);
-      return isFirst ? origin.answer(request) : stripping(request, origin, store);
+      return isFirst ? origin.respond(request) : stripping(request, origin, store);
     };
     const runs = (await runsWith(scouting, 2000)).filter(({ site }) => needsField(site) && site.refusal === 200);
     const validatorsWith = (difference: RegExp) =>
@@ -212,12 +212,12 @@ test.each<[string, Policy, RegExp]>([
   ],
   [
     "respells the URL",
-    (request, origin) => origin.answer({ ...request, target: request.target.replace("%7E", "~") }),
+    (request, origin) => origin.respond({ ...request, target: request.target.replace("%7E", "~") }),
     /^wrong: /,
   ],
   [
     "ignores purges and expiry",
-    (request, origin) => new Origin(origin.site).answer(request),
+    (request, origin) => new Origin(origin.site).respond(request),
     /"edition 0 .*", not "edition 1/,
   ],
 ])("a proxy that %s is caught", async (_, policy, difference) => {
@@ -226,8 +226,8 @@ test.each<[string, Policy, RegExp]>([
 
 describe("a proxy with right responses", () => {
   const twice: Policy = (request, origin) => {
-    const response = origin.answer(request);
-    origin.answer(request);
+    const response = origin.respond(request);
+    origin.respond(request);
     return response;
   };
 
@@ -242,7 +242,7 @@ describe("a proxy with right responses", () => {
 
   test("is caught if it withholds a header from a private request", async () => {
     const runs = await runsWith(({ fields: { "sec-fetch-dest": _, ...fields }, ...request }, origin) =>
-      origin.answer({ ...request, fields }),
+      origin.respond({ ...request, fields }),
     );
     expect(runs.flatMap(loadProblemsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
   });
@@ -276,8 +276,8 @@ describe("at an app", () => {
 
   test("a fill before the guest's request spends a link that works once", async () => {
     const fillingFirst: Policy = (request, origin) => {
-      origin.answer(anonymous(request));
-      return origin.answer(request);
+      origin.respond(anonymous(request));
+      return origin.respond(request);
     };
     expect(await wrongWith(fillingFirst)).toEqual(new Set(["/confirm", "/book.zip"]));
   });
@@ -292,7 +292,7 @@ describe("the origin's load", () => {
   const widening: Policy = (request, origin) => {
     const { range: _, ...fields } = request.fields;
     const method = request.method === "HEAD" ? "GET" : request.method;
-    return serve(request, origin.answer({ ...request, method, fields }));
+    return serve(request, origin.respond({ ...request, method, fields }));
   };
   const ROBOTS = seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf);
   const exceeding = (runs: readonly Run[], unit: string): Site[] =>
@@ -337,13 +337,13 @@ describe("APIs", () => {
   });
 
   const weakening: Policy = (request, origin) => {
-    const response = origin.answer(request);
+    const response = origin.respond(request);
     return { ...response, fields: { ...response.fields, etag: response.fields.etag?.replace(/^"/, 'W/"') ?? "" } };
   };
   test.each<[string, Policy, string[]]>([
     ["weakens tags", weakening, ["writes"]],
     ["ignores writes and keys", naive, ["writes", "keys"]],
-    ["hides addresses", (request, origin) => origin.answer({ ...request, address: undefined }), ["limits"]],
+    ["hides addresses", (request, origin) => origin.respond({ ...request, address: undefined }), ["limits"]],
   ])("a cache that %s gives wrong responses", async (_, policy, kinds) => {
     expect(kindsOf((await runsOf(policy)).filter(isWrong))).toEqual(kinds);
   });
@@ -362,7 +362,7 @@ describe("downloads", () => {
     async (name) => {
       const ignoring: Policy = (request, origin) => {
         const { [name]: _ignored, ...fields } = request.fields;
-        const response = origin.answer({ ...request, fields });
+        const response = origin.respond({ ...request, fields });
         return { ...response, fields: { ...response.fields, "cache-status": "cache;hit" } };
       };
       expect(await failuresOf(ignoring)).not.toEqual([]);

@@ -26,7 +26,7 @@ export class Origin {
     this.site = site;
   }
 
-  answer(request: Request): Response {
+  respond(request: Request): Response {
     const { site, arrivals, edition, period } = this;
     const isRepeated = arrivals.some(({ target }) => target === request.target);
     const isFirstAnonymous = request.address === undefined && arrivals.every(({ address }) => address !== undefined);

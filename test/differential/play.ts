@@ -27,7 +27,7 @@ export interface Exchange extends Visit {
   readonly edition: number;
   /** How many purges, expiries and publications came before it. */
   readonly period: number;
-  readonly answer: Response;
+  readonly response: Response;
   /** What reached the site's origin while the visitor waited, from anybody. */
   readonly arrivals: readonly Arrival[];
 }
@@ -75,7 +75,7 @@ function stepsAt(site: Site): Step[] {
 function withTag(visit: Visit, earlier: readonly Exchange[]): Visit {
   const { request, sendsTagIn } = visit;
   if (sendsTagIn === undefined) return visit;
-  const tag = earlier.findLast((one) => one.request.address === request.address)?.answer.fields.etag ?? "";
+  const tag = earlier.findLast((one) => one.request.address === request.address)?.response.fields.etag ?? "";
   return { ...visit, request: { ...request, fields: { ...request.fields, [sendsTagIn]: tag } } };
 }
 
@@ -85,8 +85,15 @@ async function playSite(origin: Origin, cache: Cache): Promise<Run> {
   const exchange = async (planned: Visit, step: number): Promise<Exchange> => {
     const visit = withTag(planned, exchanges);
     const before = arrivals.length;
-    const answer = await cache.send(site, visit.request);
-    return { ...visit, step, edition: origin.edition, period: origin.period, answer, arrivals: arrivals.slice(before) };
+    const response = await cache.send(site, visit.request);
+    return {
+      ...visit,
+      step,
+      edition: origin.edition,
+      period: origin.period,
+      response,
+      arrivals: arrivals.slice(before),
+    };
   };
   for (const [index, step] of stepsAt(site).entries()) {
     if (step.kind === "visits") {

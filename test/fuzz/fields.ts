@@ -17,7 +17,13 @@ import { multipartOf } from "../../edge/http/multipart.ts";
 import { MAX_RANGES, rangeSpecs, readContentRange, selectRange } from "../../edge/http/range.ts";
 import { MAX_TAGS, tagsOf } from "../../edge/http/tags.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
-import { answersFor, conditionsOf, evaluateConditions, headSays, mergeNotModified } from "../../edge/http/validate.ts";
+import {
+  appliesToStored,
+  conditionsOf,
+  evaluateConditions,
+  headSays,
+  mergeNotModified,
+} from "../../edge/http/validate.ts";
 import { normalizeSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";
 import { deviceOf } from "../../edge/request/device.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
@@ -231,7 +237,7 @@ export const FIELDS: readonly Target[] = [
         ]),
       };
       conditionsOf(stored);
-      answersFor(stored, fields);
+      appliesToStored(stored, fields);
       const merged = mergeNotModified(stored, { fields });
       must(merged.get("content-length") === stored.fields.get("content-length"), "changed its length");
     },

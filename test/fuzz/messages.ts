@@ -17,10 +17,10 @@ import { readPrefetchBody } from "../../control-plane/api/prefetch/body.ts";
 import { InvalidSitemap, SitemapReader } from "../../control-plane/api/prefetch/sitemap.ts";
 import { type PurgeBody, readPurgeBody } from "../../control-plane/api/purges/purge-body.ts";
 import { register as registerSign } from "../../control-plane/cli/commands/sign.node.ts";
-import { answerShapes } from "../../control-plane/dashboard/build.node.ts";
-import { type AnswerName, errorIn } from "../../control-plane/dashboard/check.ts";
+import { responseShapes } from "../../control-plane/dashboard/build.node.ts";
+import { errorIn, type ResponseName } from "../../control-plane/dashboard/check.ts";
 import { problemOf } from "../../control-plane/dashboard/model.ts";
-import { answers, messages, queries } from "../../control-plane/hub/messages.ts";
+import { messages, queries, responseSchemas } from "../../control-plane/hub/messages.ts";
 import { parseCursor } from "../../control-plane/hub/receipts/purge-list.ts";
 import { readList } from "../../control-plane/lists/read-list.ts";
 import { checkRun, checkSecret } from "../../control-plane/local/state/state-files.ts";
@@ -108,7 +108,7 @@ const MESSAGES = [
   { v: 1, ...HUB, events: [EVENT], more: false, earlierLeasesFor: 5 },
   { v: 1, ...HUB, states: [{ held: true, completeIn: 5, entries: 1 }] },
 ];
-const SHAPES = answerShapes();
+const SHAPES = responseShapes();
 const TOKEN = { name: "ci", sha256: "a".repeat(64), scopes: ["purge"], hosts: ["h.example", "*.b.example"] };
 const RUN = {
   v: 1,
@@ -242,7 +242,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
     "hub-messages",
     fc.oneof(mutated(MESSAGES), anyValueOf(["v", "vector", "events", "dots", "scopes"])),
     (value) => {
-      for (const schema of [...Object.values(messages), ...Object.values(answers), ...Object.values(queries)]) {
+      for (const schema of [...Object.values(messages), ...Object.values(responseSchemas), ...Object.values(queries)]) {
         const read = readShape(schema, value);
         if (read.success)
           must(
@@ -322,7 +322,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
       anyValueOf(["regions", "receipts", "id", "entries"]),
     ),
     (value) => {
-      for (const name of Object.keys(SHAPES.answers) as AnswerName[]) errorIn(value, name, SHAPES);
+      for (const name of Object.keys(SHAPES.responses) as ResponseName[]) errorIn(value, name, SHAPES);
       problemOf(500, value);
     },
   ),

@@ -59,17 +59,17 @@ function deploy(routes: Routes, origin: () => Response) {
   const pass = (seconds: number) => time.run(time.now + 1_000 * seconds);
 
   async function visit({ path = "/blog/tea", method = "GET" }: Resource) {
-    let isAnswered = false;
+    let isDone = false;
     const fields = { "cf-connecting-ip": "198.51.100.7", "accept-encoding": "identity" };
-    const answer = platform
+    const pending = platform
       .serve({ colo: "LHR", script }, path.slice(1), { method, fields, host: "www.example.com" })
       .then(async (response) => ({
         cache: response.headers.get("cache-status") ?? "",
         version: /^<html>(old|new)</.exec(await response.text())?.[1],
       }))
-      .finally(() => (isAnswered = true));
-    while (!isAnswered) await pass(0.05);
-    return answer;
+      .finally(() => (isDone = true));
+    while (!isDone) await pass(0.05);
+    return pending;
   }
   return { pass, visit };
 }

@@ -9,9 +9,9 @@ const at = (time: number) => epochMillis(time);
 const breakerOf = (failures: number) => new Breaker({ failures, openFor: millis(1000) });
 
 function approval(breaker: Breaker, time: number): Approval {
-  const answer = breaker.acquire(at(time));
-  if (answer.kind === "open") throw new Error("expected an approval");
-  return answer;
+  const decision = breaker.acquire(at(time));
+  if (decision.kind === "open") throw new Error("expected an approval");
+  return decision;
 }
 const fail = (breaker: Breaker, time: number) => breaker.settle(approval(breaker, time), "failure", at(time));
 
@@ -180,11 +180,11 @@ describe("a breaker", () => {
           now += pass;
           if (kind === "ask") {
             const before = breaker.state;
-            const answer = breaker.acquire(at(now));
-            if (answer.kind !== "approval") continue;
+            const decision = breaker.acquire(at(now));
+            if (decision.kind !== "approval") continue;
             if (before !== "closed") probes += 1;
             expect(probes).toBeLessThanOrEqual(1);
-            approvals.push(answer);
+            approvals.push(decision);
           } else {
             const settled = approvals.shift();
             if (settled === undefined) continue;

@@ -4,10 +4,10 @@ import { bindingOf } from "../../origin/bucket.worker.ts";
 
 export default {
   async fetch(request, env): Promise<Response> {
-    const answer = await bindingOf(env.BUCKET)?.fetch(request.url, {
+    const response = await bindingOf(env.BUCKET)?.fetch(request.url, {
       method: request.method,
       headers: request.headers,
     });
-    return answer ?? new Response(null, { status: 500 });
+    return response ?? new Response(null, { status: 500 });
   },
 } satisfies ExportedHandler<{ readonly BUCKET: R2Bucket }>;

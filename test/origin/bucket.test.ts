@@ -51,8 +51,8 @@ test.each([
   ["bytes=0-99", 200, "0123456789", null],
   ["bytes=50-60", 200, "0123456789", null],
 ] as const)("the range %s gets %i", async (range, status, text, contentRange) => {
-  const answer = await send("/a%20%C3%A9.txt", { range });
-  expect([answer.status, answer.text, answer.headers.get("content-range")]).toEqual([status, text, contentRange]);
+  const response = await send("/a%20%C3%A9.txt", { range });
+  expect([response.status, response.text, response.headers.get("content-range")]).toEqual([status, text, contentRange]);
 });
 
 test("conditions are evaluated, and a changed object is sent whole", async () => {

@@ -6,21 +6,21 @@ import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import type { OriginClient } from "../../origin/origin.ts";
 import { ALIVE_MILLIS } from "../../origin/origin.ts";
 import { get, lost, setUp, start } from "./one-origin.ts";
-import { answer, type FakeBody, type World } from "./world.ts";
+import { type FakeBody, originResponse, type World } from "./world.ts";
 
 describe("a check of an origin", () => {
   const check = { fields: [] };
   const lostCheck = async (world: World, client: OriginClient<FakeBody>, index: number) => {
     const alive = client.isAlive(check);
     await world.settle();
-    world.at(index).answer(lost);
+    world.at(index).respond(lost);
     return alive;
   };
 
   test("is not needed for ten seconds after a response, and requests the check path afterwards", async () => {
     const { world, client } = setUp({ checkPath: "/health" });
     await start(world, client);
-    world.at(0).answer(answer(404, null).reply);
+    world.at(0).respond(originResponse(404, null).reply);
     await world.settle();
     await world.advance(ALIVE_MILLIS - 1);
     expect(await client.isAlive(check)).toBe(true);
@@ -29,7 +29,7 @@ describe("a check of an origin", () => {
     const alive = client.isAlive(check);
     await world.settle();
     expect(world.at(1).request).toMatchObject({ method: "GET", path: "/health" });
-    world.at(1).answer(answer(200).reply);
+    world.at(1).respond(originResponse(200).reply);
     expect(await alive).toBe(true);
     expect([world.at(1).cancelled, client.state.running]).toEqual([true, 0]);
   });
@@ -37,9 +37,9 @@ describe("a check of an origin", () => {
   test("is needed again after a failure", async () => {
     const { world, client } = setUp({ retryBudget: 0 });
     await start(world, client);
-    world.at(0).answer(answer(200, null).reply);
+    world.at(0).respond(originResponse(200, null).reply);
     await start(world, client);
-    world.at(1).answer(answer(503, null).reply);
+    world.at(1).respond(originResponse(503, null).reply);
     await world.settle();
     expect(await lostCheck(world, client, 2)).toBe(false);
   });
@@ -53,7 +53,7 @@ describe("a check of an origin", () => {
     const { world, client } = setUp();
     const alive = client.isAlive(check);
     await world.settle();
-    world.at(0).answer(answer(status, null).reply);
+    world.at(0).respond(originResponse(status, null).reply);
     expect([await alive, client.readiness()]).toEqual([works, works ? "ready" : "due"]);
   });
 
@@ -71,10 +71,10 @@ describe("a check of an origin", () => {
     const again = client.isAlive(check);
     await world.settle();
     expect(client.readiness()).toBe("resting");
-    world.at(1).answer(lost);
+    world.at(1).respond(lost);
     expect([await again, client.readiness()]).toEqual([false, "due"]);
     await start(world, client);
-    world.at(2).answer(answer(200, null).reply);
+    world.at(2).respond(originResponse(200, null).reply);
     await world.settle();
     expect(client.readiness()).toBe("ready");
   });
@@ -83,7 +83,7 @@ describe("a check of an origin", () => {
     const { world, client } = setUp({ breakerFailures: 4, retryBudget: 0 });
     for (const index of [0, 1, 2]) {
       await start(world, client, get("/one-page"));
-      world.at(index).answer(lost);
+      world.at(index).respond(lost);
       await world.settle();
     }
     expect(client.readiness()).toBe("ready");
@@ -93,7 +93,7 @@ describe("a check of an origin", () => {
     expect(client.readiness()).toBe("due");
     const alive = client.isAlive(check);
     await world.settle();
-    world.at(4).answer(answer(200, null).reply);
+    world.at(4).respond(originResponse(200, null).reply);
     expect([await alive, client.readiness()]).toEqual([true, "ready"]);
   });
 });
@@ -102,7 +102,7 @@ test("an origin that responds to its checks with an error is not checked during 
   const { world, client } = setUp({ breakerFailures: 1 });
   const alive = client.isAlive();
   await world.settle();
-  world.at(0).answer(answer(500, null).reply);
+  world.at(0).respond(originResponse(500, null).reply);
   expect([await alive, await client.isAlive(), world.received.length]).toEqual([false, false, 1]);
   await start(world, client, get("/admin"));
   expect(world.at(1).request.path).toBe("/admin");
@@ -114,10 +114,10 @@ test("an origin whose home page works gets no more uploads once everything else 
   for (const path of ["/cart", "/login", "/search", "/cart", "/login", "/search", "/cart"]) {
     const alive = client.isAlive({ fields: [] });
     await world.settle();
-    world.received.at(-1)?.answer(answer(200, null).reply);
+    world.received.at(-1)?.respond(originResponse(200, null).reply);
     if (!(await alive) || client.readiness() !== "ready") break;
     await start(world, client, { ...get(path), method: "POST" });
-    world.received.at(-1)?.answer(answer(503, null).reply);
+    world.received.at(-1)?.respond(originResponse(503, null).reply);
     await world.settle();
     uploads += 1;
   }
@@ -144,13 +144,13 @@ describe("an origin that does not respond, while another one could", () => {
     const { world, client } = setUp({ headerTimeoutSeconds: 60 });
     const started = await start(world, client, request);
     await world.advance(checkMillis);
-    world.at(1).answer(answer(200, null).reply);
+    world.at(1).respond(originResponse(200, null).reply);
     await world.settle();
     await world.advance(ALIVE_MILLIS);
-    world.at(2).answer(answer(200, null).reply);
+    world.at(2).respond(originResponse(200, null).reply);
     await world.settle();
-    const slow = answer(200);
-    world.at(0).answer(slow.reply);
+    const slow = originResponse(200);
+    world.at(0).respond(slow.reply);
     await world.advance(60_000);
     expect(started.outcome).toMatchObject({ kind: "response", status: 200 });
     expect([world.received.length, world.at(0).cancelled]).toEqual([3, false]);

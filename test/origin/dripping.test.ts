@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { DRIPPING_ANSWERS, OriginClient } from "../../origin/origin.ts";
+import { DRIPPING_RESPONSES, OriginClient } from "../../origin/origin.ts";
 import type { OriginRequest } from "../../origin/ports.ts";
-import { answer, type FakeBody, World } from "./world.ts";
+import { type FakeBody, originResponse, World } from "./world.ts";
 
 function setUp() {
   const world = new World();
@@ -14,9 +14,9 @@ function setUp() {
   const send = async (more: Partial<OriginRequest<FakeBody>> = {}, fields: [string, string][] = []) => {
     void client.request({ method: "GET", path: "/", fields: [], ...more });
     await world.settle();
-    const given = answer(200, "drop", fields);
+    const given = originResponse(200, "drop", fields);
     const received = world.at(world.received.length - 1);
-    received.answer(given.reply);
+    received.respond(given.reply);
     await world.settle();
     return { ...given, received };
   };
@@ -39,7 +39,7 @@ test("a response below the minimum rate returns its slot, once, and continues", 
 test("one slow response too many is aborted, and another may continue once one has ended", async () => {
   const { world, client, send } = setUp();
   const drips = [];
-  for (let index = 0; index <= DRIPPING_ANSWERS; index += 1) {
+  for (let index = 0; index <= DRIPPING_RESPONSES; index += 1) {
     const slow = await send();
     slow.drip();
     await world.settle();
@@ -61,7 +61,7 @@ test.each([
 ] as const)("%s keep no slot and may drip in any number", async (_what, request, fields) => {
   const { world, client, send } = setUp();
   const all = [];
-  for (let index = 0; index < 2 * DRIPPING_ANSWERS; index += 1) {
+  for (let index = 0; index < 2 * DRIPPING_RESPONSES; index += 1) {
     const stream = await send(
       request,
       fields.map(([name, value]) => [name, value]),

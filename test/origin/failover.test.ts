@@ -31,7 +31,7 @@ async function send(kind: FailoverRules<string>["kind"], found: readonly Found[]
       isResponding: () => found[index]?.isResponding ?? false,
       send: async () => {
         tried.push(name);
-        return { answer: name, elsewhere };
+        return { result: name, elsewhere };
       },
       isAlive: async () => {
         checked.push(name);
@@ -39,14 +39,14 @@ async function send(kind: FailoverRules<string>["kind"], found: readonly Found[]
       },
     };
   });
-  const { answer, by } = await fetchWithFailover(candidates, {
+  const { result, by } = await fetchWithFailover(candidates, {
     kind,
     hasTime: () => tried.length < attempts,
     isResponse: (name) => found[name.charCodeAt(0) - 97]?.responds ?? true,
     discard: (unused) => discarded.push(unused),
     waitUntil: (work) => background.push(work),
   });
-  expect(answer).toBe(by);
+  expect(result).toBe(by);
   // An error page is retained until a better response comes, so a later failure may be discarded before it.
   expect(discarded.toSorted()).toEqual(tried.filter((name) => name !== by).sort());
   return { by, tried: tried.join(""), checked: checked.join(""), background: background.length };

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { get, setUp, start } from "./one-origin.ts";
-import { answer } from "./world.ts";
+import { originResponse } from "./world.ts";
 
 async function twentyPolls(settings = {}, request = {}) {
   const { world, client } = setUp(settings);
@@ -15,10 +15,10 @@ test.each([
   ["leave the breaker closed if the origin has answered meanwhile", 1, {}, "closed"],
   ["leave it closed at an edge, which may send nothing else", 0, { maxQueued: 0 }, "closed"],
   ["open it at a shield if the origin has answered nothing", 0, {}, "open"],
-])("polls that time out together %s", async (_, answers, settings, breaker) => {
+])("polls that time out together %s", async (_, responseCount, settings, breaker) => {
   const { world, client } = await twentyPolls(settings);
   await world.advance(1_000);
-  for (const received of world.received.slice(0, answers)) received.answer(answer(200, null).reply);
+  for (const received of world.received.slice(0, responseCount)) received.respond(originResponse(200, null).reply);
   await world.settle();
   await world.advance(30_000);
   expect(client.state).toMatchObject({ running: 0, breaker });

@@ -6,7 +6,7 @@ import { Connections } from "../../origin/admission/connections.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import { get, setUp, start } from "./one-origin.ts";
-import { answer, World } from "./world.ts";
+import { originResponse, World } from "./world.ts";
 
 const names = (count, prefix = "site") => Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
 const times = (count, host) => Array(count).fill(host);
@@ -19,7 +19,7 @@ function platform(statusOf) {
     if (status === undefined) return world.ports.send(request);
     site.sent += 1;
     return {
-      reply: Promise.resolve(answer(status, null).reply),
+      reply: Promise.resolve(originResponse(status, null).reply),
       upload: () => ({ kind: "none" }),
       cancel: () => undefined,
     };
@@ -137,10 +137,10 @@ describe("a slow host", () => {
   ])("is one that needs five seconds: after a response in %i ms, it holds %i of four slots", async (took, running) => {
     const site = setUp({ maxConcurrent: 4, maxQueued: 20, headerTimeoutSeconds: 90 });
     await send(site, ["apex"]);
-    site.world.at(0).answer(answer(200, null).reply);
+    site.world.at(0).respond(originResponse(200, null).reply);
     await send(site, times(10, "www"));
     await site.world.advance(took);
-    site.world.at(1).answer(answer(200, null).reply);
+    site.world.at(1).respond(originResponse(200, null).reply);
     await site.world.settle();
     expect(site.client.state.running).toBe(running);
   });
@@ -148,7 +148,7 @@ describe("a slow host", () => {
   test("does not wait behind invented hosts that make most of the load", async () => {
     const site = setUp({ maxConcurrent: 1, maxQueued: 100 });
     await send(site, [...times(20, "www"), ...names(30, "invented")]);
-    site.world.at(0).answer(answer(200, null).reply);
+    site.world.at(0).respond(originResponse(200, null).reply);
     await site.world.settle();
     expect(await send(site, [])).toEqual(["www", "www"]);
   });
@@ -161,10 +161,10 @@ describe("a slow host", () => {
     const site = setUp({ maxConcurrent: 1, maxQueued: 10 });
     await send(site, times(10, "slow"), { rank: 500 });
     await send(site, ["crawled"], { wants: "crawl" });
-    site.world.at(0).answer(answer(200, null).reply);
+    site.world.at(0).respond(originResponse(200, null).reply);
     await site.world.settle();
     await send(site, ["visited"]);
-    site.world.at(1).answer(answer(200, null).reply);
+    site.world.at(1).respond(originResponse(200, null).reply);
     await site.world.settle();
     expect(await send(site, [])).toEqual(["slow", "slow", "visited"]);
   });
@@ -183,7 +183,7 @@ describe("a slow host", () => {
     await send(site, ["b", "b"], { rank: 1 });
     await site.world.advance(5_000);
     for (const index of [0, 1, 2]) {
-      site.world.at(index).answer(answer(200, null).reply);
+      site.world.at(index).respond(originResponse(200, null).reply);
       await site.world.settle();
     }
     expect(await send(site, [])).toEqual([...times(4, "slow"), "b", "b"]);
@@ -214,7 +214,7 @@ describe("a slow host", () => {
     ]) {
       await send(site, times(count, "slow"), fill);
       await world.advance(took);
-      for (const received of world.received.splice(0).reverse()) received.answer(answer(200, null).reply);
+      for (const received of world.received.splice(0).reverse()) received.respond(originResponse(200, null).reply);
       await world.settle();
     }
     await send(site, times(4, "slow"), { urgency: () => ({ priority: "high" }) });

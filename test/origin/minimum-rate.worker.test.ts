@@ -141,7 +141,7 @@ describe("with a clock", () => {
   });
 
   /** A response whose chunks arrive every `every` milliseconds. */
-  async function answer(bytes: number, every: number, pieces: number) {
+  async function slowResponse(bytes: number, every: number, pieces: number) {
     const source = new ReadableStream({
       type: "bytes",
       async pull(controller: ReadableByteStreamController) {
@@ -167,12 +167,12 @@ describe("with a clock", () => {
   }
 
   test("a response below the minimum rate is reported once, and continues", async () => {
-    expect(await answer(1, 5_000, 5)).toEqual({ drips: 0, stops: 0 });
-    expect(await answer(1, 5_000, 100)).toEqual({ drips: 1, stops: 0 });
+    expect(await slowResponse(1, 5_000, 5)).toEqual({ drips: 0, stops: 0 });
+    expect(await slowResponse(1, 5_000, 100)).toEqual({ drips: 1, stops: 0 });
   });
 
   test("a response just above the minimum rate is not reported", async () => {
-    expect(await answer(LIMITS.minRateBytes / 2, LIMITS.minRateMillis / 2 - 1, 100)).toEqual({
+    expect(await slowResponse(LIMITS.minRateBytes / 2, LIMITS.minRateMillis / 2 - 1, 100)).toEqual({
       drips: 0,
       stops: 0,
     });

@@ -12,7 +12,7 @@ import {
 } from "../../origin/failure.ts";
 import { isRepeatable, ORIGIN_RETRIES_IN_STORE, RetryBudget } from "../../origin/origin.ts";
 import { get, lost, setUp, start } from "./one-origin.ts";
-import { answer } from "./world.ts";
+import { originResponse } from "./world.ts";
 
 describe("a request to an origin", () => {
   test("is not sent if its client gives up while it waits for a slot", async () => {
@@ -21,7 +21,7 @@ describe("a request to an origin", () => {
     const post = { ...get("/order"), method: "POST", until: epochMillis(world.now + 2_000) };
     const waiting = await start(world, client, post);
     await world.advance(2_000);
-    world.at(0).answer(answer(200, null).reply);
+    world.at(0).respond(originResponse(200, null).reply);
     await world.settle();
     expect(waiting.outcome).toMatchObject({ kind: "failure", status: 503 });
     expect(world.received).toHaveLength(1);
@@ -32,7 +32,7 @@ describe("a request to an origin", () => {
     const { world, client } = setUp();
     const started = await start(world, client);
     world.now += 70;
-    world.at(0).answer(answer(200, "hello", [["etag", '"1"']]).reply);
+    world.at(0).respond(originResponse(200, "hello", [["etag", '"1"']]).reply);
     await world.settle();
     expect(started.outcome).toMatchObject({
       kind: "response",
@@ -49,16 +49,16 @@ describe("a request to an origin", () => {
   test("holds its slot until the body has ended, or has failed", async () => {
     const { world, client } = setUp({ maxConcurrent: 1 });
     await start(world, client);
-    const first = answer(200);
-    world.at(0).answer(first.reply);
+    const first = originResponse(200);
+    world.at(0).respond(first.reply);
     await start(world, client);
     expect(world.received).toHaveLength(1);
     first.end();
     await world.settle();
     expect(world.received).toHaveLength(2);
     await start(world, client);
-    const second = answer(200);
-    world.at(1).answer(second.reply);
+    const second = originResponse(200);
+    world.at(1).respond(second.reply);
     await world.settle();
     second.fail();
     await world.settle();
@@ -68,8 +68,8 @@ describe("a request to an origin", () => {
   test("returns its slot while the body's reader pauses, and only once", async () => {
     const { world, client } = setUp({ maxConcurrent: 1 });
     await start(world, client);
-    const first = answer(200);
-    world.at(0).answer(first.reply);
+    const first = originResponse(200);
+    world.at(0).respond(first.reply);
     await start(world, client);
     await start(world, client);
     first.rest();
@@ -81,13 +81,13 @@ describe("a request to an origin", () => {
   });
 
   test.each([
-    ["an answer without a body", answer(304, null), {}],
-    ["an event stream", answer(200, "data:", [["Content-Type", "text/event-stream; charset=utf-8"]]), {}],
-    ["an answer that passes through", answer(200), { holdSlot: "header" as const }],
+    ["an answer without a body", originResponse(304, null), {}],
+    ["an event stream", originResponse(200, "data:", [["Content-Type", "text/event-stream; charset=utf-8"]]), {}],
+    ["an answer that passes through", originResponse(200), { holdSlot: "header" as const }],
   ])("%s gives the slot back at its header", async (_name, { reply }, options) => {
     const { world, client } = setUp({ maxConcurrent: 1 });
     await start(world, client, { ...get(), ...options });
-    world.at(0).answer(reply);
+    world.at(0).respond(reply);
     await world.settle();
     expect(client.state.running).toBe(0);
   });
@@ -142,9 +142,9 @@ describe("a request to an origin", () => {
   ])("that gets the status %d is a %d by %s, and its body is let go", async (got, status, error) => {
     const { world, client } = setUp();
     const started = await start(world, client);
-    world.at(0).answer(answer(got).reply);
+    world.at(0).respond(originResponse(got).reply);
     await world.settle();
-    if (world.received[1]) world.at(1).answer(answer(got).reply);
+    if (world.received[1]) world.at(1).respond(originResponse(got).reply);
     await world.settle();
     expect(started.outcome).toMatchObject({ kind: "failure", status, error });
     expect(world.received.every((received) => received.cancelled)).toBe(true);
@@ -153,11 +153,11 @@ describe("a request to an origin", () => {
 
   test("is refused if the headers of its response are larger than the limit", async () => {
     const { world, client } = setUp();
-    const field = (size: number) => answer(200, "ok", [["x", "a".repeat(size - 5)]]).reply;
+    const field = (size: number) => originResponse(200, "ok", [["x", "a".repeat(size - 5)]]).reply;
     const fits = await start(world, client);
-    world.at(0).answer(field(ORIGIN_HEADER_BYTES));
+    world.at(0).respond(field(ORIGIN_HEADER_BYTES));
     const tooLarge = await start(world, client);
-    world.at(1).answer(field(ORIGIN_HEADER_BYTES + 1));
+    world.at(1).respond(field(ORIGIN_HEADER_BYTES + 1));
     await world.settle();
     expect(fits.outcome).toMatchObject({ kind: "response" });
     expect(tooLarge.outcome).toMatchObject({ error: "http_response_header_section_size" });
@@ -169,11 +169,11 @@ describe("a lost connection", () => {
     const { world, client } = setUp();
     const once = [["accept", "text/html"]] as const;
     const started = await start(world, client, { ...get(), fields: once.values() });
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.settle();
     expect([...world.at(1).request.fields]).toEqual([["accept", "text/html"]]);
     world.now += 5;
-    world.at(1).answer(answer(200).reply);
+    world.at(1).respond(originResponse(200).reply);
     await world.settle();
     expect(started.outcome).toMatchObject({ kind: "response", retried: true, requestAt: 1_000_000 });
   });
@@ -182,7 +182,7 @@ describe("a lost connection", () => {
     const { world, client } = setUp({ headerTimeoutSeconds: 30 });
     const started = await start(world, client);
     await world.advance(20_000);
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.advance(9_999);
     expect(started.outcome).toBeUndefined();
     await world.advance(1);
@@ -194,9 +194,9 @@ describe("a lost connection", () => {
     const { world, client } = setUp();
     const content = { method: "POST", bytes: new Uint8Array(3) };
     const started = await start(world, client, { ...get("/search"), content });
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.settle();
-    world.at(1).answer(answer(200, null).reply);
+    world.at(1).respond(originResponse(200, null).reply);
     await world.settle();
     expect(started.outcome).toMatchObject({ kind: "response", retried: true });
     expect(world.received.map(({ request }) => request.content)).toEqual([content, content]);
@@ -205,7 +205,7 @@ describe("a lost connection", () => {
   test.each(["POST", "PUT", "DELETE"])("is not retried for a %s", async (method) => {
     const { world, client } = setUp();
     const started = await start(world, client, { ...get(), method });
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.settle();
     expect(started.outcome).toMatchObject({ error: "connection_terminated", status: 502 });
     expect(world.received).toHaveLength(1);
@@ -214,7 +214,7 @@ describe("a lost connection", () => {
   test("is not retried without a budget", async () => {
     const { world, client } = setUp({ retryBudget: 0 });
     await start(world, client);
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.settle();
     expect(world.received).toHaveLength(1);
   });
@@ -225,7 +225,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ breakerFailures: 2, breakerOpenSeconds: 5, retryBudget: 0 });
     for (const index of [0, 1]) {
       await start(world, client, get(`/part-${index}`));
-      world.at(index).answer(lost);
+      world.at(index).respond(lost);
       await world.settle();
     }
     await world.advance(500);
@@ -239,7 +239,7 @@ describe("the breaker of an origin", () => {
     await start(world, client);
     expect((await start(world, client)).outcome).toMatchObject({ error: "breaker-open" });
     expect(world.received).toHaveLength(3);
-    world.at(2).answer(answer(200, null).reply);
+    world.at(2).respond(originResponse(200, null).reply);
     await world.settle();
     await start(world, client);
     expect(world.received).toHaveLength(4);
@@ -252,7 +252,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ maxConcurrent: 1, breakerFailures: 1, retryBudget: 0 });
     await start(world, client);
     const waiting = await Promise.all([1, 2, 3].map(() => start(world, client)));
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.settle();
     expect(waiting.map(({ outcome }) => outcome?.kind === "failure" && outcome.error)).toEqual(
       Array(3).fill("breaker-open"),
@@ -266,7 +266,7 @@ describe("the breaker of an origin", () => {
       const { world, client } = setUp({ breakerFailures: 2 });
       for (const [index, said] of [500, 500, status, status, status, 200].entries()) {
         const started = await start(world, client, get(`/part-${index}`));
-        world.at(index).answer(answer(said, null).reply);
+        world.at(index).respond(originResponse(said, null).reply);
         await world.settle();
         expect(started.outcome).toMatchObject({ kind: "response", status: said });
         expect([client.state.breaker, client.readiness()]).toEqual(["closed", index < 3 ? "ready" : "resting"]);
@@ -277,12 +277,12 @@ describe("the breaker of an origin", () => {
 
   test("opens when an origin that sent error pages stops responding, and closes when it sends them again", async () => {
     const { world, client } = setUp({ breakerFailures: 2, breakerOpenSeconds: 5, retryBudget: 0 });
-    const down = answer(503, null).reply;
+    const down = originResponse(503, null).reply;
     const states: [string, boolean][] = [];
     for (const [index, reply] of [down, down, lost, lost, down].entries()) {
       await world.advance(5_000);
       await start(world, client, get(`/part-${index}`));
-      world.at(index).answer(reply);
+      world.at(index).respond(reply);
       await world.settle();
       states.push([client.state.breaker, client.isResponding()]);
     }
@@ -297,20 +297,20 @@ describe("the breaker of an origin", () => {
   test("lets an origin stay first whose status is not among its failoverStatuses", async () => {
     const { world, client } = setUp({ breakerFailures: 1, failoverStatuses: [502] });
     await start(world, client);
-    world.at(0).answer(answer(503, null).reply);
+    world.at(0).respond(originResponse(503, null).reply);
     await world.settle();
     expect(client.readiness()).toBe("ready");
   });
 
   test.each([
-    ["answers 503", answer(503, null).reply],
+    ["answers 503", originResponse(503, null).reply],
     ["loses its connections", lost],
-    ["answers nonsense", answer(103, null).reply],
+    ["answers nonsense", originResponse(103, null).reply],
   ])("stays closed where one page %s, under however many names", async (_what, reply) => {
     const { world, client } = setUp({ retryBudget: 0 });
     for (let index = 0; index < 60; index += 1) {
       await start(world, client, get(`/broken/${index}?again=${index}`));
-      world.at(index).answer(reply);
+      world.at(index).respond(reply);
       await world.settle();
     }
     await start(world, client, get("/sound"));
@@ -335,7 +335,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ breakerFailures: 1 });
     const started = await start(world, client, { ...get(), method: "POST", body: { text: "half" } });
     world.at(0).upload = upload;
-    world.at(0).answer(lost);
+    world.at(0).respond(lost);
     await world.settle();
     expect(started.outcome).toMatchObject({ error });
     expect(client.state.breaker).toBe("closed");
@@ -359,7 +359,7 @@ describe("a client that cancels", () => {
     controller.abort();
     await world.settle();
     expect(gone.outcome).toMatchObject({ error: "cancelled" });
-    world.at(0).answer(answer(200, null).reply);
+    world.at(0).respond(originResponse(200, null).reply);
     await world.settle();
     expect(world.at(1).request.path).toBe("/next");
   });
@@ -391,8 +391,8 @@ describe("a client that cancels", () => {
     [
       "the origin answers",
       (world) => {
-        const { reply, end } = answer(200);
-        world.at(0).answer({ ...reply, body: { ...reply.body, cancel: end } });
+        const { reply, end } = originResponse(200);
+        world.at(0).respond({ ...reply, body: { ...reply.body, cancel: end } });
       },
       { status: 200 },
     ],
@@ -417,8 +417,8 @@ describe("a client that cancels", () => {
     const [early, late] = [new AbortController(), new AbortController()];
     await start(world, client, { ...get(), signal: early.signal });
     await start(world, client, { ...get(), signal: late.signal });
-    const bodies = [answer(200), answer(200)];
-    for (const [index, { reply }] of bodies.entries()) world.at(index).answer(reply);
+    const bodies = [originResponse(200), originResponse(200)];
+    for (const [index, { reply }] of bodies.entries()) world.at(index).respond(reply);
     bodies[1]?.end();
     await world.settle();
     early.abort();
@@ -456,11 +456,11 @@ test("for any behaviour of origins and clients, every request gets one outcome a
             await start(world, client, { ...get(), method: action.method, signal: controller.signal, holdSlot }),
           );
         } else if (action.kind === "answer") {
-          const reply = answer(action.status, action.status === 304 ? null : "ok");
+          const reply = originResponse(action.status, action.status === 304 ? null : "ok");
           bodies.push(reply);
-          world.received[action.pick % Math.max(1, world.received.length)]?.answer(reply.reply);
+          world.received[action.pick % Math.max(1, world.received.length)]?.respond(reply.reply);
         } else if (action.kind === "lose") {
-          world.received[action.pick % Math.max(1, world.received.length)]?.answer(lost);
+          world.received[action.pick % Math.max(1, world.received.length)]?.respond(lost);
         } else if (action.kind === "end") bodies[action.pick % Math.max(1, bodies.length)]?.end();
         else if (action.kind === "abort") controllers[action.pick % Math.max(1, controllers.length)]?.abort();
         else await world.advance(action.by);
@@ -514,11 +514,11 @@ test("retries never exceed the saved budget and the share of requests together",
 test("if every request fails, a share of 0.1 allows one retry in ten requests once the saved budget is used up", () => {
   const budget = new RetryBudget(0.1);
   for (let index = 0; index < ORIGIN_RETRIES_IN_STORE; index += 1) expect(budget.spend()).toBe("retry");
-  const answers = Array.from({ length: 20 }, () => {
+  const results = Array.from({ length: 20 }, () => {
     budget.earn();
     return budget.spend();
   });
-  expect(answers.filter((answer) => answer === "retry")).toHaveLength(2);
+  expect(results.filter((result) => result === "retry")).toHaveLength(2);
 });
 
 test.each([

@@ -7,7 +7,7 @@ import { UPLOAD_HEADS, UPLOAD_HEADS_OF_CLIENT } from "../../origin/admission/beg
 import { OriginClient } from "../../origin/origin.ts";
 import type { OriginOutcome, OriginRequest } from "../../origin/ports.ts";
 import { gatherUpload } from "../../origin/upload.worker.ts";
-import { answer, type FakeBody, World } from "./world.ts";
+import { type FakeBody, originResponse, World } from "./world.ts";
 
 const body = { text: "slow" };
 const upload = (path: string): OriginRequest<FakeBody> => ({ method: "POST", path, fields: [], body });
@@ -29,7 +29,7 @@ test("slow uploads take no slot, and another request is sent at once", async () 
   start({ method: "GET", path: "/clean", fields: [] });
   await world.settle();
   expect(world.received.map(({ request }) => request.path)).toEqual(["/clean"]);
-  world.at(0).answer(answer(200, null).reply);
+  world.at(0).respond(originResponse(200, null).reply);
   await world.advance(LIMITS.uploadHeadMillis);
   const slow = outcomes.filter(({ kind }) => kind === "failure");
   expect(slow).toHaveLength(16);

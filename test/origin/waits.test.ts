@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from "vitest";
 import { get, setUp, start } from "./one-origin.ts";
-import { answer } from "./world.ts";
+import { originResponse } from "./world.ts";
 
 test("a wait is reported whether the request leaves, is admitted or is refused, without the origin's time", async () => {
   const { world, client } = setUp({ maxConcurrent: 1, queueTimeoutSeconds: 4 });
@@ -17,7 +17,7 @@ test("a wait is reported whether the request leaves, is admitted or is refused, 
   visitor.abort();
   await world.settle();
   await world.advance(1_000);
-  world.at(0).answer(answer(200, null).reply);
+  world.at(0).respond(originResponse(200, null).reply);
   await world.settle();
   await world.advance(3_000);
   expect(waited.mock.calls).toEqual([

@@ -12,7 +12,7 @@ type Reply = OriginReply<never>;
 /** A request that the fake origin has received. */
 export interface Received {
   readonly request: OriginRequest<FakeBody>;
-  answer(reply: Reply): void;
+  respond(reply: Reply): void;
   cancelled: boolean;
   upload: UploadState;
 }
@@ -37,7 +37,7 @@ export class World {
     }),
     send: (request) => {
       const reply = Promise.withResolvers<Reply>();
-      const received: Received = { request, answer: reply.resolve, cancelled: false, upload: { kind: "none" } };
+      const received: Received = { request, respond: reply.resolve, cancelled: false, upload: { kind: "none" } };
       this.received.push(received);
       return {
         reply: reply.promise,
@@ -88,7 +88,7 @@ export class World {
 }
 
 /** A response whose body ends when `end` is called; without a body for `null`. */
-export function answer(
+export function originResponse(
   status: number,
   text: string | null = "ok",
   fields: readonly (readonly [string, string])[] = [],

@@ -92,8 +92,8 @@ let isOpen = true;
 async function visit(...request: Parameters<typeof markOf>): Promise<void> {
   while (isOpen) {
     const since = reported;
-    const answer = await markOf(...request).catch((error: Error) => `${error.cause ?? error}`);
-    if (!expected.slice(since).includes(answer)) misfits.push(`${request} after edit ${since}: ${answer}`);
+    const mark = await markOf(...request).catch((error: Error) => `${error.cause ?? error}`);
+    if (!expected.slice(since).includes(mark)) misfits.push(`${request} after edit ${since}: ${mark}`);
     await sleep(50);
   }
 }
@@ -136,7 +136,7 @@ async function servesAmerica(): Promise<void> {
 const SECRET = 'secretHeader: { name: "X-Key", secret: "ORIGIN_KEY" }';
 const IMPORT = { head: 'import { mark } from "./mark";', mark: "mark" };
 
-type Edit = readonly [name: string, save: () => void, said: RegExp, answer: string, check?: () => Promise<void>];
+type Edit = readonly [name: string, save: () => void, said: RegExp, mark: string, check?: () => Promise<void>];
 const EDITS: readonly Edit[] = [
   ["a header changes", edit({ mark: '"2"' }), /^applied meridian.config.ts: changed routes.cart.*X-Mark/, "2 a"],
   ["advice is pasted", edit({ ofPages: "ttl: { defaultSeconds: 300 }" }), /^applied.*pages.ttl/, "2 a", isCached],
@@ -166,11 +166,11 @@ const EDITS: readonly Edit[] = [
   ["both regions follow", edit({ mark: '"8"' }), /^applied/, "8 b"],
 ];
 
-test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
+test.for(EDITS)("%s", async ([, save, said, mark, check]) => {
   const before = reloads().length;
   const newLines = (): string => reloads().slice(before).join("\n");
   await up.until(() => heldOrders.length > 0);
-  expected.push(answer);
+  expected.push(mark);
   save();
   await up.until(() => newLines() !== "");
   heldOrders.shift()?.();
@@ -178,9 +178,9 @@ test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
   reported++;
   expect(newLines()).toMatch(said);
   expect(await Promise.all([markOf("/cart"), markOf("/cart", "GET", "US"), markOf("/tea")])).toEqual([
-    answer,
-    answer,
-    answer,
+    mark,
+    mark,
+    mark,
   ]);
   await check?.();
 });

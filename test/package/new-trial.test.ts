@@ -21,7 +21,7 @@ const meridian = async (words, before = "") =>
 const deploy = () => meridian("deploy --trial --yes", `NODE_OPTIONS="$NODE_OPTIONS ${FAST_CLOCK}"`);
 
 /** Until the test ends, Cloudflare itself responds for the hosts that match. */
-function answerFor(hosts, status, headers = {}) {
+function respondFor(hosts, status, headers = {}) {
   const { visit } = StandInNetwork.prototype;
   const spy = vi.spyOn(network, "visit");
   spy.mockImplementation(async (request) =>
@@ -75,7 +75,7 @@ test("after a timeout, the printed command fails until the trial works, and then
 });
 
 test("doctor fails a trial whose site does not reach its Worker", async () => {
-  answerFor(SITE, 404);
+  respondFor(SITE, 404);
   const output = await meridian("doctor");
   expect(output).toMatch(/still be spreading.*exit 1/);
   expect(output).not.toMatch(ZONE_ADVICE);
@@ -87,7 +87,7 @@ test.each([
   ["doctor", SITE],
   [`latency --url https://${SITE} --samples 3`, SITE],
 ])("%s names no setting of a zone for a challenge at %s", async (words, hosts) => {
-  answerFor(hosts, 403, { "cf-mitigated": "challenge" });
+  respondFor(hosts, 403, { "cf-mitigated": "challenge" });
   const output = await meridian(words);
   expect(output).toContain("No setting of yours");
   expect(output).not.toMatch(ZONE_ADVICE);

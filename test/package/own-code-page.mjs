@@ -17,9 +17,9 @@ const config = {
 };
 writeFileSync("meridian.config.json", JSON.stringify(config));
 
-async function startExample(t, file, answer, options) {
+async function startExample(t, file, respond, options) {
   copyFileSync(file, "meridian.worker.ts");
-  const server = createServer(answer).listen(0, "127.0.0.1").unref();
+  const server = createServer(respond).listen(0, "127.0.0.1").unref();
   await once(server, "listening");
   const cdn = await startCdn({ origin: `http://127.0.0.1:${server.address().port}`, ...options });
   t.after(cdn.stop);
@@ -55,8 +55,8 @@ test("a cached page gets each visitor's country, and a missing picture a placeho
 /** A shop with carts, a form with a token, and affiliates. `credited` lists the affiliate of each order. */
 function openShop() {
   const [carts, credited] = [new Map(), []];
-  const shop = { price: 5, credited, answer };
-  async function answer(request, response) {
+  const shop = { price: 5, credited, respond };
+  async function respond(request, response) {
     const query = new URL(request.url, "http://shop").searchParams;
     const cookies = new URLSearchParams(request.headers.cookie?.replaceAll("; ", "&"));
     const form = new URLSearchParams(await text(request));
@@ -102,7 +102,7 @@ function openShop() {
 
 async function startShop(t) {
   const shop = openShop();
-  return { shop, cdn: await startExample(t, "example-2.mts", shop.answer, { config: "example-3.mts" }) };
+  return { shop, cdn: await startExample(t, "example-2.mts", shop.respond, { config: "example-3.mts" }) };
 }
 
 const product = (id) => `/index.php?route=product&id=${id}`;

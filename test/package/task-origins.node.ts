@@ -8,7 +8,7 @@ import type { Origin } from "../../config/schema/schema.ts";
 import { allProducts } from "../../origin/example/catalogue.ts";
 import { drawPng } from "../../origin/example/pictures.node.ts";
 
-type Answer = readonly [status: number, fields: Readonly<Record<string, string>>, body: string | Uint8Array];
+type Reply = readonly [status: number, fields: Readonly<Record<string, string>>, body: string | Uint8Array];
 
 /** The values of the secrets that the guide's configurations name. */
 export const SECRETS = {
@@ -30,7 +30,7 @@ const SCRIPT = { "content-type": "text/javascript", "cache-control": "public, ma
 const HOSTED = { "cache-control": "public, max-age=0, must-revalidate", age: "86400", etag: '"4f2a"' };
 
 /** A site that gives nothing a TTL, except one page that has the guide's headers. */
-function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
+function siteResponse({ method, url = "", headers }: IncomingMessage): Reply {
   const [path = ""] = url.split("?");
   if (method === "POST") return [303, { location: "/" }, ""];
   if (path.startsWith("/api/")) return [200, { "content-type": "application/json" }, '{"id":7}'];
@@ -64,7 +64,7 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
 }
 
 /** A file server. Only the playlist that a low-latency player waits for has a TTL. */
-function fileAnswer({ url = "", headers }: IncomingMessage): Answer {
+function fileResponse({ url = "", headers }: IncomingMessage): Reply {
   const fields = {
     "content-type": url.includes(".m3u8") ? "application/vnd.apple.mpegurl" : "application/octet-stream",
     "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT",
@@ -75,20 +75,20 @@ function fileAnswer({ url = "", headers }: IncomingMessage): Answer {
   return [200, { ...fields, "content-length": "6" }, "A file"];
 }
 
-function answerOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): Answer {
+function responseOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): Reply {
   const { headers } = request;
   if (secretHeader && headers[secretHeader.name.toLowerCase()] !== SECRETS.ORIGIN_KEY) return [403, {}, ""];
   if (s3) {
     const isSigned = headers.authorization?.includes(`Credential=${SECRETS.S3_KEY_ID}/`);
     return isSigned ? [200, { "content-type": "application/pdf", etag: '"1"' }, "The menu"] : [403, {}, ""];
   }
-  if (url.includes("files-origin")) return fileAnswer(request);
+  if (url.includes("files-origin")) return fileResponse(request);
   if (url.includes("registry")) {
     const layer = { "content-type": "application/octet-stream", "cache-control": "max-age=31536000", etag: '"1"' };
     return [200, layer, "A layer"];
   }
   if (request.url === "/build") return [200, PAGE, `<h1>${new URL(url).host}</h1>`];
-  const [status, fields, body] = siteAnswer(request);
+  const [status, fields, body] = siteResponse(request);
   return [status, { ...fields, ...(/(?:vercel|netlify)\.app$/.test(url) && HOSTED) }, body];
 }
 
@@ -102,7 +102,7 @@ export interface StandIn {
 /** Starts the stand-in for an origin on a free port. The caller closes it. */
 export async function startStandIn(origin: Origin): Promise<StandIn> {
   const server = createServer((request, response) => {
-    const [status, fields, body] = answerOf(origin, request);
+    const [status, fields, body] = responseOf(origin, request);
     response.writeHead(status, fields).end(body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");

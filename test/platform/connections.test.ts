@@ -17,7 +17,7 @@ test.each([
   await platform.set({ rules: { callsAreConnections } });
   site.serve("/stored", (_, response) => response.writeHead(200, CACHEABLE).end("stored"));
   await platform.store("/stored");
-  const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
+  const respond = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
   const waiting: ServerResponse[] = [];
   const paths = Array.from({ length: 12 }, (_, index) => `/slow/${callsAreConnections}/${index}`);
   for (const path of paths) site.serve(path, (_, response) => waiting.push(response));
@@ -32,8 +32,8 @@ test.each([
     renewals += (await platform.calls()).all.filter(({ path }) => path === "/sync").length;
   }
 
-  for (const path of paths) site.serve(path, (_, response) => answer(response));
-  waiting.forEach(answer);
+  for (const path of paths) site.serve(path, (_, response) => respond(response));
+  waiting.forEach(respond);
   expect((await slow).map(({ text }) => text)).toEqual(paths.map(() => "late"));
 });
 

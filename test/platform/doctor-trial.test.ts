@@ -24,15 +24,15 @@ const SECRETS = {
 const PAGE = { "content-type": "text/html", "cache-control": "public, max-age=60" };
 
 /** A site that names itself. `/echo` repeats credentials to direct visitors, so that a finding quotes them. */
-function serveSite({ url, headers }: IncomingMessage, answer: ServerResponse): void {
+function serveSite({ url, headers }: IncomingMessage, response: ServerResponse): void {
   if (url === "/echo") {
     const echo = `${headers["x-origin"]} ${headers.authorization} ${/sid=(\w+)/.exec(`${headers.cookie}`)?.[1]}`;
-    answer.writeHead(200, PAGE).end(headers["cdn-loop"] === undefined ? echo : "nothing");
+    response.writeHead(200, PAGE).end(headers["cdn-loop"] === undefined ? echo : "nothing");
   } else if (url === "/private") {
-    answer.writeHead(200, { "cache-control": "private", "set-cookie": "seen=1; Domain=example.com" }).end();
+    response.writeHead(200, { "cache-control": "private", "set-cookie": "seen=1; Domain=example.com" }).end();
   } else {
     const links = `<a href="http://${headers.host}/">Home</a> <a href="/private">You</a>`;
-    answer.writeHead(200, { ...PAGE, "x-robots-tag": "noindex" }).end(links);
+    response.writeHead(200, { ...PAGE, "x-robots-tag": "noindex" }).end(links);
   }
 }
 
@@ -66,9 +66,9 @@ beforeAll(async () => {
       ORIGIN_KEY: SECRETS.origin,
       CLUSTER_KEY: SECRETS.cluster,
     },
-    intercept({ url }, answer) {
+    intercept({ url }, response) {
       if (new URL(url).port !== "8799") return false;
-      answer.writeHead(shopStatus, PAGE).end("Shop");
+      response.writeHead(shopStatus, PAGE).end("Shop");
       return true;
     },
   });

@@ -18,14 +18,14 @@ const SECRET = "only-for-the-origin";
 /** The origin's time for a HEAD of a burst. It is long, so that a busy machine adds little to it. */
 const HEAD_MILLIS = 2_000;
 
-function serveSite({ url, method, headers }: IncomingMessage, answer: ServerResponse): void {
+function serveSite({ url, method, headers }: IncomingMessage, response: ServerResponse): void {
   const isPage = url === "/";
   const body = isPage ? '<link rel="stylesheet" href="/style.css">' : "p {}".repeat(20);
   const type = isPage ? "text/html" : "text/css";
   const fields = { "content-type": type, "cache-control": "max-age=60", etag: '"1"', "cache-tag": "home" };
   const isBurst = method === "HEAD" && headers["accept-encoding"] === undefined;
   setTimeout(
-    () => answer.writeHead(200, { ...fields, "content-length": body.length }).end(body),
+    () => response.writeHead(200, { ...fields, "content-length": body.length }).end(body),
     isBurst ? HEAD_MILLIS : 0,
   );
 }
@@ -38,7 +38,7 @@ let folder: string;
 let file: string;
 
 beforeAll(async () => {
-  [site, other] = await Promise.all([listen(serveSite), listen((_, answer) => answer.writeHead(404).end())]);
+  [site, other] = await Promise.all([listen(serveSite), listen((_, response) => response.writeHead(404).end())]);
   const url = `http://127.0.0.1:${site.port}`;
   const config: ConfigInput = {
     origins: { site: { url, host: "www.example.com", secretHeader: { name: "x-key", secret: "ORIGIN_KEY" } } },

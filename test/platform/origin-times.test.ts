@@ -23,7 +23,7 @@ let folder: string;
 let results: readonly CheckResult[];
 
 beforeAll(async () => {
-  site = await listen((_, answer) => answer.writeHead(200, { "content-type": "text/html" }).end("<p>"));
+  site = await listen((_, response) => response.writeHead(200, { "content-type": "text/html" }).end("<p>"));
   const url = `http://127.0.0.1:${site.port}`;
   const config: ConfigInput = {
     origins: {
@@ -41,10 +41,10 @@ beforeAll(async () => {
     config,
     rules: { connections: false },
     bindings: { VERSION: { id: "one" }, ORIGIN_KEY: "the-key", MERIDIAN_ROUTES: JSON.stringify(ROUTES) },
-    intercept({ url, from, method }, answer) {
+    intercept({ url, from, method }, response) {
       if (method !== "HEAD" || !from.startsWith("probe:")) return false;
-      if (url.endsWith("/resident")) answer.writeHead(503).end();
-      else if (url.endsWith("/site")) setTimeout(() => answer.end(), MILLIS[regionOf(from) ?? ""]);
+      if (url.endsWith("/resident")) response.writeHead(503).end();
+      else if (url.endsWith("/site")) setTimeout(() => response.end(), MILLIS[regionOf(from) ?? ""]);
       else return false;
       return true;
     },

@@ -27,7 +27,7 @@ beforeAll(async () => {
     kv: ["SETTINGS"],
     config: { ...loaded.input, regions: { weur: {} } },
     names: { "origin.example.com": `http://127.0.0.1:${server.address().port}` },
-    intercept: (_fetched, answer) => isDown && Boolean(answer.writeHead(521).end()),
+    intercept: (_fetched, response) => isDown && Boolean(response.writeHead(521).end()),
   });
 });
 afterAll(async () => {

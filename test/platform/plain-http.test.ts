@@ -37,10 +37,10 @@ let port80 = redirecting;
 
 const ports = (): number[] => arrived.map(({ port }) => port);
 
-async function startServer(port: Arrived["port"], answer: RequestListener): Promise<string> {
+async function startServer(port: Arrived["port"], respond: RequestListener): Promise<string> {
   const listener = await listen(async (request, response) => {
     arrived.push({ port, path: `${request.url}`, headers: request.headers, body: await text(request) });
-    answer(request, response);
+    respond(request, response);
   });
   listeners.push(listener);
   return `http://127.0.0.1:${listener.port}`;

@@ -44,8 +44,8 @@ test("a BAN purges the tags of a route's tagHeader, which clients do not get, an
   await (await request(`${address}/other/2`, { method: "PURGE" })).body.dump();
 
   await expect.poll(async () => (await visit()).map(({ text }) => text)).toEqual(["new", "old", "old", "new", "new"]);
-  for (const answers of [first, await visit()]) {
-    const hasTags = answers.map(({ headers }) => JSON.stringify(headers).includes("node_list"));
+  for (const responses of [first, await visit()]) {
+    const hasTags = responses.map(({ headers }) => JSON.stringify(headers).includes("node_list"));
     expect(hasTags).toEqual([false, false, true, true, false]);
   }
 });

@@ -46,7 +46,7 @@ function callsInARow(count: number): Promise<string> {
 }
 
 /** Whether an object's call to another one gets its response while six of its fetches wait for headers. */
-async function isCallAnsweredFirst(): Promise<boolean> {
+async function doesCallReturnFirst(): Promise<boolean> {
   const [object, waiting] = [newObject(), [] as ServerResponse[]];
   site.serve("/held", (_, response) => waiting.push(response));
   const fetches = get(`/object/${object}/together?count=6&url=${ORIGIN}/held`);
@@ -133,8 +133,8 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
     undefined,
   ],
   connections: [fetchesAtOnce, 6, 7],
-  sharedConnections: [isCallAnsweredFirst, false, true],
-  callsAreConnections: [isCallAnsweredFirst, false, true],
+  sharedConnections: [doesCallReturnFirst, false, true],
+  callsAreConnections: [doesCallReturnFirst, false, true],
   separateMemory: [visitsInTwoObjects, 0, 1],
   heldClock: [
     () => jsonOf(`/object/${newObject()}/late-timer?count=200&url=${ORIGIN}/tagged`),

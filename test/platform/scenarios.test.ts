@@ -84,9 +84,9 @@ test("a crowd in three regions costs the origin a scout and a fill", async () =>
   };
   // Each region gets one request from the edge, for all of its clients.
   await expect.poll(countArrived).toBe(THREE_REGIONS.length);
-  const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("for all");
-  const fills = site.serve("/crowd", (_, response) => answer(response));
-  waiting.forEach(answer);
+  const respond = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("for all");
+  const fills = site.serve("/crowd", (_, response) => respond(response));
+  waiting.forEach(respond);
   expect((await crowd).flat()).toEqual(Array(90).fill("for all"));
   expect([scouts.length, fills.length]).toEqual([1, 1]);
 });
@@ -227,7 +227,7 @@ test("after a restart, stored pages come from disk, and purged ones do not come 
 test("shards that tell each other of many long polls still reach their hub", async () => {
   const { platform } = site;
   const held: ServerResponse[] = [];
-  const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
+  const respond = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
   const textsAt = (path: string) =>
     Promise.all(
       Array.from({ length: 24 }, async (_, n) => (await platform.fetch(`${path}?${n}`, { from: "weur" })).text),
@@ -235,7 +235,7 @@ test("shards that tell each other of many long polls still reach their hub", asy
   const scouted = new Set<string | undefined>();
   site.serve("/late", ({ url }, response) => {
     if (scouted.has(url)) held.push(response);
-    else answer(response);
+    else respond(response);
     scouted.add(url);
   });
   const polls = textsAt("/late").then(() => textsAt("/late"));
@@ -244,8 +244,8 @@ test("shards that tell each other of many long polls still reach their hub", asy
   await sleep(LONG_POLL_MILLIS);
   // The warm hint arrives after its receivers' leases have ended.
   await platform.set({ slow: { to: "shard", millis: 6_000 } });
-  site.serve("/late", (_, response) => answer(response));
-  held.forEach(answer);
+  site.serve("/late", (_, response) => respond(response));
+  held.forEach(respond);
   await sleep(4_000);
   await platform.set({ slow: null });
   await polls;

@@ -13,10 +13,10 @@ const open = new Set<ServerResponse>();
 const received: string[] = [];
 /** Silent paths that the origin serves from now on. */
 const released = new Set<string>();
-const answer = (response: ServerResponse) => response.writeHead(200, { "cache-control": "max-age=600" }).end("page");
+const respond = (response: ServerResponse) => response.writeHead(200, { "cache-control": "max-age=600" }).end("page");
 const origin = createServer((request, response) => {
   received.push(request.url ?? "");
-  if (released.has(request.url ?? "")) return void answer(response);
+  if (released.has(request.url ?? "")) return void respond(response);
   if (!request.url?.startsWith("/silent/")) {
     response.writeHead(200, { "cache-control": "no-store" }).end("page");
     return;
@@ -106,7 +106,7 @@ test("a visitor who waits for a scout gets the page, although the scout's client
   expect(received.filter((url) => url === path)).toHaveLength(1);
 
   released.add(path);
-  for (const response of open) answer(response);
+  for (const response of open) respond(response);
   expect(`${(await once(follower, "data"))[0]}`).toMatch(/^HTTP\/1.1 200 /);
   follower.destroy();
   await cdn.filled();

@@ -14,10 +14,10 @@ import { defineConfig } from "../../config/schema/schema.ts";
 import { register as registerSign } from "../../control-plane/cli/commands/sign.node.ts";
 import { runCommand } from "../control-plane/cli/run-command.ts";
 import {
-  type Answer,
   cacheStatusOf,
   HIT,
   opaqueTagOf,
+  type ReceivedResponse,
   type Running,
   startCdn,
   type VisitInit,
@@ -134,7 +134,7 @@ afterAll(async () => {
 });
 
 /** Sends a request to the front door from another address. */
-async function visitFromElsewhere(path: string, { headers = {} }: VisitInit = {}): Promise<Answer> {
+async function visitFromElsewhere(path: string, { headers = {} }: VisitInit = {}): Promise<ReceivedResponse> {
   const response = await request(`${cdn.cluster.frontDoor}${path}`, { headers, dispatcher: elsewhere });
   return { status: response.statusCode, headers: response.headers, text: await response.body.text() };
 }
@@ -148,7 +148,7 @@ async function sign(path: string, ...args: string[]): Promise<string> {
 }
 
 /** The code in a browser's page, or in a problem document. */
-const codeOf = ({ text }: Answer): unknown =>
+const codeOf = ({ text }: ReceivedResponse): unknown =>
   /<code>(.*?)</.exec(text)?.[1] ?? (JSON.parse(text) as { code?: string }).code;
 
 describe("tokens of an identity provider", () => {
@@ -254,13 +254,13 @@ describe("access", () => {
 });
 
 test("a client above its rate is told when to retry, and others are not limited", async () => {
-  const answers: Answer[] = [];
-  for (let count = 0; count < 4; count += 1) answers.push(await cdn.prime("/products/2", "DE"));
-  expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 429]);
-  expect(answers.map(({ headers }) => headers.ratelimit)).toEqual(
+  const responses: ReceivedResponse[] = [];
+  for (let count = 0; count < 4; count += 1) responses.push(await cdn.prime("/products/2", "DE"));
+  expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 429]);
+  expect(responses.map(({ headers }) => headers.ratelimit)).toEqual(
     [2, 1, 0, 0].map((left) => expect.stringMatching(new RegExp(`^"client";r=${left};t=\\d+$`))),
   );
-  const refused = answers[3] as Answer;
+  const refused = responses[3] as ReceivedResponse;
   expect(codeOf(refused)).toBe("too-many-requests");
   expect(Number(refused.headers["retry-after"])).toBeGreaterThan(100);
   expect(Number(refused.headers["retry-after"])).toBeLessThanOrEqual(200);
@@ -269,18 +269,18 @@ test("a client above its rate is told when to retry, and others are not limited"
 });
 
 test("a redirect needs no origin, and keeps the query", async () => {
-  const answer = await cdn.visit("/product/7?a=1", "DE");
-  expect([answer.status, answer.headers.location]).toEqual([301, `${cdn.cluster.frontDoor}/products/7?a=1`]);
-  expect(answer.headers["meridian-request-id"]).toMatch(/^[0-9a-f]{32}$/);
+  const response = await cdn.visit("/product/7?a=1", "DE");
+  expect([response.status, response.headers.location]).toEqual([301, `${cdn.cluster.frontDoor}/products/7?a=1`]);
+  expect(response.headers["meridian-request-id"]).toMatch(/^[0-9a-f]{32}$/);
   expect(await cdn.originRequests("/product/7?a=1")).toBe(0);
 });
 
 describe("CORS", () => {
   test("a preflight gets its response at the edge", async () => {
     const headers = { origin: "https://app.example", "access-control-request-method": "PUT" };
-    const answer = await cdn.visit("/api/4", "DE", { method: "OPTIONS", headers });
-    expect([answer.status, answer.text]).toEqual([204, ""]);
-    expect(answer.headers).toMatchObject({
+    const response = await cdn.visit("/api/4", "DE", { method: "OPTIONS", headers });
+    expect([response.status, response.text]).toEqual([204, ""]);
+    expect(response.headers).toMatchObject({
       "access-control-allow-origin": "https://app.example",
       "access-control-allow-methods": "GET, PUT",
       "access-control-allow-credentials": "true",
@@ -339,10 +339,10 @@ describe("signed URLs", () => {
   test("the site is the same under all names of this machine", async () => {
     const url = (await sign("/images/5.svg")).replace(/^/, cdn.cluster.frontDoor).replace("127.0.0.1", "localhost");
     const { hostname, port, pathname, search } = new URL(url);
-    const answer = await cdn.request(`http://127.0.0.1:${port}${pathname}${search}`, {
+    const response = await cdn.request(`http://127.0.0.1:${port}${pathname}${search}`, {
       headers: { host: `${hostname}:${port}` },
     });
-    expect(answer.status).toBe(200);
+    expect(response.status).toBe(200);
   });
 });
 
@@ -394,10 +394,10 @@ describe("in the response", () => {
   test("an origin's error gets the route's page, stored or not, and keeps its status", async () => {
     const first = await cdn.prime("/products/9999", "DE");
     const second = await cdn.visit("/products/9999", "DE");
-    for (const answer of [first, second]) {
-      expect(answer.status).toBe(404);
-      expect(answer.text).toBe(`<h1>Our own 404</h1><p>${answer.headers["meridian-request-id"]}</p>`);
-      expect(answer.headers["content-type"]).toBe("text/html; charset=utf-8");
+    for (const response of [first, second]) {
+      expect(response.status).toBe(404);
+      expect(response.text).toBe(`<h1>Our own 404</h1><p>${response.headers["meridian-request-id"]}</p>`);
+      expect(response.headers["content-type"]).toBe("text/html; charset=utf-8");
     }
     expect(cacheStatusOf(second)).toMatch(HIT);
     expect(await cdn.originRequests("/products/9999")).toBe(2);

@@ -9,7 +9,14 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { millis } from "../../config/runtime/units.ts";
 import type { Receipt } from "../../control-plane/client/messages.ts";
 import { advance } from "../../control-plane/testing/advance.node.ts";
-import { type Answer, cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import {
+  cacheStatusOf,
+  HIT,
+  type ReceivedResponse,
+  type Running,
+  regionOf,
+  startCdn,
+} from "../fixtures/cluster.node.ts";
 
 const [HOUR, DAY, YEAR] = [3_600, 86_400, 365 * 86_400];
 /** A visitor of each region. The shield is in enam. */
@@ -83,7 +90,7 @@ async function purge(path: string, more: object): Promise<Receipt> {
 }
 
 /** How many hours a region's clock is ahead of `passed`, by the date of a response that it makes itself. */
-const hoursAhead = ({ headers }: Answer): number =>
+const hoursAhead = ({ headers }: ReceivedResponse): number =>
   Math.round(((Date.parse(String(headers.date)) - Date.now()) / 1_000 - passed) / HOUR) + 0;
 
 test.each([
@@ -181,7 +188,7 @@ test("a cookie whose Expires has passed only for the CDN gets its Max-Age, and o
 });
 
 test("a wrong clock adds to the advance, which outlasts it", async () => {
-  const refusal = (): Promise<Answer> => cdn.visit("/members", GERMANY);
+  const refusal = (): Promise<ReceivedResponse> => cdn.visit("/members", GERMANY);
   await cdn.cluster.setClock("weur", millis(HOUR * 1_000));
   await pass(DAY);
   expect(hoursAhead(await refusal())).toBe(1);

@@ -6,7 +6,7 @@ import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { NAVIGATION_LINES } from "../../config/runtime/http/browser-fields.ts";
 import type { TailEvent } from "../../control-plane/api/observe/tail.ts";
-import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
+import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 import { jsonLines } from "../fixtures/json-lines.ts";
 import { NINE_REGIONS } from "../fixtures/nine-regions.ts";
@@ -43,8 +43,8 @@ describe("geography", () => {
   });
 
   test("a request to the wrong region's edge is served by the region that its geography selects", async () => {
-    const answer = await cdn.request(`${cdn.cluster.edges.sam}/`, { headers: { "meridian-from": "JP" } });
-    expect(regionOf(answer)).toBe("apac");
+    const response = await cdn.request(`${cdn.cluster.edges.sam}/`, { headers: { "meridian-from": "JP" } });
+    expect(regionOf(response)).toBe("apac");
   });
 
   test("a route bound to the EU is served there for every client", async () => {
@@ -69,11 +69,11 @@ describe("caching", () => {
 
   test("five hundred clients over all regions at once cost the origin a scout and a fill", async () => {
     const places = ["US", "CA", "BR", "DE", "PL", "JP", "AU", "ZA", "AE"];
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 500 }, (_, index) => cdn.visit("/products/2", places[index % places.length])),
     );
-    expect(new Set(answers.map((answer) => answer.text)).size).toBe(1);
-    expect(new Set(answers.map(regionOf)).size).toBeGreaterThanOrEqual(8);
+    expect(new Set(responses.map((response) => response.text)).size).toBe(1);
+    expect(new Set(responses.map(regionOf)).size).toBeGreaterThanOrEqual(8);
     await cdn.filled();
     expect(await cdn.originRequests("/products/2")).toBe(2);
   });
@@ -144,10 +144,10 @@ describe("purging", () => {
     await cdn.prime("/products/8", "AU");
     await cdn.request(`${cdn.cluster.origin?.url}/admin/products/8`, { method: "POST" });
     const { json } = await cdn.api("/v1/purges?via=weur", { tags: ["product-8"] });
-    const answer = await cdn.visit("/products/8", "AU", {
+    const response = await cdn.visit("/products/8", "AU", {
       headers: { "meridian-min-purge": (json as { id: string }).id },
     });
-    expect(opaqueTagOf(answer)).toBe('"product-8-v2"');
+    expect(opaqueTagOf(response)).toBe('"product-8-v2"');
   });
 
   test("a dry run counts what would be invalidated, and purges nothing", async () => {
@@ -169,14 +169,14 @@ describe("access", () => {
     ["a URL with a fragment", "right", { urls: ["http://h/a#b"] }, 422],
   ])("a purge with %s is refused with a problem that says why", async (_what, token, body, status) => {
     const authorization = token && `Bearer ${token === "right" ? cdn.cluster.token : token}`;
-    const answer = await cdn.request(`${cdn.cluster.control}/v1/purges`, {
+    const response = await cdn.request(`${cdn.cluster.control}/v1/purges`, {
       method: "POST",
       headers: { "content-type": "application/json", ...(authorization && { authorization }) },
       body: JSON.stringify(body),
     });
-    expect(answer.status).toBe(status);
-    expect(answer.headers["content-type"]).toContain("application/problem+json");
-    expect(JSON.parse(answer.text)).toMatchObject({ status, code: expect.any(String) });
+    expect(response.status).toBe(status);
+    expect(response.headers["content-type"]).toContain("application/problem+json");
+    expect(JSON.parse(response.text)).toMatchObject({ status, code: expect.any(String) });
   });
 
   test("forged internal headers have no effect and never reach the origin", async () => {
@@ -186,26 +186,30 @@ describe("access", () => {
       "meridian-internal-facts": "{}",
       "x-forwarded-for": "6.6.6.6",
     };
-    const answer = await cdn.request(`${cdn.cluster.edges.weur}/echo`, { method: "POST", headers: forged, body: "x" });
-    expect(answer.status).toBe(200);
-    expect(answer.text.toLowerCase()).not.toContain("meridian-internal");
-    expect(answer.text).not.toContain("6.6.6.6");
-    expect(Object.keys(answer.headers).filter((name) => name.startsWith("meridian-internal"))).toEqual([]);
+    const response = await cdn.request(`${cdn.cluster.edges.weur}/echo`, {
+      method: "POST",
+      headers: forged,
+      body: "x",
+    });
+    expect(response.status).toBe(200);
+    expect(response.text.toLowerCase()).not.toContain("meridian-internal");
+    expect(response.text).not.toContain("6.6.6.6");
+    expect(Object.keys(response.headers).filter((name) => name.startsWith("meridian-internal"))).toEqual([]);
   });
 
   test("the port between regions refuses unsigned requests", async () => {
     const { internal } = cdn.cluster.region("weur").options.ports;
-    const answer = await cdn.request(`http://127.0.0.1:${internal}/sync`, {
+    const response = await cdn.request(`http://127.0.0.1:${internal}/sync`, {
       method: "POST",
       headers: { "meridian-internal-node": "hub" },
       body: "{}",
     });
-    expect(answer.status).toBe(401);
+    expect(response.status).toBe(401);
   });
 
   test("PURGE on a data port is refused", async () => {
-    const answer = await fetch(`${cdn.cluster.frontDoor}/products/1`, { method: "PURGE" });
-    expect([answer.status, answer.headers.get("allow")]).toEqual([405, expect.stringContaining("GET")]);
+    const response = await fetch(`${cdn.cluster.frontDoor}/products/1`, { method: "PURGE" });
+    expect([response.status, response.headers.get("allow")]).toEqual([405, expect.stringContaining("GET")]);
   });
 });
 
@@ -245,8 +249,8 @@ describe("features that sites need", () => {
 
   test("an upload is streamed up unchanged", async () => {
     const body = "meridian ".repeat(200_000);
-    const answer = await cdn.visit("/echo", "JP", { method: "PUT", body });
-    expect(answer.text).toContain(String(body.length));
+    const response = await cdn.visit("/echo", "JP", { method: "PUT", body });
+    expect(response.text).toContain(String(body.length));
   });
 
   test("a large download arrives complete, and a part of it is a 206", async () => {
@@ -381,7 +385,7 @@ describe("operations", () => {
   test("frequent misses are listed with their cause", async () => {
     for (let query = 0; query < 30; query += 1) await cdn.visit(`/products/14?any=${query}`, "JP");
     const found = async () =>
-      ((await cdn.api("/v1/top")).json as TopsAnswer).missed.find(({ name }) => name.endsWith("/products/14"));
+      ((await cdn.api("/v1/top")).json as TopsResponse).missed.find(({ name }) => name.endsWith("/products/14"));
     await expect.poll(async () => (await found())?.requests).toBe(30);
     expect((await found())?.causes).toMatchObject([{ cause: "query", misses: 30 }]);
   });
@@ -439,8 +443,8 @@ describe("losing a region", () => {
 
   test("a route bound to a lost region returns an error instead of leaving it", async () => {
     await cdn.cluster.stopRegion("weur");
-    const answer = await cdn.visit("/eu/records/2", "DE");
-    expect(answer.status).toBeGreaterThanOrEqual(500);
+    const response = await cdn.visit("/eu/records/2", "DE");
+    expect(response.status).toBeGreaterThanOrEqual(500);
     expect(await cdn.originRequests("/eu/records/2")).toBe(0);
     await cdn.cluster.startRegion("weur");
   });

@@ -139,8 +139,8 @@ test("a URL is purged with the method PURGE", async () => {
   const before = await storedThenChanged(18);
   const { control, token } = cdn.cluster;
   const headers = { "fastly-key": token, "meridian-wait": "applied" };
-  const answer = await cdn.request(`${control}/purge/${site()}/products/18`, { method: "PURGE" as "POST", headers });
-  expect([answer.status, JSON.parse(answer.text).status]).toEqual([200, "ok"]);
+  const response = await cdn.request(`${control}/purge/${site()}/products/18`, { method: "PURGE" as "POST", headers });
+  expect([response.status, JSON.parse(response.text).status]).toEqual([200, "ok"]);
   expect(opaqueTagOf(await cdn.visit("/products/18", "US"))).not.toBe(before);
   expect((await cdn.visit("/products/18", "US", { method: "PURGE" as "POST" })).status).toBe(405);
 });

@@ -80,10 +80,10 @@ class Book {
   async visit(page: number, place: string): Promise<void> {
     if (this.checked > this.#hurriesUntil) await Promise.race([this.#nextCompletion.promise, sleep(PAUSE_MILLIS)]);
     const min = this.#min.get(page) ?? 0;
-    const answer = await cdn.visit(pathOf(page), place);
-    if (answer.status !== 200) return;
+    const response = await cdn.visit(pathOf(page), place);
+    if (response.status !== 200) return;
     this.checked += 1;
-    const version = Number(/\d+/.exec(answer.text)?.[0]);
+    const version = Number(/\d+/.exec(response.text)?.[0]);
     if (version < min) this.old.push(`page ${page} from ${place}: ${version}, though ${min} was complete`);
   }
 }

@@ -149,10 +149,10 @@ describe("text that the origin sends plain", () => {
   test("costs a scout and a fill for forty clients of every kind at once", async () => {
     origin.pages.set("/crowd", { body: TEXT });
     const kinds = Array.from({ length: 40 }, (_, index) => ENCODINGS[index % ENCODINGS.length] ?? ENCODINGS[0]);
-    const answers = await Promise.all(kinds.map(([, accepts]) => get("/crowd", accepts)));
+    const responses = await Promise.all(kinds.map(([, accepts]) => get("/crowd", accepts)));
     const isScout = (got: Got): boolean => cacheStatusOf({ ...got, text: "" }).endsWith("detail=scout");
-    expect(answers.filter(isScout)).toHaveLength(1);
-    for (const [index, got] of answers.entries()) {
+    expect(responses.filter(isScout)).toHaveLength(1);
+    for (const [index, got] of responses.entries()) {
       const [encoding, , decode] = (isScout(got) ? undefined : kinds[index]) ?? ENCODINGS[3];
       expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([encoding, true]);
     }

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";
+import type { TrafficResponse } from "../../control-plane/api/observe/traffic.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { COUNT_ENTRIES_MILLIS } from "../../control-plane/hub/receipts/purged-entry-counts.ts";
 import { startBrowser, watchedPage } from "../fixtures/browser.node.ts";
@@ -39,7 +39,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with failures
   const counted = new Map<string, { requests: number; hits: number; errors: number }>();
   const sumOf = (figure: "requests" | "hits" | "errors") =>
     [...counted.values()].reduce((sum, row) => sum + row[figure], 0);
-  const traffic = async () => (await cdn.api("/v1/traffic")).json as TrafficAnswer;
+  const traffic = async () => (await cdn.api("/v1/traffic")).json as TrafficResponse;
 
   async function visit(path: string, times: number, headers: Record<string, string> = {}): Promise<void> {
     const name = path.replace(/\?.*/, "?…");
@@ -47,11 +47,11 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with failures
     counted.set(name, row);
     for (let turn = 0; turn < times; turn += 1) {
       const began = performance.now();
-      const answer = await cdn.prime(path, "DE", { headers });
+      const response = await cdn.prime(path, "DE", { headers });
       if (name !== "/search?…") slowestOther = Math.max(slowestOther, performance.now() - began);
       row.requests += 1;
-      if (HIT.test(cacheStatusOf(answer))) row.hits += 1;
-      if (answer.status >= 500) row.errors += 1;
+      if (HIT.test(cacheStatusOf(response))) row.hits += 1;
+      if (response.status >= 500) row.errors += 1;
     }
   }
 

@@ -17,7 +17,7 @@ test("clients get what they wait for, each from its region, and the origin gets 
   site = await startSite();
   // The joins of new hubs purge everything, and no request may share a flight from before that. So they come first.
   expect(await site.purge({ tags: ["none"] })).toMatchObject({ state: "complete" });
-  site.answersIn = "held";
+  site.respondsIn = "held";
   const visits = REGIONS.flatMap((region) =>
     ["/same", "/same", `/of-${region}`, `/also-of-${region}`].map(async (path) => [
       region,
@@ -28,7 +28,7 @@ test("clients get what they wait for, each from its region, and the origin gets 
   const bound = site.visit("weur", "/bound/page");
   await untilRequested(8);
   expect(await site.deploy()).toBeGreaterThan(REGIONS.length);
-  site.answersIn = 0;
+  site.respondsIn = 0;
   for (const [region, visit] of await Promise.all(visits)) expect(visit).toEqual({ status: 200, region, text: "page" });
   expect(await bound).toEqual({ status: 200, region: "weur", text: "page" });
   // The scout that the deployment cut off, another one, and the fill.
@@ -38,14 +38,14 @@ test("clients get what they wait for, each from its region, and the origin gets 
 
 test("an unsafe request reaches the origin once, directly or through a shard that the deployment resets", async () => {
   site = await startSite();
-  site.answersIn = "held";
+  site.respondsIn = "held";
   const direct = site.visit("weur", "/order", { method: "POST", body: "order" });
   const bound = [{ body: "order" }, {}].map((content, number) =>
     site.visit("weur", `/bound/order-${number}`, { method: "POST", ...content }),
   );
   await untilRequested(3);
   await site.deploy();
-  site.answersIn = 0;
+  site.respondsIn = 0;
   expect((await direct).status).toBe(200);
   // Nobody knows whether the origin has carried them out.
   for (const visit of await Promise.all(bound))

@@ -59,8 +59,13 @@ const recorded = async (): Promise<string[]> =>
 async function visit(path: string, body?: string, method = body === undefined ? "GET" : "POST") {
   const cf = { country: "NL", continent: "EU", colo: "AMS" };
   const init = { method, cf, ...(body === undefined ? {} : { body, duplex: "half" }) };
-  const answer = await miniflare.dispatchFetch(new URL(path, door), init as never);
-  return { status: answer.status, text: await answer.text(), cache: answer.headers.get("cache-status"), answer };
+  const response = await miniflare.dispatchFetch(new URL(path, door), init as never);
+  return {
+    status: response.status,
+    text: await response.text(),
+    cache: response.headers.get("cache-status"),
+    response,
+  };
 }
 
 beforeEach(async () => {
@@ -77,9 +82,9 @@ describe("no object is called", () => {
     // An edge that has not heard of a shard for half a minute first requests its version of the configuration.
     await visit("/page");
     await recorded();
-    const { cache, answer } = await visit(path, body);
+    const { cache, response } = await visit(path, body);
     expect(cache).toMatch(/^meridian-edge;fwd=(?:bypass|method);fwd-status=\d+$/);
-    expect(answer.headers.get("server-timing")).toMatch(/^edge;dur=\d+, route;dur=\d+, origin;dur=\d+$/);
+    expect(response.headers.get("server-timing")).toMatch(/^edge;dur=\d+, route;dur=\d+, origin;dur=\d+$/);
     expect(await recorded()).toEqual([]);
   });
 });
@@ -116,12 +121,12 @@ describe("a client that writes", () => {
 
   test("gets no response before the shield has invalidated a changed group", async () => {
     await order("/hold/shard:enam:0");
-    let isAnswered = false;
+    let hasResponded = false;
     const writing = visit("/group", "x").then(() => {
-      isAnswered = true;
+      hasResponded = true;
     });
     await expect.poll(recorded).toContain("shard:enam:0 /forget");
-    expect(isAnswered).toBe(false);
+    expect(hasResponded).toBe(false);
     await order("/relieve/shard:enam:0");
     await writing;
   });

@@ -6,8 +6,14 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import type { StatsAnswer } from "../../control-plane/api/observe/stats.ts";
-import { type Answer, cacheStatusOf, type Running, startCdn, type VisitInit } from "../fixtures/cluster.node.ts";
+import type { StatsResponse } from "../../control-plane/api/observe/stats.ts";
+import {
+  cacheStatusOf,
+  type ReceivedResponse,
+  type Running,
+  startCdn,
+  type VisitInit,
+} from "../fixtures/cluster.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("./failover/copy.node.ts", import.meta.url));
@@ -97,9 +103,9 @@ beforeEach(async () => {
 afterEach(() => Promise.all([a?.kill(), b?.kill()]));
 
 /** A request for the test's site, by a visitor in Germany. */
-const visit = (path: string, options: VisitInit = {}): Promise<Answer> =>
+const visit = (path: string, options: VisitInit = {}): Promise<ReceivedResponse> =>
   cdn.visit(path, "DE", { ...options, headers: { ...options.headers, host } });
-const prime = (path: string): Promise<Answer> => cdn.prime(path, "DE", { headers: { host } });
+const prime = (path: string): Promise<ReceivedResponse> => cdn.prime(path, "DE", { headers: { host } });
 
 let page = 0;
 /** A page that was never requested before: cached, or for one client alone. */
@@ -107,7 +113,7 @@ const newPage = (kind: "cached" | "own"): string => {
   page += 1;
   return `${kind === "own" ? "/own/" : "/"}${page % 7}/${page}`;
 };
-const copyOf = (answer: Answer): string => `${answer.status} ${answer.headers["x-copy"]}`;
+const copyOf = (response: ReceivedResponse): string => `${response.status} ${response.headers["x-copy"]}`;
 
 /** Four clients that request new pages without a pause until `end` is called, which returns what they got. */
 function steadyLoad() {
@@ -115,8 +121,8 @@ function steadyLoad() {
   let isOver = false;
   const client = async (kind: "cached" | "own") => {
     while (!isOver) {
-      const answer = copyOf(await visit(newPage(kind)));
-      got.set(answer, (got.get(answer) ?? 0) + 1);
+      const copy = copyOf(await visit(newPage(kind)));
+      got.set(copy, (got.get(copy) ?? 0) + 1);
     }
   };
   const clients = Promise.all([client("cached"), client("cached"), client("own"), client("own")]);
@@ -131,7 +137,7 @@ function steadyLoad() {
 
 test("an origin that is killed under steady load costs no safe request, and gets its traffic back when it returns", async () => {
   const load = steadyLoad();
-  const count = (answer: string) => load.got.get(answer) ?? 0;
+  const count = (copy: string) => load.got.get(copy) ?? 0;
   try {
     await expect.poll(() => count("200 a")).toBeGreaterThan(50);
     expect(count("200 b")).toBe(0);
@@ -155,7 +161,7 @@ test("an origin that only edges contact is reported as down, and no longer once 
   const healthAfterVisit = async (): Promise<string | undefined> => {
     await visit(newPage("own"));
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-    const { regions }: StatsAnswer = JSON.parse(
+    const { regions }: StatsResponse = JSON.parse(
       (await cdn.request(`${cdn.cluster.control}/v1/stats`, { headers })).text,
     );
     return regions.flatMap(({ origins = [] }) => origins).find(({ origin }) => origin === name)?.health;
@@ -171,8 +177,8 @@ test("an origin that only edges contact is reported as down, and no longer once 
 test("the response names the other origin, and the cache key does not depend on it", async () => {
   await a.kill();
   const path = newPage("cached");
-  const answer = await prime(path);
-  expect([copyOf(answer), cacheStatusOf(answer)]).toEqual(["200 b", expect.stringContaining("meridian-origin=b")]);
+  const response = await prime(path);
+  expect([copyOf(response), cacheStatusOf(response)]).toEqual(["200 b", expect.stringContaining("meridian-origin=b")]);
   await a.start();
   expect(cacheStatusOf(await visit(path))).toMatch(/meridian-shard;(?:hit|fwd=stale)/);
 });
@@ -185,8 +191,8 @@ describe("uploads", () => {
     expect(copyOf(await visit("/own/last"))).toBe("200 a");
     await a.kill();
     for (let index = 0; index < 20; index += 1) {
-      const answer = await upload();
-      expect(copyOf(answer), `upload ${index}: ${answer.text}`).toBe("200 b");
+      const response = await upload();
+      expect(copyOf(response), `upload ${index}: ${response.text}`).toBe("200 b");
     }
     expect(await b.uploads()).toBe(20);
   });

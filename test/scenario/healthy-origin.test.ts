@@ -18,15 +18,15 @@ let holding: string | undefined;
 
 function release(): void {
   holding = undefined;
-  for (const answer of held.splice(0)) answer();
+  for (const respond of held.splice(0)) respond();
 }
 
 beforeAll(async () => {
   origin = createServer(({ url = "" }, response) => {
-    const answer = () =>
+    const respond = () =>
       response.setHeader("cache-control", url.includes("poll") ? "no-store" : "max-age=600").end("x");
-    if (holding !== undefined && url.includes(holding)) held.push(answer);
-    else answer();
+    if (holding !== undefined && url.includes(holding)) held.push(respond);
+    else respond();
   });
   origin.keepAliveTimeout = 0;
   await once(origin.listen(0, "127.0.0.1"), "listening");
@@ -84,9 +84,11 @@ test("with six connections for each object, shard and shield renew their leases,
   onTestFinished(() => script.dispose());
   const door = await script.ready;
   const visit = async (path: string, client: number): Promise<number> => {
-    const answer = await script.dispatchFetch(new URL(path, door), { cf: { colo: client % 2 === 0 ? "AMS" : "IAD" } });
-    await answer.text();
-    return answer.status;
+    const response = await script.dispatchFetch(new URL(path, door), {
+      cf: { colo: client % 2 === 0 ? "AMS" : "IAD" },
+    });
+    await response.text();
+    return response.status;
   };
   const leasesAfterHits = async (): Promise<number[]> => {
     expect(await statusesOf(2, (client) => visit("/stored.css", client))).toEqual([200]);

@@ -21,11 +21,11 @@ function exchange(door: string, text: string): Promise<string> {
   const { hostname, port } = new URL(door);
   return new Promise((resolve, reject) => {
     const socket = connect(Number(port), hostname, () => socket.write(text, "latin1"));
-    let answer = "";
+    let response = "";
     socket.setEncoding("latin1").on("data", (part) => {
-      answer += part;
+      response += part;
     });
-    socket.on("error", reject).on("close", () => resolve(answer));
+    socket.on("error", reject).on("close", () => resolve(response));
   });
 }
 
@@ -67,26 +67,26 @@ describe.each(["front door", "edge"])("at the %s", (where) => {
   ])("%s", async (_, text, status) => {
     const regions = () => cdn.visit("/products/1", "JP").then(({ headers }) => headers["meridian-region"]);
     expect(await regions()).toBe("apac");
-    const answer = await exchange(door(), text.replace("Host:", "Meridian-From: JP\r\nHost:"));
-    expect(answer.slice(9, 12)).toBe(status);
-    expect(answer.split("HTTP/1.1 ")).toHaveLength(2);
+    const response = await exchange(door(), text.replace("Host:", "Meridian-From: JP\r\nHost:"));
+    expect(response.slice(9, 12)).toBe(status);
+    expect(response.split("HTTP/1.1 ")).toHaveLength(2);
     expect(await regions()).toBe("apac");
   });
 });
 
 test("an edge refuses more headers than the tiers behind it can forward", async () => {
   const fields = `Host: a.test\r\nX: ${"a".repeat(70_000)}\r\n`;
-  const answer = await exchange(cdn.cluster.edges.weur ?? "", `GET / HTTP/1.1\r\n${fields}${END}`);
-  expect(answer.slice(9, 12)).toBe("431");
+  const response = await exchange(cdn.cluster.edges.weur ?? "", `GET / HTTP/1.1\r\n${fields}${END}`);
+  expect(response.slice(9, 12)).toBe("431");
 });
 
 test("an origin's refusal of a WebSocket is explained like any response", async () => {
   const handshake =
     "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: YWhveQ==\r\n\r\n";
-  const answer = await exchange(cdn.cluster.frontDoor, `GET /nothing HTTP/1.1\r\nHost: a.test\r\n${handshake}`);
-  expect(answer).toMatch(/^HTTP\/1.1 404 /);
-  expect(answer).toMatch(/^Via: 1.1 meridian\r$/m);
-  expect(answer).toMatch(/^Meridian-Request-Id: [0-9a-f]{32}\r$/m);
+  const response = await exchange(cdn.cluster.frontDoor, `GET /nothing HTTP/1.1\r\nHost: a.test\r\n${handshake}`);
+  expect(response).toMatch(/^HTTP\/1.1 404 /);
+  expect(response).toMatch(/^Via: 1.1 meridian\r$/m);
+  expect(response).toMatch(/^Meridian-Request-Id: [0-9a-f]{32}\r$/m);
 });
 
 test.each([
@@ -100,7 +100,7 @@ test.each([
   const large = Buffer.alloc(3 * MiB, "a");
   for (let time = 0; time < 10; time += 1) {
     const body = isStream ? Readable.from([large]) : large;
-    const answer = await request(`${cdn.cluster.control}/v1/purges`, { method: "POST", headers, body });
-    expect([answer.statusCode, await answer.body.json()]).toEqual([status, expect.objectContaining({ status })]);
+    const response = await request(`${cdn.cluster.control}/v1/purges`, { method: "POST", headers, body });
+    expect([response.statusCode, await response.body.json()]).toEqual([status, expect.objectContaining({ status })]);
   }
 });

@@ -57,14 +57,14 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function callHub(region: string, path: string, body?: unknown): Promise<{ status: number; answer: unknown }> {
+async function callHub(region: string, path: string, body?: unknown): Promise<{ status: number; result: unknown }> {
   const init =
     body === undefined ? {} : { method: "POST", body: typeof body === "string" ? body : JSON.stringify(body) };
   const response = await fetch(new URL(`/hub/${region}/${path}`, door), init);
   const text = await response.text();
   return {
     status: response.status,
-    answer: response.headers.get("content-type") === "application/json" ? JSON.parse(text) : text,
+    result: response.headers.get("content-type") === "application/json" ? JSON.parse(text) : text,
   };
 }
 const command = (more: object = {}) => ({
@@ -87,37 +87,37 @@ describe("a log in SQLite", () => {
 describe("hubs as objects", () => {
   test("accept a purge, notify shards and each other, and list it everywhere", async () => {
     await callHub("apac", "sync", { v: 1, shard: 1, isolate: "a", vector: {} });
-    const { status, answer } = await callHub("weur", "purges", command());
-    expect({ status, answer }).toMatchObject({ status: 200, answer: { state: "complete", hub: "weur", missing: [] } });
-    const { id } = answer as Receipt;
+    const { status, result } = await callHub("weur", "purges", command());
+    expect({ status, result }).toMatchObject({ status: 200, result: { state: "complete", hub: "weur", missing: [] } });
+    const { id } = result as Receipt;
     for (const region of ["enam", "weur", "apac"]) {
-      expect((await callHub(region, `purges/${id}`)).answer).toMatchObject({ id, state: "complete" });
-      expect(((await callHub(region, "purges?limit=1")).answer as ReceiptPage).purges[0]?.id).toBe(id);
-      const brief = (await callHub(region, "purges?limit=1&scopes=none")).answer as ReceiptPage;
+      expect((await callHub(region, `purges/${id}`)).result).toMatchObject({ id, state: "complete" });
+      expect(((await callHub(region, "purges?limit=1")).result as ReceiptPage).purges[0]?.id).toBe(id);
+      const brief = (await callHub(region, "purges?limit=1&scopes=none")).result as ReceiptPage;
       expect(brief.purges[0]).toMatchObject({ id, scopes: [] });
     }
     const many = Array.from({ length: 101 }, (_, index) => ({ kind: "tag", tag: `tag-${index}` }));
     await callHub("weur", "purges", command({ scopes: many }));
     for (const [query, count] of Object.entries({ "scopes=few": 0, "brief=true": 10, "scopes=all": 101 })) {
-      const { purges } = (await callHub("weur", `purges?limit=2&${query}`)).answer as ReceiptPage;
+      const { purges } = (await callHub("weur", `purges?limit=2&${query}`)).result as ReceiptPage;
       expect(purges.map(({ scopes }) => scopes.length)).toEqual([count, 1]);
       expect(purges[0]?.omittedScopes?.tags).toBe(query === "brief=true" ? 91 : undefined);
     }
-    expect((await callHub("apac", "dry-run", { v: 1, scopes: [] })).answer).toEqual({ v: 1, entries: 12, bytes: 1200 });
+    expect((await callHub("apac", "dry-run", { v: 1, scopes: [] })).result).toEqual({ v: 1, entries: 12, bytes: 1200 });
   });
 
   test("refuse with the status that the API forwards", async () => {
     const first = await callHub("weur", "purges", command({ idempotencyKey: "k" }));
     const again = await callHub("apac", "purges", command({ idempotencyKey: "k" }));
-    const id = (first.answer as Receipt).id;
-    expect(again).toMatchObject({ status: 200, answer: { id } });
+    const id = (first.result as Receipt).id;
+    expect(again).toMatchObject({ status: 200, result: { id } });
     const other = await callHub("apac", "purges", command({ idempotencyKey: "k", severity: "soft" }));
-    expect(other).toMatchObject({ status: 409, answer: { code: "idempotency-conflict", id } });
+    expect(other).toMatchObject({ status: 409, result: { code: "idempotency-conflict", id } });
     expect(await callHub("apac", "purges/weur.zzzz.1")).toMatchObject({
       status: 404,
-      answer: { code: "no-such-purge" },
+      result: { code: "no-such-purge" },
     });
-    expect(await callHub("apac", "purges/nonsense")).toMatchObject({ status: 404, answer: { code: "no-such-purge" } });
+    expect(await callHub("apac", "purges/nonsense")).toMatchObject({ status: 404, result: { code: "no-such-purge" } });
   });
 
   test.each([
@@ -130,9 +130,9 @@ describe("hubs as objects", () => {
     ["sync", { v: 1, shard: 256, isolate: "a", vector: {} }],
     ["drain", { v: 1, region: "moon", drained: true, by: "tester" }],
   ])("respond to a bad message to /%s with 400, and log nothing: %j", async (path, body) => {
-    const before = (await callHub("weur", "state")).answer as HubState;
+    const before = (await callHub("weur", "state")).result as HubState;
     expect((await callHub("weur", path, body)).status).toBe(400);
-    expect(((await callHub("weur", "state")).answer as HubState).vector).toEqual(before.vector);
+    expect(((await callHub("weur", "state")).result as HubState).vector).toEqual(before.vector);
   });
 
   test.each(["purges?limit=0", "purges?cursor=x", "purges?state=new", "purges/weur.aaaa.1?wait=forever"])(
@@ -144,24 +144,24 @@ describe("hubs as objects", () => {
 
   test("deliver to a hub that was cut off when the alarm fires, without a request", async () => {
     await fetch(new URL("/deaf/apac", door), { method: "PUT" });
-    const { answer } = await callHub("weur", "drain", { v: 1, region: "apac", drained: true, by: "tester" });
-    expect(answer).toMatchObject({ drained: ["apac"] });
-    expect((await callHub("apac", "state")).answer).toMatchObject({ drained: [] });
+    const { result } = await callHub("weur", "drain", { v: 1, region: "apac", drained: true, by: "tester" });
+    expect(result).toMatchObject({ drained: ["apac"] });
+    expect((await callHub("apac", "state")).result).toMatchObject({ drained: [] });
     await fetch(new URL("/deaf/apac", door), { method: "DELETE" });
-    await vi.waitFor(async () => expect((await callHub("apac", "state")).answer).toMatchObject({ drained: ["apac"] }), {
+    await vi.waitFor(async () => expect((await callHub("apac", "state")).result).toMatchObject({ drained: ["apac"] }), {
       timeout: 20_000,
       interval: 200,
     });
   });
 
   test("are the same members with the same log after a restart of the process", async () => {
-    const { answer } = await callHub("enam", "purges", command({ reason: "before the end" }));
-    const before = (await callHub("weur", "state")).answer as HubState;
+    const { result } = await callHub("enam", "purges", command({ reason: "before the end" }));
+    const before = (await callHub("weur", "state")).result as HubState;
     await miniflare.dispose();
     await start();
-    const after = (await callHub("weur", "state")).answer as HubState;
+    const after = (await callHub("weur", "state")).result as HubState;
     expect(after).toMatchObject({ hub: before.hub, vector: before.vector, joined: true, drained: ["apac"] });
-    expect((await callHub("weur", `purges/${(answer as Receipt).id}`)).answer).toMatchObject({
+    expect((await callHub("weur", `purges/${(result as Receipt).id}`)).result).toMatchObject({
       state: "complete",
       reason: "before the end",
     });

@@ -58,9 +58,9 @@ async function rest(): Promise<Counts> {
 async function visitEverywhere(): Promise<void> {
   for (const cf of PLACES) {
     for (let page = 0; page < 4; page++) {
-      const answer = await miniflare.dispatchFetch(new URL(`/${page}`, door), { cf });
-      expect(answer.status).toBe(200);
-      await answer.text();
+      const response = await miniflare.dispatchFetch(new URL(`/${page}`, door), { cf });
+      expect(response.status).toBe(200);
+      await response.text();
     }
   }
 }
@@ -68,11 +68,11 @@ async function visitEverywhere(): Promise<void> {
 async function purge(region: string): Promise<void> {
   const scopes = [{ kind: "tag", tag: "page-1" }];
   const command = { v: 1, scopes, severity: "hard", by: "test", wait: "complete", timeoutSeconds: 20 };
-  const answer = await fetch(new URL(`/hub/${region}/purges`, door), {
+  const response = await fetch(new URL(`/hub/${region}/purges`, door), {
     method: "POST",
     body: JSON.stringify(command),
   });
-  expect(await answer.json()).toMatchObject({ state: "complete" });
+  expect(await response.json()).toMatchObject({ state: "complete" });
 }
 
 test("after traffic and purges only the history's deletion is scheduled, and nothing has happened at a later check", async () => {

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { fillBytes } from "../../origin/example/large-file.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
-import { answerFilm } from "../fixtures/film-origin.node.ts";
+import { serveFilm } from "../fixtures/film-origin.node.ts";
 
 let cdn: Running;
 let origin: Server;
@@ -16,7 +16,7 @@ const requests: string[] = [];
 let version = 1;
 
 beforeAll(async () => {
-  origin = createServer(answer);
+  origin = createServer(respond);
   await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   cdn = await startCdn({
@@ -57,11 +57,11 @@ const bytesOf = (of: number, first: number, last: number): Uint8Array =>
  * `/whole/*` is a file with ranges, `/unranged/*` one without. The bodies of `/short/length|chunked` and `/short-large`
  * are truncated.
  */
-function answer(request: IncomingMessage, response: ServerResponse): void {
+function respond(request: IncomingMessage, response: ServerResponse): void {
   const { pathname } = new URL(request.url ?? "/", "http://origin");
   const fields = { "cache-control": "max-age=600", "content-type": "application/octet-stream" };
   requests.push(`${pathname} ${request.method === "HEAD" ? "HEAD" : (request.headers.range ?? "whole")}`);
-  if (pathname === "/film.mp4") return void answerFilm(request, response);
+  if (pathname === "/film.mp4") return void serveFilm(request, response);
   if (pathname.startsWith("/short/")) {
     const length = pathname.endsWith("length") ? { "content-length": 100_000 } : {};
     response.writeHead(200, { ...fields, ...length });

@@ -84,12 +84,12 @@ describe("an origin", () => {
   });
 
   test("that works gets one request, with its own Host and the secret", async () => {
-    const answer = await send(port, "/echo", { headers: { "x-secret": "forged", "x-custom": "1" } });
-    expect(answer).toMatchObject({ kind: "response", status: 200, retried: false });
-    expect(answer.text).toMatch(new RegExp(`^host: 127.0.0.1:${originPort}\r$`, "im"));
-    expect(answer.text).toMatch(/^x-secret: s3cret$/im);
-    expect(answer.text).toMatch(/^x-custom: 1\r$/im);
-    expect(answer.text).not.toContain("forged");
+    const result = await send(port, "/echo", { headers: { "x-secret": "forged", "x-custom": "1" } });
+    expect(result).toMatchObject({ kind: "response", status: 200, retried: false });
+    expect(result.text).toMatch(new RegExp(`^host: 127.0.0.1:${originPort}\r$`, "im"));
+    expect(result.text).toMatch(/^x-secret: s3cret$/im);
+    expect(result.text).toMatch(/^x-custom: 1\r$/im);
+    expect(result.text).not.toContain("forged");
     expect(server.counts.get("/echo")).toBe(1);
   });
 
@@ -129,9 +129,9 @@ describe("an origin", () => {
   test.each([3, 15, 0])(
     "that sends chunks and a length of %i has the chunks forwarded without a length",
     async (length) => {
-      const answer = await send(port, `/chunked-and-${length}`);
-      expect(answer).toMatchObject({ status: 200, text: "hello" });
-      expect(answer.fields?.filter(([name]) => name === "content-length")).toEqual([]);
+      const result = await send(port, `/chunked-and-${length}`);
+      expect(result).toMatchObject({ status: 200, text: "hello" });
+      expect(result.fields?.filter(([name]) => name === "content-length")).toEqual([]);
       expect(server.counts.get(`/chunked-and-${length}`)).toBe(1);
     },
   );

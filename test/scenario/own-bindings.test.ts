@@ -64,8 +64,8 @@ test("both handlers and the imported env read what the test has seeded", async (
   await DB.batch([insert.bind("sencha", 4.5), insert.bind("assam", 3)]);
   for (const handler of ["", "/hook"]) {
     const paths = ["/note?b", "/imported?b", "/file?b", "/price?sencha", "/click", "/double?2"];
-    const answers = await Promise.all(paths.map((path) => get(handler + path, "JP")));
-    expect(answers).toEqual(["grün", "grün", "grün", 4.5, null, 4]);
+    const responses = await Promise.all(paths.map((path) => get(handler + path, "JP")));
+    expect(responses).toEqual(["grün", "grün", "grün", 4.5, null, 4]);
   }
   expect((await DB.prepare("SELECT name FROM teas WHERE price < ?").bind(4).all()).results).toEqual([
     { name: "assam" },
@@ -144,7 +144,9 @@ test("another test starts empty, may replace any binding, and leaves nothing in 
   const variables = { PICTURES: "none", IMAGES: "the team's own" };
   await using other = await startCdn({ config, origin, regions: ["weur"], env: { ...env, ...variables } });
   expect(await (await other.fetch("/images")).json()).toBe(variables.IMAGES);
-  const answers = ["/note?a", "/enter?a", "/account", "/login?a"].map(async (path) => (await other.fetch(path)).json());
-  expect(await Promise.all(answers)).toEqual([null, 1, "nobody", false]);
+  const responses = ["/note?a", "/enter?a", "/account", "/login?a"].map(async (path) =>
+    (await other.fetch(path)).json(),
+  );
+  expect(await Promise.all(responses)).toEqual([null, 1, "nobody", false]);
   expect(existsSync(`${import.meta.dirname}/own-bindings/.wrangler`)).toBe(false);
 });

@@ -28,11 +28,11 @@ async function platform(request: Request): Promise<Response> {
   if (alwaysReturns || !headers.has("x-returned")) {
     lastMark = headers.get(MARK) ?? lastMark;
     const init = { method, body, headers: { ...Object.fromEntries(headers), "x-returned": "1" } };
-    const answer = await cdn.dispatchFetch(url, init);
-    const fields = [...answer.headers].filter(([name]) =>
+    const response = await cdn.dispatchFetch(url, init);
+    const fields = [...response.headers].filter(([name]) =>
       /^(?:cache-control|content-type|meridian-internal-.*)$/.test(name),
     );
-    return new Response(await answer.text(), { status: answer.status, headers: fields });
+    return new Response(await response.text(), { status: response.status, headers: fields });
   }
   arrived.push(request);
   const fields = { "cache-control": "public, max-age=60", "content-type": "text/plain" };

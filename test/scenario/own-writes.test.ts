@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
-import { type Answer, cacheStatusOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, type ReceivedResponse, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const changed = new Set<string>();
 /** An unsafe request changes the page in `X-Page`, and names it in `Location`, as a group or in a purge. */
@@ -48,7 +48,7 @@ afterAll(async () => {
 });
 
 const LONG_WAIT = { timeout: 90_000, interval: 200 };
-const read = (page: string): Promise<Answer> =>
+const read = (page: string): Promise<ReceivedResponse> =>
   cdn.request(cdn.cluster.frontDoor + page, { headers: { "meridian-from": "JP" } });
 
 /** A client in Japan changes a page. Returns the response's `Cache-Status`. */

@@ -40,9 +40,9 @@ test.each([
   ["Johannesburg", { colo: "JNB", country: "ZA", latitude: "-26.2", longitude: "28" }, "weur"],
   ["Berlin, through a data centre in New York", { colo: "EWR", country: "DE" }, "enam"],
 ] as const)("a client in %s is served by the region that is nearest to its data centre", async (_, cf, region) => {
-  const answer = await miniflare.dispatchFetch("https://shop.test/page", { cf });
-  expect([answer.status, answer.headers.get("meridian-region")]).toEqual([200, region]);
-  await answer.text();
+  const response = await miniflare.dispatchFetch("https://shop.test/page", { cf });
+  expect([response.status, response.headers.get("meridian-region")]).toEqual([200, region]);
+  await response.text();
 });
 
 test("an explanation names the data centre and the basis of each round trip", async () => {
@@ -50,10 +50,13 @@ test("an explanation names the data centre and the basis of each round trip", as
     // Only a response that is faster than the published time replaces it, and a busy machine delays some.
     const cf = { colo: "DXB", country: "AE" } as const;
     await (await miniflare.dispatchFetch("https://shop.test/page", { cf })).text();
-    const answer = await miniflare.dispatchFetch("https://control.test/v1/explain?url=https://shop.test/page&from=AE", {
-      headers: { authorization: `Bearer ${token}` },
-    });
-    return answer.json();
+    const response = await miniflare.dispatchFetch(
+      "https://control.test/v1/explain?url=https://shop.test/page&from=AE",
+      {
+        headers: { authorization: `Bearer ${token}` },
+      },
+    );
+    return response.json();
   };
   await expect.poll(explained).toMatchObject({
     client: { country: "AE", dataCentre: "DXB" },

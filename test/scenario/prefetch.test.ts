@@ -67,13 +67,13 @@ afterAll(async () => {
 });
 
 async function prefetch(body: object): Promise<PrefetchLine[]> {
-  const answer = await cdn.request(`${cdn.cluster.control}/v1/prefetch`, {
+  const response = await cdn.request(`${cdn.cluster.control}/v1/prefetch`, {
     method: "POST",
     headers: { authorization: `Bearer ${cdn.cluster.token}`, "content-type": "application/json" },
     body: JSON.stringify(body),
   });
-  expect(answer.status).toBe(200);
-  return answer.text
+  expect(response.status).toBe(200);
+  return response.text
     .trimEnd()
     .split("\n")
     .map((line) => prefetchLineSchema.parse(JSON.parse(line)));
@@ -108,8 +108,8 @@ describe("a refill", () => {
     requests.length = 0;
     expect(await refill({ tags: [`t${soft}`], soft })).toMatchObject({ urls: 1, regions: 2, warm: 2, failures: [] });
     for (const from of ["US", "JP"]) {
-      const answer = await cdn.visit(path, from);
-      expect([answer.text, cacheStatusOf(answer)]).toEqual(["new", expect.stringMatching(HIT)]);
+      const response = await cdn.visit(path, from);
+      expect([response.text, cacheStatusOf(response)]).toEqual(["new", expect.stringMatching(HIT)]);
     }
     expect(requests).toEqual([path]);
   });
@@ -157,8 +157,8 @@ describe("a prefetch", () => {
     const lines = await prefetch({ urls: [url("/products/1"), url("/products/2")] });
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 6, failed: 0, left: [] });
     for (const [from, region] of CLIENTS) {
-      const answer = await cdn.visit("/products/1", from, BROWSER);
-      expect([regionOf(answer), cacheStatusOf(answer)]).toEqual([region, expect.stringMatching(HIT)]);
+      const response = await cdn.visit("/products/1", from, BROWSER);
+      expect([regionOf(response), cacheStatusOf(response)]).toEqual([region, expect.stringMatching(HIT)]);
     }
     expect(await cdn.originRequests("/products/1")).toBe(1);
   });
@@ -193,9 +193,9 @@ describe("a prefetch", () => {
     // Until then, an edge may use its copy.
     await expect.poll(async () => (await cdn.api(`/v1/purges/${id}`)).json).toMatchObject({ state: "complete" });
     for (const [from] of CLIENTS) {
-      const answer = await cdn.visit("/products/5", from, BROWSER);
-      expect(cacheStatusOf(answer)).toMatch(HIT);
-      expect(opaqueTagOf(answer)).not.toBe(opaqueTagOf(before));
+      const response = await cdn.visit("/products/5", from, BROWSER);
+      expect(cacheStatusOf(response)).toMatch(HIT);
+      expect(opaqueTagOf(response)).not.toBe(opaqueTagOf(before));
     }
   });
 

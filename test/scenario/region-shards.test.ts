@@ -24,12 +24,12 @@ const requestCounts = new Map<string, number>();
 const origin = createServer((request, response) => {
   const path = request.url ?? "";
   requestCounts.set(path, (requestCounts.get(path) ?? 0) + 1);
-  if (path === "/film") return void answerFilm(request, response);
+  if (path === "/film") return void serveFilm(request, response);
   if (request.method === "POST") orders += 1;
   const text = path === "/orders" ? `${orders} orders` : path.startsWith("/news") ? `edition ${edition}` : path;
   response.writeHead(200, { "cache-control": "max-age=3600", "cache-tag": path.split("/")[1] as string }).end(text);
 });
-function answerFilm({ headers }: IncomingMessage, response: ServerResponse): void {
+function serveFilm({ headers }: IncomingMessage, response: ServerResponse): void {
   const [, first = "0", last = `${FILM.length - 1}`] = /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? "") ?? [];
   const part = FILM.subarray(Number(first), Number(last || FILM.length - 1) + 1);
   const range = { "content-range": `bytes ${first}-${Number(first) + part.length - 1}/${FILM.length}` };

@@ -49,8 +49,8 @@ async function serveUntil(until: (state: ConfigState) => boolean, path: string):
   const reached = await vi.waitFor(
     async () => {
       for (const region of REGIONS) {
-        const answers = await Promise.all([1, 2, 3].map((page) => get(region, `${path}/${page}?a=${page}`)));
-        if (region !== tried) for (const { status } of answers) statuses.add(status);
+        const responses = await Promise.all([1, 2, 3].map((page) => get(region, `${path}/${page}?a=${page}`)));
+        if (region !== tried) for (const { status } of responses) statuses.add(status);
       }
       const state = await stateNow();
       expect(until(state)).toBe(true);

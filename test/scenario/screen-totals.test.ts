@@ -6,9 +6,9 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { coldPath } from "../../config/runtime/url/cold-path.ts";
-import type { StatsAnswer } from "../../control-plane/api/observe/stats.ts";
-import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
-import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";
+import type { StatsResponse } from "../../control-plane/api/observe/stats.ts";
+import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
+import type { TrafficResponse } from "../../control-plane/api/observe/traffic.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 const origin = createServer(({ url }, response) => {
@@ -42,25 +42,25 @@ afterAll(async () => {
 const sum = (counts: readonly number[]): number => Math.round(counts.reduce((all, count) => all + count, 0));
 
 test("every screen counts visitors, probes, writes, redirects, refusals and errors alike", async () => {
-  const answers = [await cdn.prime("/cart", "DE", { method: "POST", body: "tea" })];
-  for (const path of ["/", "/", "/", "/cart", "/cart", "/gone", "/old"]) answers.push(await cdn.prime(path, "DE"));
+  const responses = [await cdn.prime("/cart", "DE", { method: "POST", body: "tea" })];
+  for (const path of ["/", "/", "/", "/cart", "/cart", "/gone", "/old"]) responses.push(await cdn.prime(path, "DE"));
   for (const token of "abcdef")
     for (const path of ["/", coldPath("/", token)])
-      answers.push(await cdn.prime(path, "FR", { headers: MEASURING_HEADERS }));
-  for (let n = 0; n < BLOCKED; n++) answers.push(await cdn.visit(`/wp-${n}.php`, "203.0.113.9"));
-  answers.push(await cdn.visit("/cut", "DE"));
-  const hits = answers.filter((answer) => HIT.test(cacheStatusOf(answer))).length;
+      responses.push(await cdn.prime(path, "FR", { headers: MEASURING_HEADERS }));
+  for (let n = 0; n < BLOCKED; n++) responses.push(await cdn.visit(`/wp-${n}.php`, "203.0.113.9"));
+  responses.push(await cdn.visit("/cut", "DE"));
+  const hits = responses.filter((response) => HIT.test(cacheStatusOf(response))).length;
 
   const compare = async (): Promise<void> => {
-    const { total, urls: paths, countries = [] } = (await cdn.api("/v1/traffic")).json as TrafficAnswer;
-    const { urls, routes, missed, hosts = [], advice = [] } = (await cdn.api("/v1/top")).json as TopsAnswer;
-    const { regions, total: ofStatus } = (await cdn.api("/v1/stats")).json as StatsAnswer;
+    const { total, urls: paths, countries = [] } = (await cdn.api("/v1/traffic")).json as TrafficResponse;
+    const { urls, routes, missed, hosts = [], advice = [] } = (await cdn.api("/v1/top")).json as TopsResponse;
+    const { regions, total: ofStatus } = (await cdn.api("/v1/stats")).json as StatsResponse;
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
     const { text } = await cdn.request(`${cdn.cluster.control}/metrics`, { headers });
     const metrics = [...text.matchAll(/^meridian_requests_total.* (\d+)$/gm)].map(([, n]) => ({ requests: Number(n) }));
     const tables = { total: [total], paths, countries, urls, routes, hosts };
     for (const [name, rows] of Object.entries({ ...tables, regions, metrics }))
-      expect(sum(rows.map((row) => row.requests)), name).toBe(answers.length - (name === "urls" ? EXCLUDED : 0));
+      expect(sum(rows.map((row) => row.requests)), name).toBe(responses.length - (name === "urls" ? EXCLUDED : 0));
     for (const [name, rows] of Object.entries(tables)) {
       const hitsIn = rows.map((row) =>
         "hits" in row ? row.hits : row.hitRatio * (row.requests - (row.excluded ?? 0)),
@@ -68,10 +68,10 @@ test("every screen counts visitors, probes, writes, redirects, refusals and erro
       expect(sum(hitsIn), name).toBe(hits);
       expect(sum(rows.map((row) => row.excluded ?? 0)), name).toBe(name === "urls" ? 0 : EXCLUDED);
     }
-    for (const { hitShare } of [ofStatus, ...regions]) expect(hitShare).toBe(hits / (answers.length - EXCLUDED));
+    for (const { hitShare } of [ofStatus, ...regions]) expect(hitShare).toBe(hits / (responses.length - EXCLUDED));
     expect(ofStatus.endedAt).toEqual(total.endedAt);
     expect(total.endedAt).toMatchObject({ blocked: BLOCKED, redirected: REDIRECTS, failed: 1, unknown: 0 });
-    expect(sum(Object.values(total.endedAt ?? {}))).toBe(answers.length);
+    expect(sum(Object.values(total.endedAt ?? {}))).toBe(responses.length);
     const causes = routes.flatMap((route) => route.causes);
     expect(causes).toContainEqual(expect.objectContaining({ cause: "measurement", misses: 6 }));
     expect(causes.map(({ cause }) => cause)).not.toContain("query");

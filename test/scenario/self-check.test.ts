@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
+import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import type { TracedRequest } from "../../control-plane/api/observe/traced.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
@@ -41,7 +41,7 @@ test("a page that changed at its origin without a purge is named, and then serve
   await expect.poll(() => origin.lastRequest("/about")?.["if-none-match"]).toBe('"same"');
   const outdated = async () => {
     const { json } = await cdn.api("/v1/top");
-    return (json as TopsAnswer).outdated.map(({ name, causes }) => [new URL(name).pathname, causes[0]?.cause]);
+    return (json as TopsResponse).outdated.map(({ name, causes }) => [new URL(name).pathname, causes[0]?.cause]);
   };
   await expect.poll(outdated).toEqual([["/news", "changed-at-origin"]]);
 }, 60_000);

@@ -10,9 +10,9 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
 import {
-  type Answer,
   cacheStatusOf,
   HIT,
+  type ReceivedResponse,
   type Running,
   regionOf,
   startCdn,
@@ -94,29 +94,29 @@ const crowd = (
   length: number,
   path: string,
   optionsOf: (visitor: number) => VisitInit = () => ({}),
-): Promise<Answer[]> =>
+): Promise<ReceivedResponse[]> =>
   Promise.all(
     Array.from({ length }, (_, visitor) => cdn.visit(path, PLACES[visitor % PLACES.length], optionsOf(visitor))),
   );
 
-const isCopy = (answer: Answer): boolean => cacheStatusOf(answer).startsWith("meridian-edge;hit");
+const isCopy = (response: ReceivedResponse): boolean => cacheStatusOf(response).startsWith("meridian-edge;hit");
 
 /** Visits a stored page in bursts until the edge serves it from a copy, and returns all responses. */
-async function untilCopied(path: string, options?: VisitInit): Promise<Answer[]> {
-  const answers: Answer[] = [];
-  while (!answers.some(isCopy))
-    answers.push(...(await Promise.all(Array.from({ length: 12 }, () => cdn.visit(path, "NL", options)))));
-  return answers;
+async function untilCopied(path: string, options?: VisitInit): Promise<ReceivedResponse[]> {
+  const responses: ReceivedResponse[] = [];
+  while (!responses.some(isCopy))
+    responses.push(...(await Promise.all(Array.from({ length: 12 }, () => cdn.visit(path, "NL", options)))));
+  return responses;
 }
 
 /** Repeats a visit until `usual` visitors get a copy just before and after it, and returns all its responses. */
-async function besideCopies(path: string, options: VisitInit, usual?: VisitInit): Promise<Answer[]> {
-  const answers: Answer[] = [];
+async function besideCopies(path: string, options: VisitInit, usual?: VisitInit): Promise<ReceivedResponse[]> {
+  const responses: ReceivedResponse[] = [];
   do {
     await untilCopied(path, usual);
-    answers.push(await cdn.visit(path, "NL", options));
+    responses.push(await cdn.visit(path, "NL", options));
   } while (!isCopy(await cdn.visit(path, "NL", usual)));
-  return answers;
+  return responses;
 }
 
 /** Requests exactly this target. The client of `visit` drops a bare "?". */
@@ -144,10 +144,10 @@ test.each([
 
 test("for visitors from all regions, the origin gets one whole request and one without any visitor's headers", async () => {
   pages.set("/news", () => ({ fields: PUBLIC, body: PAGE }));
-  const answers = await crowd(PLACES.length, "/news");
+  const responses = await crowd(PLACES.length, "/news");
   await cdn.filled();
-  expect(new Set(answers.map(regionOf))).toEqual(new Set(REGIONS));
-  expect(new Set(answers.map(({ text }) => text))).toEqual(new Set([PAGE]));
+  expect(new Set(responses.map(regionOf))).toEqual(new Set(REGIONS));
+  expect(new Set(responses.map(({ text }) => text))).toEqual(new Set([PAGE]));
   expect(arrivalsAt("/news").map(({ headers }) => [headers.cookie, headers["sec-fetch-mode"]])).toEqual([
     [expect.stringContaining("_ga="), "navigate"],
     [undefined, undefined],
@@ -156,7 +156,7 @@ test("for visitors from all regions, the origin gets one whole request and one w
 
 describe("a crowd whose responses differ by a header", () => {
   const ENCODINGS = ["gzip", "br", "identity", "gzip, br"];
-  const nameIn = ({ text }: Answer): string | undefined => text.split(" ", 1)[0];
+  const nameIn = ({ text }: ReceivedResponse): string | undefined => text.split(" ", 1)[0];
 
   test.each<[string, string, Record<string, string>]>([
     ["/api/tenants", "x-tenant", { vary: "X-Tenant" }],
@@ -207,10 +207,10 @@ describe("private requests", () => {
       await allArrived.promise;
       return { fields: PRIVATE, body: `${arrival.method} ${arrival.content} ${cookieIn(arrival, "shopper")}` };
     });
-    const answers = await crowd(visitors, path, optionsOf);
+    const responses = await crowd(visitors, path, optionsOf);
     const { method = "GET", body = "" } = options;
-    expect(answers.map(({ text }) => text)).toEqual(answers.map((_, visitor) => `${method} ${body} ${visitor}`));
-    for (const answer of answers) expect(cacheStatusOf(answer)).toMatch(/^meridian-edge;fwd=[^,]*$/);
+    expect(responses.map(({ text }) => text)).toEqual(responses.map((_, visitor) => `${method} ${body} ${visitor}`));
+    for (const response of responses) expect(cacheStatusOf(response)).toMatch(/^meridian-edge;fwd=[^,]*$/);
     await cdn.filled();
     expect(arrivalsAt(path)).toHaveLength(2 * PLACES.length + visitors);
   });
@@ -219,9 +219,9 @@ describe("private requests", () => {
     pages.set("/bound/record", (arrival) => ({ fields: PRIVATE, body: `${cookieIn(arrival, "patient")}` }));
     for (const kind of ["the scout", "the second scout", "a referred request"]) {
       const secret = randomBytes(12).toString("hex");
-      const answer = await cdn.visit(`${cdn.cluster.edges.apac}/bound/record`, "JP", having(`patient=${secret}`));
-      expect([answer.text, regionOf(answer)], kind).toEqual([secret, "weur"]);
-      expect(cacheStatusOf(answer), kind).toMatch(/meridian-shard;fwd=[^,]*$/);
+      const response = await cdn.visit(`${cdn.cluster.edges.apac}/bound/record`, "JP", having(`patient=${secret}`));
+      expect([response.text, regionOf(response)], kind).toEqual([secret, "weur"]);
+      expect(cacheStatusOf(response), kind).toMatch(/meridian-shard;fwd=[^,]*$/);
       expect(recorder.linksWith(secret, cdn.cluster, REGIONS).toSorted(), kind).toEqual([
         "apac>weur",
         "weur>origin:site",
@@ -262,9 +262,9 @@ test("an origin's error with no-store and a cookie leaves the stored page in eve
   pages.set("/fragile", () => ({ status: 500, fields: rudeFields(), body: "Out of order" }));
   expect((await cdn.api("/v1/purges", { tags: ["fragile"], soft: true, wait: "complete" })).status).toBe(200);
   for (const place of [...PLACES, "NL"]) {
-    const answer = await cdn.prime("/fragile", place);
-    expect([answer.status, answer.text, answer.headers["set-cookie"]]).toEqual([200, PAGE, undefined]);
-    expect(cacheStatusOf(answer)).toContain("detail=origin-500");
+    const response = await cdn.prime("/fragile", place);
+    expect([response.status, response.text, response.headers["set-cookie"]]).toEqual([200, PAGE, undefined]);
+    expect(cacheStatusOf(response)).toContain("detail=origin-500");
   }
 });
 
@@ -283,9 +283,9 @@ describe("a compressed page that sets a guest cookie", () => {
     await cdn.prime(path, "NL", GUEST);
   }
 
-  function expectShared(answer: Answer): void {
-    const { text, headers } = answer;
-    expect([text, headers["content-encoding"], cacheStatusOf(answer)]).toEqual([
+  function expectShared(response: ReceivedResponse): void {
+    const { text, headers } = response;
+    expect([text, headers["content-encoding"], cacheStatusOf(response)]).toEqual([
       PAGE,
       "br",
       expect.stringMatching(HIT),
@@ -293,15 +293,15 @@ describe("a compressed page that sets a guest cookie", () => {
     expect(Object.keys(headers).filter((name) => name.includes("cookie"))).toEqual([]);
   }
 
-  function expectOwnCookie({ text, headers }: Answer): void {
+  function expectOwnCookie({ text, headers }: ReceivedResponse): void {
     expect([text, issued.delete(String(headers["set-cookie"]))]).toEqual([PAGE, true]);
   }
 
   test("serves known guests from an edge's copy, while each new visitor gets a cookie", async () => {
     await store("/shop");
     const newcomers = [...(await besideCopies("/shop", {}, GUEST)), ...(await besideCopies("/shop", {}, GUEST))];
-    for (const answer of newcomers) expectOwnCookie(answer);
-    for (const answer of await untilCopied("/shop", GUEST)) expectShared(answer);
+    for (const response of newcomers) expectOwnCookie(response);
+    for (const response of await untilCopied("/shop", GUEST)) expectShared(response);
     expect(arrivalsAt("/shop")).toHaveLength(2 + newcomers.length);
   });
 

@@ -268,10 +268,10 @@ describe("in an outage", () => {
     );
     const headers = { authorization: `Bearer ${cdn.control.token}`, "content-type": "application/json" };
     const changes = Object.entries({ purges: { tags: ["tea"] }, tokens: { name: "ci", scopes: ["purge"] } });
-    const answers = changes.map(([path, body]) =>
+    const responses = changes.map(([path, body]) =>
       fetch(`${cdn.control.api}/v1/${path}`, { method: "POST", headers, body: JSON.stringify(body) }),
     );
-    expect((await Promise.all(answers)).map(({ status }) => status)).toEqual([503, 503]);
+    expect((await Promise.all(responses)).map(({ status }) => status)).toEqual([503, 503]);
     await outage.end();
     expect((await cdn.fetch("/alone", { from: "DE" })).cache.region).toBe("weur");
   });

@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { adviceLines } from "../../config/runtime/explain/advice.ts";
 import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/costly-cookies.ts";
-import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
+import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 /** With the cookie `late`, the body of `/slow` ends only after this. */
@@ -52,7 +52,7 @@ afterAll(async () => {
 });
 
 const visit = (path: string, cookie: string) => cdn.visit(path, undefined, { headers: { cookie } });
-const tops = async (): Promise<TopsAnswer> => (await cdn.api("/v1/top")).json as TopsAnswer;
+const tops = async (): Promise<TopsResponse> => (await cdn.api("/v1/top")).json as TopsResponse;
 const verdicts = async () => (await tops()).cookies?.map(({ name, verdict }) => [verdict, name]);
 const advice = async () => adviceLines((await tops()).advice ?? []).join("\n");
 const LONG_WAIT = { timeout: 20_000 };
@@ -87,11 +87,11 @@ test("a harmless cookie gets its line and a login does not, and no value is show
 
 test("a comparison counts although it ends after the last request was counted", async () => {
   await cdn.prime("/slow");
-  const answer = visit("/slow", "late=secret");
+  const response = visit("/slow", "late=secret");
   const requests = async () => (await tops()).urls.find(({ name }) => name.endsWith("/slow"))?.requests;
   await expect.poll(requests, LONG_WAIT).toBe(2);
   slowBody.resolve();
-  await answer;
+  await response;
   await expect.poll(async () => (await tops()).cookies?.map(({ name }) => name), LONG_WAIT).toContain("late");
 }, 60_000);
 

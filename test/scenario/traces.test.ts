@@ -74,9 +74,9 @@ afterAll(async () => {
 async function visit(path: string, traceparent?: string): Promise<string> {
   const cf = { country: "NL", continent: "EU", colo: "AMS" };
   const headers = traceparent === undefined ? {} : { traceparent };
-  const answer = await miniflare.dispatchFetch(`http://shop.example${path}`, { cf, headers } as never);
-  await answer.text();
-  return answer.headers.get("meridian-request-id") ?? "";
+  const response = await miniflare.dispatchFetch(`http://shop.example${path}`, { cf, headers } as never);
+  await response.text();
+  return response.headers.get("meridian-request-id") ?? "";
 }
 
 test.concurrent("a collector receives each request's tiers, and the origin continues the trace", async ({ expect }) => {

@@ -80,7 +80,7 @@ export const CASES: readonly SmallCase[] = [
   leases(
     "two hits, and leases that are long under way",
     { requests: 2, instants: [700, 1_400, 2_300, 2_600], stored: true, slow: ["lease"] },
-    "lease-from-the-answer",
+    "lease-from-the-response",
     "lease-for-ever",
     "complete-at-once",
   ),
@@ -97,7 +97,7 @@ export const CASES: readonly SmallCase[] = [
   leases(
     "an edge's copy, and answers to the edge that are long under way",
     { requests: 2, instants: [900, 2_700], stored: true, copied: true, slow: ["reply"] },
-    "edge-lease-from-the-answer",
+    "edge-lease-from-the-response",
     "edge-lease-for-ever",
   ),
   leases("a hub that hears nobody, and messages from before", {

@@ -20,19 +20,25 @@ import type { Admitted } from "../../edge/request/admit.ts";
 import type { ShardId } from "../../edge/ring/known-rings.ts";
 import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
-import type { CallResult, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
+import type {
+  CallResult,
+  TierRequest,
+  UpstreamRequest,
+  UpstreamResponse,
+  UpstreamResult,
+} from "../../edge/tier/tier.ts";
 import type { ResponseMeta } from "../../edge/tier/wire.ts";
 import { edgeReader } from "../../edge/upstream/edge-reader.ts";
 import type { ProbeOptions } from "../../edge/upstream/only-once.ts";
 import { fetchFromNearest } from "../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
-import type { AnswerChecks, Journey, VersionArrival } from "./checks/answers.ts";
 import type { ChangeChecks, Written } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
 import type { LoadChecks } from "./checks/load.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
 import type { ReplicaChecks } from "./checks/replicas.ts";
+import type { Journey, ResponseChecks, VersionArrival } from "./checks/responses.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
 import { fieldsOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
@@ -86,7 +92,7 @@ export interface EdgeSurroundings {
   readonly replicas?: ReplicaChecks | undefined;
   readonly sharing: SharingChecks;
   readonly copies: CopyChecks;
-  readonly answers: AnswerChecks;
+  readonly responses: ResponseChecks;
   readonly load?: LoadChecks;
   readonly origin: Origin;
   shard(region: RegionId, index: number): ShardNode;
@@ -249,8 +255,8 @@ export class EdgeNode {
           usesSlowProbe,
           onSilent: onSilent && silent,
         });
-        const meta = reply.kind === "answer" ? reply.answer.meta : undefined;
-        if (reply.kind !== "answer")
+        const meta = reply.kind === "response" ? reply.response.meta : undefined;
+        if (reply.kind !== "response")
           this.site.around.findings.trace(() => `${request.context.requestId} at ${to.region}: ${reply.kind}`);
         // After a silence, the edge takes only what is its client's own.
         if (journey !== undefined && (!wasSilent || (meta?.personal && errorOf(meta) !== "held-back"))) {
@@ -302,7 +308,7 @@ export class EdgeNode {
 
   async #serve(isolate: Isolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
     const { url, fields } = this.#requestOf(client, wish);
-    const { selector, releases, copies, changes, sharing, answers } = this.#around;
+    const { selector, releases, copies, changes, sharing, responses } = this.#around;
     const { object, visitor: kind = "analytics", customer } = wish;
     const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
     const { id, requestedAt } = client;
@@ -321,10 +327,10 @@ export class EdgeNode {
       if (client.outcome === "left") return;
       client.outcome = "refused";
       client.detail = served.code;
-      answers.refused(journey, served.code);
+      responses.refused(journey, served.code);
       return;
     }
-    const { answer, admitted, region = this.site.region } = served;
+    const { response, admitted, region = this.site.region } = served;
     const releasedAt = this.site.around.scheduler.now;
     const dataCentre = this.site.region;
     const visit: Visit = {
@@ -336,26 +342,26 @@ export class EdgeNode {
       url,
       fields: asWhole(admitted, fields, id),
     };
-    sharing.answered(visit, answer.status, admitted);
-    const error = errorOf(answer.meta);
-    if (error === undefined) this.#answered(isolate, journey, answer.fields);
-    else if (client.outcome !== "left") answers.refused(journey, error);
+    sharing.responded(visit, response.status, admitted);
+    const error = errorOf(response.meta);
+    if (error === undefined) this.#responded(isolate, journey, response.fields);
+    else if (client.outcome !== "left") responses.refused(journey, error);
     const delivered = (bytes: Uint8Array): void => {
-      releases.delivered(visit, answer, releasedAt, bytes, admitted.requiredPurges);
-      copies.delivered(id, answer);
-      const longLease = answer.meta?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
+      releases.delivered(visit, response, releasedAt, bytes, admitted.requiredPurges);
+      copies.delivered(id, response);
+      const longLease = response.meta?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
       changes.delivered({ dataCentre, region, isNewIsolate }, requestedAt, bytes, longLease);
-      sharing.delivered(visit, answer, bytes);
-      this.#around.replicas?.delivered(visit, answer.status, bytes);
+      sharing.delivered(visit, response, bytes);
+      this.#around.replicas?.delivered(visit, response.status, bytes);
     };
-    client.status = answer.status;
-    client.detail = answer.meta?.answered.outcome === "error" ? answer.meta.cacheStatus.at(-1) : undefined;
-    if (answer.body.kind !== "stream") {
-      if (answer.body.kind === "bytes") delivered(answer.body.bytes);
+    client.status = response.status;
+    client.detail = response.meta?.answered.outcome === "error" ? response.meta.cacheStatus.at(-1) : undefined;
+    if (response.body.kind !== "stream") {
+      if (response.body.kind === "bytes") delivered(response.body.bytes);
       if (client.outcome === "waiting") client.outcome = "answered";
       return;
     }
-    const source = answer.body.open();
+    const source = response.body.open();
     try {
       let isFirst = true;
       for (;;) {
@@ -372,7 +378,7 @@ export class EdgeNode {
       if (client.outcome === "waiting") client.outcome = "answered";
     } catch (cause) {
       if (client.outcome === "waiting") client.outcome = "broken";
-      if (client.outcome === "broken") answers.broken(journey, String(cause));
+      if (client.outcome === "broken") responses.broken(journey, String(cause));
       client.detail = String(cause);
     }
   }
@@ -398,10 +404,10 @@ export class EdgeNode {
     };
   }
 
-  #answered({ privatePages }: Isolate, journey: Journey, fields: Fields): void {
+  #responded({ privatePages }: Isolate, journey: Journey, fields: Fields): void {
     const { object, visitor, lastReply } = journey;
-    this.#around.answers.answered(journey);
-    if (lastReply === "answer" && fields.get("cache-control") === "private") privatePages.add(`${object} ${visitor}`);
+    this.#around.responses.responded(journey);
+    if (lastReply === "response" && fields.get("cache-control") === "private") privatePages.add(`${object} ${visitor}`);
   }
 
   #requestOf({ id }: Client, wish: Wish): HttpRequest {
@@ -427,22 +433,22 @@ export class EdgeNode {
     server: string,
     { route }: Admitted,
   ): Promise<UpstreamResult> {
-    const { origin, answers, load } = this.#around;
+    const { origin, responses, load } = this.#around;
     const { scheduler, chances, findings } = this.site.around;
     const { requestId } = request.context;
     const sent = asSent(request, route);
     const requestAt = now();
     const fetch = origin.begin(requestId, sent, "direct", server);
     findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${requestId}`);
-    if (route.mode !== "bypass") answers.sentDirectly(journey);
+    if (route.mode !== "bypass") responses.sentDirectly(journey);
     const done = journey.handover && load?.sentUnder(journey.handover);
-    const answer = origin.refuses(server) ? undefined : origin.read(fetch, sent.fields);
-    const takes = (answer && origin.timeFor(fetch.object)) ?? chances.of(`origin ${this.#life.name}`).between(1, 200);
+    const response = origin.refuses(server) ? undefined : origin.read(fetch, sent.fields);
+    const takes = (response && origin.timeFor(fetch.object)) ?? chances.of(`origin ${this.#life.name}`).between(1, 200);
     await new Promise<void>((resolve) => scheduler.at(takes, resolve));
     done?.();
-    if (answer === undefined) return ORIGIN_DOWN;
-    const body = { kind: "bytes", bytes: answer.pieces[0] as Uint8Array } as const;
-    return { kind: "answer", ...answer, body, requestAt, responseAt: now(), timings: {} };
+    if (response === undefined) return ORIGIN_DOWN;
+    const body = { kind: "bytes", bytes: response.pieces[0] as Uint8Array } as const;
+    return { kind: "response", ...response, body, requestAt, responseAt: now(), timings: {} };
   }
 
   /** An editor's save. Unless its purge fails, every region must have the change once the hubs are idle. */
@@ -455,7 +461,7 @@ export class EdgeNode {
         const at = isolate.edge.now();
         version = origin.publish(object);
         const head = { status: 204, fields: new Fields() };
-        return { kind: "answer", ...head, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
+        return { kind: "response", ...head, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
       },
       sendReport: (to, report) => this.#report(to, report),
     });
@@ -465,7 +471,8 @@ export class EdgeNode {
       url,
       fields: Fields.from([["cookie", "editor=1"]]),
     });
-    const hasFailed = served.kind === "refused" || `${served.answer.meta?.cacheStatus}`.includes("invalidation-failed");
+    const hasFailed =
+      served.kind === "refused" || `${served.response.meta?.cacheStatus}`.includes("invalidation-failed");
     if (!hasFailed) changes.delayed({ object, version });
   }
 
@@ -496,9 +503,9 @@ export class EdgeNode {
         if (server !== PRIMARY) findings.report("write-at-replica", `${server} gets a POST for ${context.url}`);
         if (also !== undefined) ownPage = { object: also, version: origin.publish(also) };
         const at = isolate.edge.now();
-        const answer = origin.post(objectAt(context.url));
-        written.version = Number(answer.fields.get("x-version"));
-        return { kind: "answer", ...answer, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
+        const response = origin.post(objectAt(context.url));
+        written.version = Number(response.fields.get("x-version"));
+        return { kind: "response", ...response, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
       }),
       sendReport: async (to, report) => {
         if (report.reshield !== undefined && !changes.hasLostLog(home, sentAt)) isAhead = false;
@@ -515,15 +522,15 @@ export class EdgeNode {
     const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
     const fields = Fields.from(also === undefined ? [] : [["cookie", "PHPSESSID=writer"]]);
     const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields });
-    const error = served.kind === "refused" ? served.code : errorOf(served.answer.meta);
-    if (error !== undefined) this.#around.answers.refusedWrite(error, isForm ? "forms" : "pages");
+    const error = served.kind === "refused" ? served.code : errorOf(served.response.meta);
+    if (error !== undefined) this.#around.responses.refusedWrite(error, isForm ? "forms" : "pages");
     if (served.kind === "refused") return;
-    written.version = Number(served.answer.fields.get("x-version"));
+    written.version = Number(served.response.fields.get("x-version"));
     const [, cookie, seconds] = /^([^;]+);.*Max-Age=(\d+)/.exec(served.sent.get("set-cookie") ?? "") ?? [];
     if (cookie !== undefined) this.#jar = { cookie, until: scheduler.now + 1_000 * Number(seconds) };
     if (ownPage !== undefined) changes.confirmed({ dataCentre }, ownPage);
     const isUnreported = failures.length === 0 && !isolate.isTold;
-    const isDelayed = isUnreported || /invalidation-/.test(`${served.answer.meta?.cacheStatus}`);
+    const isDelayed = isUnreported || /invalidation-/.test(`${served.response.meta?.cacheStatus}`);
     this.site.around.findings.trace(() => `the write of v${written.version} ends${isDelayed ? " with a delay" : ""}`);
     if (isDelayed) return;
     if (!isAhead || !changes.hasLostLog(home, sentAt)) changes.confirmed({ region: home }, written, () => isAhead);
@@ -553,7 +560,7 @@ export class EdgeNode {
     to: ShardId,
     original: TierRequest,
     timeout: ProbeOptions,
-  ): Promise<CallResult<UpstreamAnswer>> {
+  ): Promise<CallResult<UpstreamResponse>> {
     const { region, shard } = to;
     const isSpread = this.#chance.is(this.#around.spread ?? 0);
     // Plans that spread requests have two shards.
@@ -568,11 +575,11 @@ export class EdgeNode {
     if (reached.kind === "late") return reached;
     if (reached.kind === "unreachable") return { kind: "lost" };
     if (reached.kind === "broken") return { kind: "refused" };
-    const { answer, from } = reached.value;
-    if (answer === undefined) return { kind: "other-release" };
-    if (answer === "overloaded") return { kind: answer };
-    if (!("status" in answer)) return { kind: "lost" };
-    const body = this.site.around.links.carry(from, this.#life, answer.body);
-    return { kind: "answer", answer: received(answer, body, requestAt, now()) };
+    const { response, from } = reached.value;
+    if (response === undefined) return { kind: "other-release" };
+    if (response === "overloaded") return { kind: response };
+    if (!("status" in response)) return { kind: "lost" };
+    const body = this.site.around.links.carry(from, this.#life, response.body);
+    return { kind: "response", response: received(response, body, requestAt, now()) };
   }
 }

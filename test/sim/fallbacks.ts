@@ -1,5 +1,5 @@
 // The families in which no shard can help, while the origin is well: all regions are lost, or objects are overloaded or slow.
-// Some routes forbid the edge's own way to the origin, and some paths are closed. checks/answers.ts says what each
+// Some routes forbid the edge's own way to the origin, and some paths are closed. checks/responses.ts says what each
 // visitor may expect.
 
 import type { Chance } from "./chance.ts";

@@ -199,15 +199,15 @@ class Simulation {
       this.#note(peer, request);
       if (fresh && !areFew(this.#setting.hubs - 1)) this.#push(peer);
       this.#plan(peer, fresh ? "soon" : "as-before");
-      const answer = this.#message(peer, request.vector);
+      const response = this.#message(peer, request.vector);
       if (this.#isLost()) {
         lost();
         return;
       }
       this.#after(ROUND_MILLIS, () => {
         line.inFlight -= 1;
-        this.#take(hub, answer.events);
-        this.#note(hub, answer);
+        this.#take(hub, response.events);
+        this.#note(hub, response);
         line.sent = hub.held.get(region)?.vector ?? EMPTY_VECTOR;
         this.#plan(hub, "as-before");
         done();

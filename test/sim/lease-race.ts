@@ -25,7 +25,7 @@ import { digesterWith } from "../../edge/sharing/content.worker.ts";
 import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
-import type { TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
+import type { TierRequest, UpstreamResponse } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../../edge/tier/wire.ts";
 import { MemoryLog } from "../control-plane/hub/memory-log.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
@@ -201,8 +201,8 @@ class LeaseRace implements Case {
     const received = { method: "GET", url: URL, fields: new Fields() };
     const served = await serveAt(this.#edge, ports, received, { requestId: `${index}` });
     this.#open.delete(index);
-    if (served.kind === "refused" || served.answer.status !== 200) return;
-    const { body } = served.answer;
+    if (served.kind === "refused" || served.response.status !== 200) return;
+    const { body } = served.response;
     const piece = body.kind === "bytes" ? body.bytes : body.kind === "stream" ? await body.open().read() : undefined;
     const version = Number(new TextDecoder().decode(piece));
     if (this.#isComplete && version < this.#version) {
@@ -212,38 +212,41 @@ class LeaseRace implements Case {
   }
 
   async #leaseEdge(request: EdgeLeaseRequest): Promise<EdgeLeaseResponse> {
-    const answer = { v: 1, lease: await this.#shard.leaseEdge(request, CONFIG) } as const;
+    const response = { v: 1, lease: await this.#shard.leaseEdge(request, CONFIG) } as const;
     if (this.#plan.copied) await this.#takesTime("reply");
-    return answer;
+    return response;
   }
 
   /** From the edge to the shard at once, and back. */
   async #reply(request: TierRequest) {
     const requestAt = this.#now();
-    const answer = await this.#shard.handle(request);
-    if (!("status" in answer)) return { kind: "lost" } as const;
-    const { status, meta } = answer;
-    const body: Body = answer.body.kind === "bytes" ? streamOf(answer.body.bytes) : answer.body;
+    const response = await this.#shard.handle(request);
+    if (!("status" in response)) return { kind: "lost" } as const;
+    const { status, meta } = response;
+    const body: Body = response.body.kind === "bytes" ? streamOf(response.body.bytes) : response.body;
     await this.#takesTime("reply");
-    const common = { kind: "answer", requestAt, responseAt: this.#now(), timings: {} } as const;
-    return { kind: "answer", answer: { ...common, status, fields: Fields.from(answer.fields), meta, body } } as const;
+    const common = { kind: "response", requestAt, responseAt: this.#now(), timings: {} } as const;
+    return {
+      kind: "response",
+      response: { ...common, status, fields: Fields.from(response.fields), meta, body },
+    } as const;
   }
 
   /** The hub responds at once, with what it knows then. The response may be delayed. */
   async #sync(vector: Parameters<HubCore["sync"]>[0]["vector"], want: Parameters<HubCore["sync"]>[0]["want"]) {
     const message = { v: 1, shard: 0, isolate: "a", vector, ...(want === undefined ? {} : { want }) } as const;
     const synced = this.#hubOf(NEAR).sync(message);
-    const answer = synced.then(async (told) => {
+    const delayed = synced.then(async (told) => {
       await this.#takesTime("lease");
       return told;
     });
     const late = new Promise<never>((_, reject) => {
       this.#time.at(SHARD_LIMITS.syncTimeoutMillis, () => reject(new Error("no answer")));
     });
-    return Promise.race([answer, late]);
+    return Promise.race([delayed, late]);
   }
 
-  async #fetchFromOrigin(): Promise<UpstreamAnswer> {
+  async #fetchFromOrigin(): Promise<UpstreamResponse> {
     const requestAt = this.#now();
     const fields = Fields.from([
       ["date", new Date(requestAt).toUTCString()],
@@ -251,7 +254,7 @@ class LeaseRace implements Case {
     ]);
     const body = streamOf(new TextEncoder().encode(`${this.#version}`));
     await this.#takesTime("fill");
-    return { kind: "answer", status: 200, fields, body, requestAt, responseAt: this.#now(), timings: {} };
+    return { kind: "response", status: 200, fields, body, requestAt, responseAt: this.#now(), timings: {} };
   }
 
   #takesTime(what: LeasePlan["slow"][number]): Promise<void> {

@@ -114,12 +114,12 @@ export class Links {
           resolve({ kind: "reset" });
         });
       };
-      const back = (answer: Reply<T>): void => {
+      const back = (response: Reply<T>): void => {
         const heard = (): void => {
           if (waits && !from.ended) {
             waits = false;
-            resolve(answer);
-          } else if (answer.kind === "answer") dropped(answer.value);
+            resolve(response);
+          } else if (response.kind === "answer") dropped(response.value);
         };
         const line = target.line ?? `${target.region}>${from.region}`;
         const sent = this.#deliver(
@@ -131,7 +131,7 @@ export class Links {
           "once",
         );
         if (!sent) lost();
-        if (!sent && answer.kind === "answer") dropped(answer.value);
+        if (!sent && response.kind === "answer") dropped(response.value);
       };
       if (this.#isCut(target.region) || (!from.isEdge && this.#isCut(from.region))) return lost();
       const line = target.line ?? `${from.region}>${target.region}`;
@@ -162,30 +162,30 @@ export class Links {
     return isSlow ? slowCalls : undefined;
   }
 
-  #arrive<T>(target: Target<T>, back: (answer: Reply<T>) => void, dropped: (value: T) => void): void {
+  #arrive<T>(target: Target<T>, back: (response: Reply<T>) => void, dropped: (value: T) => void): void {
     const life = target.life();
     if (life === undefined) {
       back({ kind: "refused" });
       return;
     }
     let isOver = false;
-    const answer = (reply: Reply<T>): void => {
+    const respond = (reply: Reply<T>): void => {
       if (isOver) return;
       isOver = true;
       back(reply);
     };
-    const forget = life.onEnd(() => answer({ kind: "refused" }));
+    const forget = life.onEnd(() => respond({ kind: "refused" }));
     target.act().then(
       (value) => {
         forget();
         // A response sent after the instance's end is dropped.
         if (isOver) dropped(value);
-        else answer({ kind: "answer", value });
+        else respond({ kind: "answer", value });
       },
       (cause) => {
         // A failure caused by the stop of a machine is expected.
         if (!life.ended) this.#threw(cause);
-        answer({ kind: "refused" });
+        respond({ kind: "refused" });
       },
     );
   }

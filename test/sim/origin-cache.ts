@@ -5,14 +5,14 @@
 // whole requests pass it, so that it shares nothing that is private.
 
 import { Fields } from "../../edge/http/fields.ts";
-import type { Fetch, OriginAnswer } from "./origin.ts";
+import type { Fetch, OriginResponse } from "./origin.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** Reads what a fetch gets when its request arrives. */
-export type Read = (fetch: Fetch, request: Fields) => OriginAnswer;
+export type Read = (fetch: Fetch, request: Fields) => OriginResponse;
 
 interface Stored {
-  readonly answer: OriginAnswer;
+  readonly response: OriginResponse;
   readonly fetch: Fetch;
   readonly request: Fields;
   readonly at: number;
@@ -28,49 +28,53 @@ export class OriginCache {
     this.#scheduler = scheduler;
   }
 
-  read(fetch: Fetch, request: Fields): OriginAnswer {
+  read(fetch: Fetch, request: Fields): OriginResponse {
     if (fetch.sentAs !== "fill") return this.#next(fetch, request);
     const { now } = this.#scheduler;
     const stored = this.#stored.get(fetch.object);
-    if (stored !== undefined && now - stored.at < lifetimeOf(stored.answer) && isSameVariant(stored, request)) {
+    if (stored !== undefined && now - stored.at < lifetimeOf(stored.response) && isSameVariant(stored, request)) {
       // If a purge matches it, only the requests that already wait may have it.
       fetch.recipients = "those-waiting";
       stored.fetch.repeatedAt = fetch.startedAt;
-      return answered(stored.answer, request, {
+      return conditionalResponse(stored.response, request, {
         "cf-cache-status": "HIT",
         age: `${Math.floor((now - stored.at) / 1_000)}`,
       });
     }
     const unconditional = Fields.from(request);
     for (const name of CONDITIONS) unconditional.delete(name);
-    const answer = this.#next(fetch, unconditional);
-    if (answer.status === 200 && !answer.breaks && !answer.fields.has("set-cookie") && lifetimeOf(answer) > 0) {
-      this.#stored.set(fetch.object, { answer, fetch, request, at: now });
+    const response = this.#next(fetch, unconditional);
+    if (response.status === 200 && !response.breaks && !response.fields.has("set-cookie") && lifetimeOf(response) > 0) {
+      this.#stored.set(fetch.object, { response, fetch, request, at: now });
     }
-    return answered(answer, request, { "cf-cache-status": "MISS" });
+    return conditionalResponse(response, request, { "cf-cache-status": "MISS" });
   }
 }
 
 const CONDITIONS = ["if-none-match", "if-modified-since"];
 
-function isSameVariant({ answer, request }: Stored, other: Fields): boolean {
-  const name = answer.fields.get("vary")?.toLowerCase();
+function isSameVariant({ response, request }: Stored, other: Fields): boolean {
+  const name = response.fields.get("vary")?.toLowerCase();
   return name === undefined || request.get(name) === other.get(name);
 }
 
 /** In milliseconds. */
-function lifetimeOf({ fields }: OriginAnswer): number {
+function lifetimeOf({ fields }: OriginResponse): number {
   return 1_000 * Number(/^max-age=(\d+)/.exec(fields.get("cache-control") ?? "")?.[1] ?? 0);
 }
 
-function answered(answer: OriginAnswer, request: Fields, more: Readonly<Record<string, string>>): OriginAnswer {
-  const fields = Fields.from(answer.fields);
+function conditionalResponse(
+  response: OriginResponse,
+  request: Fields,
+  more: Readonly<Record<string, string>>,
+): OriginResponse {
+  const fields = Fields.from(response.fields);
   for (const [name, value] of Object.entries(more)) fields.set(name, value);
   const [etag, modified] = [fields.get("etag"), fields.get("last-modified")];
   const isConfirmed =
     (etag !== undefined && request.get("if-none-match")?.includes(etag) === true) ||
     (modified !== undefined && request.get("if-modified-since") === modified);
-  if (answer.status !== 200 || !isConfirmed) return { ...answer, fields };
+  if (response.status !== 200 || !isConfirmed) return { ...response, fields };
   fields.delete("content-length");
   return { status: 304, fields, pieces: [], breaks: false };
 }

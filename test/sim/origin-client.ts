@@ -6,7 +6,7 @@ import { addMillis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import { discard } from "../../edge/body/source.ts";
 import { originFailed } from "../../edge/tier/failures.ts";
-import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse, UpstreamResult } from "../../edge/tier/tier.ts";
 import { rankOf, wantedBy } from "../../edge/upstream/demand.ts";
 import { Connections } from "../../origin/admission/connections.ts";
 import { OriginClient } from "../../origin/origin.ts";
@@ -24,7 +24,7 @@ const SOME_BODY = { read: async () => undefined, cancel: () => undefined };
 /** The client of one instance of a shard. */
 export class LimitedOrigin {
   readonly connections: Connections;
-  readonly #client: OriginClient<never, UpstreamAnswer>;
+  readonly #client: OriginClient<never, UpstreamResponse>;
   readonly #life: Life;
   readonly #clock: NodeClock;
   readonly #load: LoadChecks;
@@ -36,7 +36,7 @@ export class LimitedOrigin {
     this.#clock = clock;
     this.#load = load;
     this.connections = new Connections(clock);
-    this.#client = new OriginClient<never, UpstreamAnswer>(
+    this.#client = new OriginClient<never, UpstreamResponse>(
       "shop",
       origin,
       {
@@ -64,33 +64,33 @@ export class LimitedOrigin {
       urgency,
       until: addMillis(this.#clock.now(), context.budgetMillis),
     });
-    if (outcome.kind === "response") return outcome.socket as UpstreamAnswer;
+    if (outcome.kind === "response") return outcome.socket as UpstreamResponse;
     if (outcome.slot !== undefined) this.#load.lent(this.#life, outcome.slot.id);
     else this.#load.failed(this.#client.state);
     return originFailed(outcome, "shop");
   }
 
-  #send(send: Send): Sending<UpstreamAnswer> {
+  #send(send: Send): Sending<UpstreamResponse> {
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     const done = this.#load.sent(this.#life);
     const note = this.#load.watch(this.#life);
     const result = send(end);
-    const reply = result.then((answer): OriginReply<UpstreamAnswer> => {
+    const reply = result.then((response): OriginReply<UpstreamResponse> => {
       done();
-      note(answer.kind);
-      if (answer.kind === "failure") return { kind: "error", error: "connection_refused" };
+      note(response.kind);
+      if (response.kind === "failure") return { kind: "error", error: "connection_refused" };
       return {
         kind: "reply",
-        status: answer.status,
-        fields: [...answer.fields],
+        status: response.status,
+        fields: [...response.fields],
         body: SOME_BODY,
-        socket: answer,
+        socket: response,
         ended,
       };
     });
     const cancel = (): void => {
       done();
-      void result.then((answer) => answer.kind === "answer" && discard(answer.body));
+      void result.then((response) => response.kind === "response" && discard(response.body));
     };
     return { reply, upload: () => ({ kind: "none" }), cancel };
   }

@@ -101,7 +101,7 @@ export interface Content {
 }
 
 /** The head of a response, and the chunks of its body. */
-export interface OriginAnswer {
+export interface OriginResponse {
   readonly status: number;
   readonly fields: Fields;
   readonly pieces: readonly Uint8Array[];
@@ -236,7 +236,7 @@ export class Origin {
   }
 
   /** Carries out a form, and redirects to the object that it has changed. */
-  post(object: number): Pick<OriginAnswer, "status" | "fields"> {
+  post(object: number): Pick<OriginResponse, "status" | "fields"> {
     const fields = Fields.from([["location", urlOf(object)]]);
     fields.set("x-version", `${this.publish(object)}`);
     return { status: 303, fields };
@@ -279,7 +279,7 @@ export class Origin {
   }
 
   /** The request has arrived. The origin reads the object now. */
-  read(fetch: Fetch, request: Fields): OriginAnswer {
+  read(fetch: Fetch, request: Fields): OriginResponse {
     const { object } = fetch;
     const kind = this.kindOf(object);
     const { lag, replicaLag = 0 } = this.#plan;
@@ -329,7 +329,7 @@ export class Origin {
   }
 
   /** `variant`: the customer who alone gets this error. `given`: its status, for an error without a lifetime. */
-  #error(fetch: Fetch, fields: Fields, variant?: string, given?: number): OriginAnswer {
+  #error(fetch: Fetch, fields: Fields, variant?: string, given?: number): OriginResponse {
     // An origin that declares an error cacheable without `Vary` declares it for everybody.
     const isUndeclared = variant !== undefined && !fields.has("vary");
     const directive = this.#chance.pick(isUndeclared || given ? ERROR_DIRECTIVES.slice(0, -1) : ERROR_DIRECTIVES);
@@ -344,9 +344,9 @@ export class Origin {
 
   #withBody(
     fetch: Fetch,
-    { status, fields }: Pick<OriginAnswer, "status" | "fields">,
+    { status, fields }: Pick<OriginResponse, "status" | "fields">,
     details: Pick<Content, "variant" | "is">,
-  ): OriginAnswer {
+  ): OriginResponse {
     const { object, version } = fetch;
     const content = { fetch: fetch.id, object, version, ...details };
     const drawn = this.#plan.size ?? this.#chance.pick([100, 300, 2_500]);
@@ -442,7 +442,7 @@ export class Arriving implements ByteSource {
   #failed: Error | undefined;
   #reject: ((cause: Error) => void) | undefined;
 
-  constructor({ pieces, breaks }: OriginAnswer, after: (act: () => void) => void) {
+  constructor({ pieces, breaks }: OriginResponse, after: (act: () => void) => void) {
     this.#pieces = [...pieces];
     this.#breaks = breaks;
     this.#after = after;

@@ -22,7 +22,7 @@ import { digesterWith } from "../../edge/sharing/content.worker.ts";
 import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
-import type { ShardReply, TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest } from "../../edge/tier/tier.ts";
+import type { ShardReply, TierRequest, TierResponse, UpstreamRequest, UpstreamResponse } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
 import type { Finding } from "./findings.ts";
 import { type Case, Pending } from "./interleavings.ts";
@@ -71,7 +71,7 @@ class Race implements Case {
     readonly version: number;
     readonly originRequests: number;
   }[] = [];
-  #answers: (TierResponse | undefined)[] = [];
+  #responses: (TierResponse | undefined)[] = [];
   now = NOW;
   readonly #wrong: Finding[] = [];
   /** The vector that the shard knew when it sent each pending request. */
@@ -89,7 +89,7 @@ class Race implements Case {
     if (this.#plan.stored !== "nothing") await this.#storeFirstVersion();
     this.now = NOW;
     for (const tier of [this.#shield, this.#shard]) await tier.purgeState.ensure({});
-    this.#answers = Array.from({ length: this.#plan.requests }, () => undefined);
+    this.#responses = Array.from({ length: this.#plan.requests }, () => undefined);
     this.#nextArrival(0);
     this.#nextPurge(0);
   }
@@ -120,14 +120,14 @@ class Race implements Case {
     this.now = epochMillis(NOW - 100_000);
     this.#originRequests = 1;
     for (const tier of [this.#shield, this.#shard])
-      await tier.store(this.#answerOf(1, 1), this.#requestOf({}, tier.name));
+      await tier.store(this.#responseOf(1, 1), this.#requestOf({}, tier.name));
   }
 
   check(): readonly Finding[] {
-    const found = this.#answers.flatMap((answer, index): Finding[] => {
-      if (answer === undefined) return [{ check: "never-answered", detail: `request ${index}` }];
-      const detail = `request ${index} got ${answer.status} ${answer.meta.cacheStatus}`;
-      return answer.status === 200 ? [] : [{ check: "gave-up-for-nothing", detail }];
+    const found = this.#responses.flatMap((response, index): Finding[] => {
+      if (response === undefined) return [{ check: "never-answered", detail: `request ${index}` }];
+      const detail = `request ${index} got ${response.status} ${response.meta.cacheStatus}`;
+      return response.status === 200 ? [] : [{ check: "gave-up-for-nothing", detail }];
     });
     const flights = this.#shard.core.flights + this.#shield.core.flights;
     if (flights > 0) found.push({ check: "flights-left-behind", detail: `${flights} flights` });
@@ -151,9 +151,9 @@ class Race implements Case {
   }
 
   async #request(index: number): Promise<void> {
-    const answer = await this.#shard.handle(this.#requestOf({}, "shard"));
-    if (!("status" in answer)) throw new Error("only a shield says that it is behind");
-    this.#answers[index] = answer;
+    const response = await this.#shard.handle(this.#requestOf({}, "shard"));
+    if (!("status" in response)) throw new Error("only a shield says that it is behind");
+    this.#responses[index] = response;
   }
 
   #requestOf(vector: Vector, tier: "shard" | "shield"): TierRequest {
@@ -181,7 +181,7 @@ class Race implements Case {
    * only from responses, so purges of tags may still apply at release.
    */
   #checkCompany(index: number, known: Vector): void {
-    if (this.#answers[index] !== undefined) return;
+    if (this.#responses[index] !== undefined) return;
     for (const { dot, scope } of this.#purges) {
       if (scope.kind === "tag" || !covers(known, dot)) continue;
       if (![...this.#questions].some(({ vector }) => covers(vector, dot))) {
@@ -208,14 +208,14 @@ class Race implements Case {
   }
 
   /** From a tier to the origin and back. The origin reads the object when the request arrives. */
-  fetchFromOrigin(node: string, request: UpstreamRequest): Promise<UpstreamAnswer> {
+  fetchFromOrigin(node: string, request: UpstreamRequest): Promise<UpstreamResponse> {
     return new Promise((resolve) => {
       this.pending.add("origin", () => {
         this.#originRequests++;
-        const answer = this.#answerOf(this.#version, this.#originRequests);
+        const response = this.#responseOf(this.#version, this.#originRequests);
         const isSame = this.#confirms(request.fields);
         this.pending.add(node, () => {
-          const { body, ...head } = answer;
+          const { body, ...head } = response;
           resolve(
             isSame ? { ...head, status: 304, body: { kind: "none" } } : { ...head, body: this.#apart(node, body) },
           );
@@ -235,8 +235,8 @@ class Race implements Case {
   fetchFromShield(request: UpstreamRequest): Promise<ShardReply> {
     return new Promise((resolve) => {
       this.pending.add("shield", () => {
-        void this.#shield.handle(request).then((answer) => {
-          this.pending.add("shard", () => resolve(this.#reply(answer)));
+        void this.#shield.handle(request).then((response) => {
+          this.pending.add("shard", () => resolve(this.#reply(response)));
         });
       });
     });
@@ -251,11 +251,11 @@ class Race implements Case {
     });
   }
 
-  #reply(answer: TierResponse | BehindResponse): ShardReply {
-    if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
-    const { status, fields, meta, body } = answer;
-    const common = { kind: "answer", requestAt: this.now, responseAt: this.now, timings: {} } as const;
-    return { kind: "answer", answer: { ...common, status, fields: Fields.from(fields), meta, body } };
+  #reply(response: TierResponse | BehindResponse): ShardReply {
+    if (!("status" in response)) return { kind: "behind", vector: response.vector };
+    const { status, fields, meta, body } = response;
+    const common = { kind: "response", requestAt: this.now, responseAt: this.now, timings: {} } as const;
+    return { kind: "response", response: { ...common, status, fields: Fields.from(fields), meta, body } };
   }
 
   /** A body whose end is an event of its own. */
@@ -274,7 +274,7 @@ class Race implements Case {
     return fields.get("if-none-match") === `"${this.#version}"`;
   }
 
-  #answerOf(version: number, serial: number): UpstreamAnswer {
+  #responseOf(version: number, serial: number): UpstreamResponse {
     const fields = new Fields();
     fields.set("date", new Date(this.now).toUTCString());
     fields.set("cache-control", "max-age=60");
@@ -289,7 +289,7 @@ class Race implements Case {
       return piece;
     };
     const body: Body = { kind: "stream", length: whole.byteLength, open: () => ({ read, cancel: () => undefined }) };
-    return { kind: "answer", status: 200, fields, body, requestAt: this.now, responseAt: this.now, timings: {} };
+    return { kind: "response", status: 200, fields, body, requestAt: this.now, responseAt: this.now, timings: {} };
   }
 }
 
@@ -301,7 +301,7 @@ class Tier {
   readonly #entries = new EntryStore(bytes(MiB));
   readonly #world: Race;
   /** The response that is stored at the beginning. */
-  #first: UpstreamAnswer | undefined;
+  #first: UpstreamResponse | undefined;
 
   constructor(world: Race, region: RegionId, name: "shard" | "shield") {
     this.name = name;
@@ -346,18 +346,18 @@ class Tier {
 
   /** Handles a request, and checks what the shard releases. */
   async handle(request: TierRequest): Promise<TierResponse | BehindResponse> {
-    const answer = await this.core.handle(request);
-    if (!("status" in answer) || answer.body.kind === "none") return answer;
-    if (answer.meta.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return answer;
+    const response = await this.core.handle(request);
+    if (!("status" in response) || response.body.kind === "none") return response;
+    if (response.meta.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return response;
     const known = join(this.purgeState.vector, request.context.vector);
     const check = (piece: Uint8Array): void => {
       const [version, serial] = new TextDecoder().decode(piece).split(" ").map(Number);
       if (version !== undefined && serial !== undefined) this.#world.released(this.name, known, version, serial);
     };
-    const { body } = answer;
+    const { body } = response;
     if (body.kind === "bytes") {
       check(body.bytes);
-      return answer;
+      return response;
     }
     const source = body.open();
     const read = async (): Promise<Uint8Array | undefined> => {
@@ -372,12 +372,12 @@ class Tier {
     };
     // The client reads immediately. A tier reads when it stores or forwards.
     if (this.name === "shard") void drain(watched);
-    return { ...answer, body: watched };
+    return { ...response, body: watched };
   }
 
   /** Stores a response that the origin sent before the first event. */
-  async store(answer: UpstreamAnswer, request: TierRequest): Promise<void> {
-    this.#first = answer;
+  async store(response: UpstreamResponse, request: TierRequest): Promise<void> {
+    this.#first = response;
     const released = await this.core.handle(request);
     if ("status" in released) await drain(released.body);
     await settle();

@@ -26,7 +26,7 @@ export const inTurn =
   async (servers: readonly string[], request: UpstreamRequest): Promise<UpstreamResult> => {
     for (const server of servers) {
       const result = await send(request, server);
-      if (result.kind === "answer") return { ...result, origin: server };
+      if (result.kind === "response") return { ...result, origin: server };
     }
     return ORIGIN_DOWN;
   };

@@ -5,16 +5,16 @@ import { type Body, discard } from "../../edge/body/source.ts";
 import type { Fields } from "../../edge/http/fields.ts";
 import type { Admitted } from "../../edge/request/admit.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
-import type { TierResponse, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../../edge/tier/tier.ts";
+import type { TierResponse, UpstreamFailure, UpstreamRequest, UpstreamResponse } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
 import type { Life } from "./links.ts";
 import type { HttpRequest } from "./visitors.ts";
 
 /** A response that its sender has not finished. */
-export type Sent = { readonly answer: ShardAnswer; readonly from: Life };
+export type Sent = { readonly response: ShardResponse; readonly from: Life };
 
 /** Undefined if the shard declines the request, because of its version. `overloaded`: the platform refuses it. */
-export type ShardAnswer = TierResponse | BehindResponse | "overloaded" | undefined;
+export type ShardResponse = TierResponse | BehindResponse | "overloaded" | undefined;
 
 /** The request as the origin receives it. Imitates `fetch-from-origin.worker.ts`. */
 export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
@@ -50,18 +50,18 @@ export const asWhole = (admitted: Admitted, fields: Fields, requestId: string): 
 
 /** A response as the platform delivers it. */
 export function received(
-  answer: TierResponse,
+  response: TierResponse,
   body: Body,
-  requestAt: UpstreamAnswer["requestAt"],
-  responseAt: UpstreamAnswer["responseAt"],
-): UpstreamAnswer {
-  const { status, fields, meta } = answer;
-  return { kind: "answer", status, fields, meta, body, requestAt, responseAt, timings: meta.timings };
+  requestAt: UpstreamResponse["requestAt"],
+  responseAt: UpstreamResponse["responseAt"],
+): UpstreamResponse {
+  const { status, fields, meta } = response;
+  return { kind: "response", status, fields, meta, body, requestAt, responseAt, timings: meta.timings };
 }
 
 /** Drops a response without a receiver: the platform cancels its body. */
-export function letGo({ answer }: Sent): void {
-  if (typeof answer === "object" && "status" in answer) discard(answer.body);
+export function letGo({ response }: Sent): void {
+  if (typeof response === "object" && "status" in response) discard(response.body);
 }
 
 export const ORIGIN_DOWN: UpstreamFailure = {

@@ -149,7 +149,7 @@ export class Site implements Machine {
       for (const off of offs) off();
       return ended;
     };
-    const answer = this.#replyTo(life, call).then((reply) =>
+    const result = this.#replyTo(life, call).then((reply) =>
       reply.kind === "answer"
         ? ({ kind: "response", value: reply.value } as const)
         : ({ kind: reply.kind === "reset" ? "broken" : "unreachable" } as const),
@@ -162,17 +162,17 @@ export class Site implements Machine {
     // The platform cancels a body whose reader is gone, also if the reader had not yet taken the reply.
     offs.push(life.onEnd(giveUp));
     const probeAfter = Math.min(LIMITS.aliveProbeAfterMillis, budget);
-    const first = await Promise.race([answer, later(probeAfter)]);
+    const first = await Promise.race([result, later(probeAfter)]);
     if (first !== "time") return over(first);
     const notSilent = onSilent && this.clockOf(life).after(millis(LIMITS.aliveProbeTimeoutMillis), onSilent);
     const probe = this.isAlive(life, target, usesSlowProbe ? EDGE_LIMITS.slowProbeMillis : undefined);
-    const isAlive = await Promise.race([probe, answer.then(() => true)]);
+    const isAlive = await Promise.race([probe, result.then(() => true)]);
     notSilent?.();
     if (!isAlive) {
       giveUp();
       return over({ kind: "unreachable" });
     }
-    const second = await Promise.race([answer, later(Math.max(0, budget - probeAfter))]);
+    const second = await Promise.race([result, later(Math.max(0, budget - probeAfter))]);
     if (second !== "time") return over(second);
     giveUp();
     return over({ kind: "late" });

@@ -3,7 +3,7 @@
 
 import { vi } from "vitest";
 import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
-import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
+import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import { followed, printed } from "../edge/advice/owner.ts";
 import { type Meridian, meridianWith, settingsOf } from "./meridian.node.ts";
 
@@ -44,7 +44,7 @@ export async function followAdvice(
 /** Counts reach the meter in batches. Once it lists a later request, it has all earlier ones. */
 async function adviceOf(cdn: Meridian): Promise<readonly Advice[]> {
   const marker = "/after-the-visits";
-  const top = async (): Promise<TopsAnswer> => JSON.parse(await cdn.command("top", "--json"));
+  const top = async (): Promise<TopsResponse> => JSON.parse(await cdn.command("top", "--json"));
   const isCounted = async (): Promise<boolean> => {
     await (await fetch(cdn.url + marker)).arrayBuffer();
     return (await top()).urls.some(({ name }) => name.endsWith(marker));

@@ -59,10 +59,10 @@ test("each visitor can send a form whose page has a lifetime, also after viewing
   const seen = await bothWays(ways, async (newVisitor) => {
     const visitors = [await newVisitor(), await newVisitor(), await newVisitor()];
     for (const page of [...visitors, ...visitors]) await load(page, "/contact");
-    const answers: string[] = [];
+    const confirmations: string[] = [];
     for (const page of [...visitors, ...visitors])
-      answers.push(await send(page, "/contact", "Send", { text: "Hello" }));
-    return answers;
+      confirmations.push(await send(page, "/contact", "Send", { text: "Hello" }));
+    return confirmations;
   });
   expect(seen).toEqual(Array(6).fill("Thank you"));
 });

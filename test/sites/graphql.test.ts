@@ -53,10 +53,10 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
 
   async function compared(call: Call): Promise<{ readonly text: string; readonly isHit: boolean }> {
     const { status, text, headers } = await send(call, direct);
-    const answers = [await send(call), await send(call), await send(call)] as const;
-    for (const answer of answers)
-      expect(answer).toMatchObject({ status, text, headers: { "content-type": headers["content-type"] } });
-    return { text: text.trim(), isHit: HIT.test(cacheStatusOf(answers[2])) };
+    const responses = [await send(call), await send(call), await send(call)] as const;
+    for (const response of responses)
+      expect(response).toMatchObject({ status, text, headers: { "content-type": headers["content-type"] } });
+    return { text: text.trim(), isHit: HIT.test(cacheStatusOf(responses[2])) };
   }
 
   test.each([

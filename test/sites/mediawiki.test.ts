@@ -57,9 +57,9 @@ async function call(parameters: Readonly<Record<string, string>>) {
   });
   for (const line of [headers["set-cookie"] ?? []].flat())
     cookies.set(line.split("=")[0] ?? "", line.split(";")[0] ?? "");
-  const answer = JSON.parse(text);
-  expect(answer.error).toBeUndefined();
-  return answer;
+  const result = JSON.parse(text);
+  expect(result.error).toBeUndefined();
+  return result;
 }
 
 const tokenFor = async (type: string): Promise<string> =>
@@ -89,8 +89,8 @@ async function expectHits(title: string, text: string): Promise<void> {
   for (const [region, from] of Object.entries(PLACES)) {
     await expect
       .poll(async () => {
-        const answer = await visit(title, from);
-        return [regionOf(answer), answer.text.includes(text), cacheStatusOf(answer)];
+        const response = await visit(title, from);
+        return [regionOf(response), response.text.includes(text), cacheStatusOf(response)];
       })
       .toEqual([region, true, expect.stringMatching(new RegExp(`${HIT.source}.*;ttl=1[78]\\d{3}\\b`))]);
   }

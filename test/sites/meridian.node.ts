@@ -32,14 +32,14 @@ export interface Meridian {
   stop(): Promise<void>;
 }
 
-/** Starts a CDN at `port`, in front of the running site at the URL `site`. `answers` are flags of `init`. */
+/** Starts a CDN at `port`, in front of the running site at the URL `site`. `initFlags` are flags of `init`. */
 export async function meridianBefore(
   site: string,
   port: number,
-  answers: readonly string[] = [],
+  initFlags: readonly string[] = [],
   regions?: string,
 ): Promise<Meridian> {
-  return meridianWith(await run(process.execPath, [COMMAND, "init", site, "--print", ...answers]), port, regions);
+  return meridianWith(await run(process.execPath, [COMMAND, "init", site, "--print", ...initFlags]), port, regions);
 }
 
 /** The deployed script under the platform's rules, with the routes of `init` and three regions. */

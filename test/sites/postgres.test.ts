@@ -71,9 +71,9 @@ const read = async (page: Page, path: string): Promise<string> => shown(page, aw
 
 /** Submits the form of the open page, and returns what is shown after the redirect. */
 async function write(page: Page, text: string): Promise<string> {
-  const answered = page.waitForResponse((response) => response.status() !== 303);
-  await Promise.all([answered, page.waitForEvent("load"), submit(page, "Send", { text })]);
-  return shown(page, await answered);
+  const responded = page.waitForResponse((response) => response.status() !== 303);
+  await Promise.all([responded, page.waitForEvent("load"), submit(page, "Send", { text })]);
+  return shown(page, await responded);
 }
 
 /** Drops the cookie that sends a writer to the primary, as the browser does after ten seconds. */

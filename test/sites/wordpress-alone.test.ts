@@ -98,9 +98,9 @@ test("the heartbeat, an autosave and guests' writes purge nothing", async () => 
   await cached("/sample-page/");
   const before = await purgeIds();
   const statusOf = async (url: RegExp, page: Page, script: string): Promise<number> => {
-    const answered = page.waitForResponse((one) => url.test(one.url()) && one.request().method() === "POST");
+    const responded = page.waitForResponse((one) => url.test(one.url()) && one.request().method() === "POST");
     await page.evaluate(script);
-    return (await answered).status();
+    return (await responded).status();
   };
   const add = (url: string) => `fetch("${url}", { method: "POST", body: new URLSearchParams({ action: "add" }) })`;
   expect([

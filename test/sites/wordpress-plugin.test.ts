@@ -54,11 +54,11 @@ beforeAll(async () => {
   return () => cdn.end();
 });
 
-type Answer = ReturnType<Running["request"]>;
-const directly = (path: string): Answer => cdn.request(site.url + path, { headers: { host: HOST } });
-const visit = (path: string, cookie = "_ga=GA1.1.1.1"): Answer =>
+type PendingResponse = ReturnType<Running["request"]>;
+const directly = (path: string): PendingResponse => cdn.request(site.url + path, { headers: { host: HOST } });
+const visit = (path: string, cookie = "_ga=GA1.1.1.1"): PendingResponse =>
   cdn.request(cdn.cluster.frontDoor + path, { headers: { host: HOST, cookie } });
-const submit = (path: string, body: string, cookie = "_ga=GA1.1.1.1"): Answer =>
+const submit = (path: string, body: string, cookie = "_ga=GA1.1.1.1"): PendingResponse =>
   cdn.request(cdn.cluster.frontDoor + path, {
     method: "POST",
     headers: { host: HOST, cookie, "content-type": "application/x-www-form-urlencoded" },
@@ -66,12 +66,12 @@ const submit = (path: string, body: string, cookie = "_ga=GA1.1.1.1"): Answer =>
   });
 
 /** Returns a stored response. The first request shows that the URL is shareable, and the second may join its fill. */
-async function stored(path: string): Answer {
+async function stored(path: string): PendingResponse {
   await visit(path);
   await visit(path);
-  const answer = await visit(path);
-  expect(cacheStatusOf(answer)).toMatch(HIT);
-  return answer;
+  const response = await visit(path);
+  expect(cacheStatusOf(response)).toMatch(HIT);
+  return response;
 }
 
 async function expectRenewed(path: string, change: () => Promise<unknown>): Promise<void> {
@@ -255,9 +255,9 @@ describe("on a network", () => {
       const found: string[] = [];
       for (const address of SITES) {
         const { host, pathname } = new URL(`http://${address}`);
-        const answer = await shared.prime(pathname, undefined, { headers: { host } });
-        expect(answer.status, address).toBe(200);
-        if (!HIT.test(cacheStatusOf(answer))) found.push(address);
+        const response = await shared.prime(pathname, undefined, { headers: { host } });
+        expect(response.status, address).toBe(200);
+        if (!HIT.test(cacheStatusOf(response))) found.push(address);
       }
       return found;
     };

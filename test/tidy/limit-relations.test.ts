@@ -116,7 +116,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     REQUEST_FIELD_BYTES + LIMITS.urlCharacters,
     DOOR_REQUEST_HEAD_BYTES,
   ],
-  ["the local door accepts the largest fields of an origin", ORIGIN_HEADER_BYTES, LOCAL_LIMITS.doorAnswerHeadBytes],
+  ["the local door accepts the largest fields of an origin", ORIGIN_HEADER_BYTES, LOCAL_LIMITS.doorResponseHeadBytes],
   ["the largest settings fit into a version", SETTINGS_BYTES, LIMITS.versionBytes],
   ["the largest version fits into a request to the API", LIMITS.versionBytes, API_SETTINGS_BODY_BYTES],
   ["one token's burst of scopes fits into a purge set", API_SCOPE_BURST, PURGE_RECORDS],

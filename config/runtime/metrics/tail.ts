@@ -113,7 +113,7 @@ export interface TailRequest {
 }
 
 /** Lines that have arrived since `after`, and the number of requests that matched as well but are not shown. */
-export interface TailAnswer {
+export interface TailResponse {
   readonly v: 1;
   readonly lines: readonly TailLine[];
   readonly omitted: number;

@@ -22,7 +22,7 @@ const isTransient = (cause: unknown): boolean =>
   (has(cause, "retryable") || has(cause, "durableObjectReset")) && !isOverloaded(cause);
 
 /** Sends a request that may arrive twice, and sends it once more after a transient error. */
-export async function sendAgain<Answer>(send: () => Promise<Answer>): Promise<Answer> {
+export async function sendAgain<Result>(send: () => Promise<Result>): Promise<Result> {
   try {
     return await send();
   } catch (cause) {

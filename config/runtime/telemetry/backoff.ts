@@ -27,7 +27,7 @@ export class Backoff {
   }
 
   /** The receiver has responded. A pause that it demanded in response to another delivery remains. */
-  answered(): void {
+  responded(): void {
     this.#failures = 0;
   }
 }

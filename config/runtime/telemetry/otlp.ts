@@ -28,16 +28,16 @@ export interface PartialSuccess {
   readonly reason: string;
 }
 
-interface ExportAnswer {
+interface ExportResponse {
   readonly partialSuccess?: { readonly [Name in "rejectedSpans" | "rejectedDataPoints" | "errorMessage"]?: unknown };
 }
 
 /** Undefined if everything was accepted, for which collectors send no `partialSuccess` or an empty one. */
-function partialSuccessOf(answer: string): PartialSuccess | undefined {
-  const partial = (parseJson(answer) as ExportAnswer | null | undefined)?.partialSuccess;
+function partialSuccessOf(body: string): PartialSuccess | undefined {
+  const partial = (parseJson(body) as ExportResponse | null | undefined)?.partialSuccess;
   const rejected = Math.max(0, Math.floor(Number(partial?.rejectedSpans ?? partial?.rejectedDataPoints))) || 0;
   const message = partial?.errorMessage;
-  const reason = typeof message === "string" ? message.slice(0, LIMITS.exportAnswerCharacters.logged) : "";
+  const reason = typeof message === "string" ? message.slice(0, LIMITS.exportResponseCharacters.logged) : "";
   return rejected === 0 && reason === "" ? undefined : { rejected, reason };
 }
 

@@ -11,22 +11,24 @@ import { API_LIMITS } from "../limits.ts";
 import { callHubs, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 
-export type CreatedTokensAnswer =
+export type CreatedTokensResponse =
   | { readonly kind: "tokens"; readonly tokens: readonly ActiveToken[] }
   | { readonly kind: "unknown"; readonly failure: NodeFailure };
 
 export class CreatedTokens {
-  #last: { readonly at: EpochMillis; readonly answer: CreatedTokensAnswer } | undefined;
+  #last: { readonly at: EpochMillis; readonly response: CreatedTokensResponse } | undefined;
 
-  async read(ports: ControlPorts): Promise<CreatedTokensAnswer> {
+  async read(ports: ControlPorts): Promise<CreatedTokensResponse> {
     const at = ports.now();
     const age = this.#last === undefined ? Number.POSITIVE_INFINITY : at - this.#last.at;
-    if (this.#last !== undefined && age >= 0 && age < API_LIMITS.tokenListMillis) return this.#last.answer;
+    if (this.#last !== undefined && age >= 0 && age < API_LIMITS.tokenListMillis) return this.#last.response;
     const listed = await callHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" });
-    const answer: CreatedTokensAnswer =
-      listed.kind === "answer" ? { kind: "tokens", tokens: listed.body.tokens } : { kind: "unknown", failure: listed };
-    this.#last = { at, answer };
-    return answer;
+    const response: CreatedTokensResponse =
+      listed.kind === "response"
+        ? { kind: "tokens", tokens: listed.body.tokens }
+        : { kind: "unknown", failure: listed };
+    this.#last = { at, response };
+    return response;
   }
 
   /** Whether a token that was admitted earlier still is: a response that takes minutes ends with its token. */

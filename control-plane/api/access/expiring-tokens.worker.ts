@@ -23,7 +23,7 @@ export async function expiringFor(ports: ControlPorts, reader: TokenRecord) {
   const late = new Promise<undefined>((resolve) => timeout.addEventListener("abort", () => resolve(undefined)));
   // Not through `CreatedTokens`: it would keep this list, and refuse a token that is created in the next second.
   const listed = await Promise.race([callHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" }), late]);
-  const expiring = (listed?.kind === "answer" ? listed.body.tokens : [])
+  const expiring = (listed?.kind === "response" ? listed.body.tokens : [])
     .filter((token) => purges(token) && !token.replaced && !isTemporary(token))
     .filter((token) => token.expiresAt - ports.now() < WARNING_MILLIS && coversLimits(reader, token));
   return {

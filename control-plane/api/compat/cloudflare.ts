@@ -59,7 +59,7 @@ interface CloudflareError {
 }
 
 /** Cloudflare's envelope around every response. `state` is our addition: the receipt's state. */
-export interface CloudflareAnswer {
+export interface CloudflareResponse {
   readonly success: boolean;
   readonly errors: readonly CloudflareError[];
   readonly messages: readonly CloudflareError[];
@@ -71,7 +71,7 @@ export const cloudflareReceipt = (
   { id, state }: Receipt,
   note?: string,
   warnings: readonly { readonly detail: string }[] = [],
-): CloudflareAnswer => ({
+): CloudflareResponse => ({
   success: true,
   errors: [],
   messages: [
@@ -92,7 +92,10 @@ export function cloudflareZones(name = "meridian", page = "1"): object {
 }
 
 /** The response for a problem, with Cloudflare's code if it has one of that meaning, else the HTTP status. */
-export function cloudflareProblem(what: ApiProblem): { readonly status: number; readonly answer: CloudflareAnswer } {
+export function cloudflareProblem(what: ApiProblem): {
+  readonly status: number;
+  readonly response: CloudflareResponse;
+} {
   const nothing = what.errors?.length === 1 && what.errors[0]?.pointer === "";
   const { status, code } = nothing ? NOTHING_TO_PURGE : statusAndCodeOf(what);
   const errors: readonly CloudflareError[] = nothing
@@ -102,7 +105,7 @@ export function cloudflareProblem(what: ApiProblem): { readonly status: number; 
         message: detail,
         source: { pointer: cloudflarePointer(pointer) },
       })) ?? [{ code, message: what.detail }]);
-  return { status, answer: { success: false, errors, messages: [], result: null } };
+  return { status, response: { success: false, errors, messages: [], result: null } };
 }
 
 const NOTHING_TO_PURGE = { status: 400, code: 1012 };

@@ -64,6 +64,6 @@ const GLOBAL_KEY = problem(
 );
 
 function refuse(what: ApiProblem, fields: Readonly<Record<string, string>> = {}): Response {
-  const { status, answer } = cloudflareProblem(what);
-  return Response.json(answer, { status, headers: fields });
+  const { status, response } = cloudflareProblem(what);
+  return Response.json(response, { status, headers: fields });
 }

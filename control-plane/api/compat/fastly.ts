@@ -68,13 +68,13 @@ function named(keys: readonly string[]): Result<readonly string[]> {
 /** A problem in Fastly's format. `code` is ours, and stable. */
 export function fastlyProblem(what: ApiProblem): {
   readonly status: number;
-  readonly answer: { readonly msg: string; readonly detail: string; readonly code: ProblemCode };
+  readonly response: { readonly msg: string; readonly detail: string; readonly code: ProblemCode };
 } {
   const first = what.errors?.[0];
   const detail = first === undefined ? what.detail : `${errorPrefix(first.pointer)}${first.detail}`;
   // Fastly does not use 422.
   const status = what.code === "invalid-body" ? 400 : what.status;
-  return { status, answer: { msg: what.title, detail, code: what.code } };
+  return { status, response: { msg: what.title, detail, code: what.code } };
 }
 
 /** The location of an error, for a call with several keys; other calls have only one target. */

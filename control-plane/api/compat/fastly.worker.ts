@@ -69,6 +69,6 @@ const withFastlyKey = (what: ApiProblem): ApiProblem =>
     : what;
 
 function refuse(what: ApiProblem, fields: Readonly<Record<string, string>> = {}): Response {
-  const { status, answer: body } = fastlyProblem(what);
+  const { status, response: body } = fastlyProblem(what);
   return Response.json(body, { status, headers: fields });
 }

@@ -8,7 +8,7 @@ import { withheldAdvice } from "../../../edge/advice/withheld.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited } from "../../access/token-limits.ts";
 import type { ReceiptPage } from "../../hub/commands.ts";
-import { answersIn, callAll, callHubs, type NodeAnswer, throwIfAllStopped } from "../nodes.worker.ts";
+import { callAll, callHubs, type NodeResult, splitResults, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { presentConfig } from "../present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
@@ -17,22 +17,22 @@ import { trafficEvidence } from "./traffic-evidence.ts";
 /** The latest purges that are searched for one by a program. */
 const TELLING_PURGES = 10;
 
-type CountedTops = Pick<AdvisedTops, "tops" | "missing"> & { readonly answers: readonly NodeAnswer<Tops>[] };
+type CountedTops = Pick<AdvisedTops, "tops" | "missing"> & { readonly results: readonly NodeResult<Tops>[] };
 
 /** What the meters of all regions have counted. */
 export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
-  const answers = await callAll<Tops>(ports, ports.meter, { path: "/tops" });
-  const { bodies, missing } = answersIn(answers);
+  const results = await callAll<Tops>(ports, ports.meter, { path: "/tops" });
+  const { bodies, missing } = splitResults(results);
   const tops: Tops = {};
   for (const ofRegion of bodies) mergeTops(tops, ofRegion, Number.POSITIVE_INFINITY);
-  return { tops, missing, answers };
+  return { tops, missing, results };
 }
 
 /** What the meters have counted, and the advice on it. With `about`, only the advice that concerns this URL's path. */
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
-  const { tops, missing, answers } = await countedTops(ports);
+  const { tops, missing, results } = await countedTops(ports);
   // Advice on one URL only adds to another response.
-  if (about === undefined) throwIfAllStopped(answers);
+  if (about === undefined) throwIfAllStopped(results);
   const [path = ""] = about?.split("?") ?? [];
   const isMissed = (start: string): boolean =>
     Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(start));
@@ -47,7 +47,7 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
   const routes = config?.routes ?? [];
   // The reader's own purges are by hand, and those of routes are for single writes or for edits.
   const isOfProgram = ({ by }: { readonly by: string }): boolean => by !== token.name && !by.startsWith("route:");
-  const isPurged = purges.kind === "answer" && purges.body.purges.some(isOfProgram);
+  const isPurged = purges.kind === "response" && purges.body.purges.some(isOfProgram);
   const evidence = trafficEvidence(tops, { routes, isPurged, now: ports.now() });
   const advice = advise(evidence, about && (isMissed(path) ? about : maskedUrl(about)));
   const withheld = about === undefined ? withheldAdvice(evidence) : undefined;

@@ -29,7 +29,7 @@ export async function missPathsIn(
   if (id !== COMPILED) {
     const path = `/versions/${encodeURIComponent(id)}`;
     const content = await callRegion<KnownVersion>(ports, { node: ports.hub(region), region }, { path });
-    if (content.kind !== "answer") return undefined;
+    if (content.kind !== "response") return undefined;
     const result = configOfVersion(ports.config, id, content.body);
     config = result.kind === "valid" ? result.config : undefined;
   }

@@ -13,7 +13,7 @@ import { limitsOf, mayExplain } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
-import { answersIn, callAll, callHubs, callRegion, throwIfAllStopped } from "../nodes.worker.ts";
+import { callAll, callHubs, callRegion, splitResults, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
@@ -21,9 +21,9 @@ import { ROUTES } from "../routes.ts";
 import { healthSchema, statsSchema } from "../schemas.ts";
 import { advisedTops } from "./advice.worker.ts";
 import { drainedBy, hubStates } from "./regions.worker.ts";
-import { statsAnswer, withheldOn } from "./stats.ts";
-import { topsAnswer, topsSchema } from "./top.ts";
-import { trafficAnswer, trafficSchema } from "./traffic.ts";
+import { statsResponse, withheldOn } from "./stats.ts";
+import { topsResponse, topsSchema } from "./top.ts";
+import { trafficResponse, trafficSchema } from "./traffic.ts";
 import { trafficInfo } from "./traffic.worker.ts";
 
 /** The maximum age of a cached health response: it is public, and must not cost the hub a request each time. */
@@ -43,22 +43,22 @@ export function mountObservation(on: Mount): void {
     return jsonResponse(healthSchema, lastHealth.health);
   });
   mount(on, ROUTES.stats, async () => {
-    const answers = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
-    throwIfAllStopped(answers);
-    const regions = answers.map((answer) =>
-      answer.kind === "answer" ? { region: answer.region, totals: answer.body } : { region: answer.region },
+    const results = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
+    throwIfAllStopped(results);
+    const regions = results.map((result) =>
+      result.kind === "response" ? { region: result.region, totals: result.body } : { region: result.region },
     );
-    return jsonResponse(statsSchema, statsAnswer(regions, ports.now()));
+    return jsonResponse(statsSchema, statsResponse(regions, ports.now()));
   });
   mount(on, ROUTES.traffic, async ({ query, token }) => {
     const hours = Number(query.hours);
     return jsonResponse(
       trafficSchema,
-      trafficAnswer(await trafficInfo(ports, token, hours), token, hours, ports.now()),
+      trafficResponse(await trafficInfo(ports, token, hours), token, hours, ports.now()),
     );
   });
   mount(on, ROUTES.top, async ({ token }) =>
-    jsonResponse(topsSchema, topsAnswer(await advisedTops(ports, token), token)),
+    jsonResponse(topsSchema, topsResponse(await advisedTops(ports, token), token)),
   );
   mount(on, ROUTES.explain, async ({ query, token }) => {
     const isLive = query.live === "true";
@@ -86,7 +86,7 @@ export function mountObservation(on: Mount): void {
       callAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
       advisedTops(ports, token, explanation.url),
     ]);
-    const counted = answersIn(meters).bodies.map(({ totals }) => totals);
+    const counted = splitResults(meters).bodies.map(({ totals }) => totals);
     const varyWithheld = withheldOn(explanation.route, counted);
     const [path = ""] = explanation.url.split("?", 1);
     const recentCause = isLive ? mainCauseOf(tops.missed?.[path] ?? tops.missed?.[maskedUrl(path)]) : undefined;
@@ -110,9 +110,9 @@ const fieldsIn = (text: string): (readonly [string, string])[] =>
 async function healthOf(ports: ControlPorts): Promise<Health> {
   const region = ports.ownRegion;
   const base = { region, mode: ports.localMode ? ("local" as const) : ("production" as const) };
-  const answer = await callRegion<HubState>(ports, { node: ports.hub(region), region }, { path: "/state" });
-  if (answer.kind === "answer" && answer.body.joined) return { status: "ok", ...base };
-  const detail = answer.kind === "unreachable" ? `the hub ${answer.detail}` : "the hub does not accept purges yet";
+  const result = await callRegion<HubState>(ports, { node: ports.hub(region), region }, { path: "/state" });
+  if (result.kind === "response" && result.body.joined) return { status: "ok", ...base };
+  const detail = result.kind === "unreachable" ? `the hub ${result.detail}` : "the hub does not accept purges yet";
   return { status: "degraded", ...base, detail };
 }
 
@@ -128,14 +128,14 @@ async function gather(ports: ControlPorts): Promise<readonly RegionMetrics[]> {
   return regionsOf(ports.config).map((region, index) => {
     const state = states[index];
     const meter = totals[index];
-    const hub = state?.kind === "answer" ? state.body : undefined;
+    const hub = state?.kind === "response" ? state.body : undefined;
     const scraped: ScrapedMetrics = {
       ...hubMetrics(hub),
       meridian_region_drained: drained.includes(region) ? 1 : 0,
-      meridian_meter_up: meter?.kind === "answer" ? 1 : 0,
+      meridian_meter_up: meter?.kind === "response" ? 1 : 0,
       ...(purges?.region === region ? purges.scraped : {}),
     };
-    return { region, scraped, ...(meter?.kind === "answer" ? { totals: fromZero(meter.body.totals) } : {}) };
+    return { region, scraped, ...(meter?.kind === "response" ? { totals: fromZero(meter.body.totals) } : {}) };
   });
 }
 
@@ -144,7 +144,7 @@ async function latestPurges(
   ports: ControlPorts,
 ): Promise<{ readonly region: RegionId; readonly scraped: ScrapedMetrics } | undefined> {
   const path = `/purges?limit=${LIMITS.receiptsPage}&scopes=none`;
-  const answer = await callHubs<ReceiptPage>(ports, ports.ownRegion, { path });
-  if (answer.kind !== "answer") return undefined;
-  return { region: answer.region, scraped: purgeMetrics(answer.body, ports.now()) };
+  const result = await callHubs<ReceiptPage>(ports, ports.ownRegion, { path });
+  if (result.kind !== "response") return undefined;
+  return { region: result.region, scraped: purgeMetrics(result.body, ports.now()) };
 }

@@ -86,7 +86,7 @@ function withoutOneClient(rows: readonly Row[]): readonly Row[] {
 }
 
 /** Meridian's own reason is worth naming. Why an origin's error was not cached is not. */
-const answerOf = ({ site, path, status, cause }: Row): string =>
+const describeResponse = ({ site, path, status, cause }: Row): string =>
   `${site}${path} answers ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
 
 /** The failing URLs of a host without those of scanners, and without a site's refusals of logins and scripts. */
@@ -133,12 +133,12 @@ export function siteProblemOf(
     // A client can send any host. So an unknown one needs a route, and visitors at several URLs.
     if (worst !== undefined && (isOwn || (others.length > 0 && worst.cause !== "no-route"))) {
       const more = others.length > 0 ? ` In the last minutes, ${others.length + 1} URLs of this host have failed.` : "";
-      return { site, title: "Most requests fail", detail: answerOf(worst) + more };
+      return { site, title: "Most requests fail", detail: describeResponse(worst) + more };
     }
     const first = isOwn ? failingFirstPage(rows) : undefined;
     // One request proves nothing about a host that has never worked, beside others that do.
     if (first !== undefined && (working.size === 0 || working.has(site) || errorsOf(first) >= REPEATED))
-      return { site, title: "The first page fails", detail: answerOf(first) };
+      return { site, title: "The first page fails", detail: describeResponse(first) };
   }
   return undefined;
 }

@@ -8,7 +8,7 @@ import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { HIT_SOURCES } from "../../../config/runtime/metrics/hit-source.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/runtime/metrics/tail.ts";
+import type { TailFilter, TailPosition, TailRequest, TailResponse } from "../../../config/runtime/metrics/tail.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import { type EpochMillis, instant, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -177,7 +177,7 @@ export type TailEvent = z.output<typeof tailLineSchema>;
 
 export interface FollowPorts {
   /** Queries a region's meter; undefined if it does not respond in time. Never rejects. */
-  read(region: RegionId, request: TailRequest): Promise<TailAnswer | undefined>;
+  read(region: RegionId, request: TailRequest): Promise<TailResponse | undefined>;
   /** Sends a line to the listener, and waits until it can take another. */
   send(line: TailEvent): Promise<"sent" | "disconnected">;
   pause(time: Millis): Promise<void>;
@@ -197,12 +197,12 @@ export async function follow(ports: FollowPorts, wish: TailWish, listener: strin
     if (isConnected && (await ports.send(line)) === "disconnected") isConnected = false;
   };
 
-  const read = async (region: RegionId): Promise<TailAnswer | undefined> => {
-    const answer = await ports.read(region, { v: 1, listener, filter, after: positions[region] });
-    if (answer !== undefined) positions[region] = answer.next;
-    return answer;
+  const read = async (region: RegionId): Promise<TailResponse | undefined> => {
+    const response = await ports.read(region, { v: 1, listener, filter, after: positions[region] });
+    if (response !== undefined) positions[region] = response.next;
+    return response;
   };
-  const show = async (region: RegionId, { lines, omitted }: TailAnswer): Promise<void> => {
+  const show = async (region: RegionId, { lines, omitted }: TailResponse): Promise<void> => {
     for (const { at, took, cause: word, ...line } of [...lines].sort((a, b) => a.at - b.at)) {
       const cause = word === undefined ? undefined : explainCause(word).text;
       await send({ kind: "request", region, at: instant(at), ...line, cause, tookMillis: took });
@@ -212,22 +212,22 @@ export async function follow(ports: FollowPorts, wish: TailWish, listener: strin
   const followRegion = async (region: RegionId): Promise<void> => {
     while (isConnected && ports.now() < until) {
       await ports.pause(millis(TAIL_PAUSE_MILLIS));
-      const answer = await read(region);
-      if (silent.has(region) !== (answer === undefined)) {
-        if (answer === undefined) silent.add(region);
+      const response = await read(region);
+      if (silent.has(region) !== (response === undefined)) {
+        if (response === undefined) silent.add(region);
         else silent.delete(region);
-        await send({ kind: "region", region, state: answer === undefined ? "silent" : "answers" });
+        await send({ kind: "region", region, state: response === undefined ? "silent" : "answers" });
       }
-      if (answer !== undefined) await show(region, answer);
+      if (response !== undefined) await show(region, response);
       // Only a write shows that a listener has disconnected.
       if (ports.now() - sentAt >= TAIL_QUIET_MILLIS) await send({ kind: "quiet" });
     }
   };
 
-  const first = await Promise.all(regions.map(async (region) => ({ region, answer: await read(region) })));
-  for (const { region, answer } of first) if (answer === undefined) silent.add(region);
+  const first = await Promise.all(regions.map(async (region) => ({ region, result: await read(region) })));
+  for (const { region, result } of first) if (result === undefined) silent.add(region);
   await send({ kind: "listening", regions: [...regions], silent: [...silent] });
-  for (const { region, answer } of first) if (answer !== undefined) await show(region, answer);
+  for (const { region, result } of first) if (result !== undefined) await show(region, result);
   await Promise.all(regions.map(followRegion));
   await send({ kind: "ended", after: writePositions(positions) });
 }

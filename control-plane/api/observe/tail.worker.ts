@@ -1,11 +1,11 @@
 // GET /v1/tail: requests as they happen, one JSON object per line. The stream ends after some minutes, because the
 // platform bounds what one request may do, and a client continues with another one.
 
-import type { TailAnswer } from "../../../config/runtime/metrics/tail.ts";
+import type { TailResponse } from "../../../config/runtime/metrics/tail.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { limitsOf } from "../../access/token-limits.ts";
-import { answerLines } from "../json-lines.worker.ts";
+import { respondWithLines } from "../json-lines.worker.ts";
 import { callRegion } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
@@ -31,7 +31,7 @@ export function mountTail(on: Mount): void {
       const detail = `the token ${token.name} is limited to ${limitsOf(token)}`;
       return problemResponse(problem("host-not-allowed", detail));
     }
-    return answerLines<TailEvent>(on, call, "a listener to requests was lost", (send) =>
+    return respondWithLines<TailEvent>(on, call, "a listener to requests was lost", (send) =>
       follow({ ...meters(ports), send }, wish, crypto.randomUUID()),
     );
   });
@@ -40,8 +40,8 @@ export function mountTail(on: Mount): void {
 const meters = (ports: ControlPorts): Omit<FollowPorts, "send"> => ({
   async read(region, command) {
     const node = { node: ports.meter(region), region };
-    const answer = await callRegion<TailAnswer>(ports, node, { path: "/tail", command }, millis(TAIL_TIMEOUT_MILLIS));
-    return answer.kind === "answer" ? answer.body : undefined;
+    const result = await callRegion<TailResponse>(ports, node, { path: "/tail", command }, millis(TAIL_TIMEOUT_MILLIS));
+    return result.kind === "response" ? result.body : undefined;
   },
   pause: (time) => ports.pause(time),
   now: () => ports.now(),

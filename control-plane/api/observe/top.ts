@@ -90,7 +90,7 @@ export const topsSchema = z
     example: EXAMPLES.tops,
   });
 
-export type TopsAnswer = z.output<typeof topsSchema>;
+export type TopsResponse = z.output<typeof topsSchema>;
 export type Top = z.output<typeof topSchema>;
 
 /** What the meters have counted, and the advice on it. */
@@ -106,10 +106,10 @@ export interface AdvisedTops {
 }
 
 /** What a token may see of them. */
-export function topsAnswer(
+export function topsResponse(
   { tops: all, missing, routes, advice, withheld = [] }: AdvisedTops,
   token: TokenRecord,
-): TopsAnswer {
+): TopsResponse {
   const namesIn = (list: TopList): [string, TopCounts][] => mostFrequent(all[list] ?? {});
   const urlsIn = (list: "urls" | "missed" | "outdated") => namesIn(list).filter(([url]) => mayRead(token, url));
   // Routes, their cookies and tags belong to several hosts.

@@ -41,12 +41,12 @@ async function find(ports: ControlPorts, requestId: string): Promise<FoundRespon
     ),
   );
   const meters = regionsOf(ports.config).map((region) => ({ region, node: ports.meter(region) }));
-  const answers = await Promise.all(
+  const results = await Promise.all(
     [...shards.flat(), ...meters].map((node) =>
       callRegion<TracedResponse[]>(ports, node, { path: "/trace", command: requestId }, timeout),
     ),
   );
-  return answers.flatMap((answer) =>
-    answer.kind === "answer" ? answer.body.map((response) => ({ ...response, region: answer.region })) : [],
+  return results.flatMap((result) =>
+    result.kind === "response" ? result.body.map((response) => ({ ...response, region: result.region })) : [],
   );
 }

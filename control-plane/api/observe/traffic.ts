@@ -113,9 +113,9 @@ export const trafficSchema = z
   })
   .meta({ id: "Traffic", example: EXAMPLES.traffic });
 
-export type TrafficAnswer = z.output<typeof trafficSchema>;
+export type TrafficResponse = z.output<typeof trafficSchema>;
 export type CountryTraffic = z.output<typeof countrySchema>;
-type UrlTraffic = TrafficAnswer["urls"][number];
+type UrlTraffic = TrafficResponse["urls"][number];
 
 /** The times of a series. */
 export interface Spans {
@@ -146,7 +146,12 @@ export function spansOf(traffic: Traffic, now: EpochMillis): Spans {
 }
 
 /** What a token may see of the last `hours`. */
-export function trafficAnswer(info: TrafficInfo, token: TokenRecord, hours: number, now: EpochMillis): TrafficAnswer {
+export function trafficResponse(
+  info: TrafficInfo,
+  token: TokenRecord,
+  hours: number,
+  now: EpochMillis,
+): TrafficResponse {
   const { samples, tops } = info.traffic;
   const { from, spanMillis } = spansOf(info.traffic, now);
   const empty = Array.from({ length: Math.floor((now - from) / spanMillis) + 1 }, (_, index) =>
@@ -192,7 +197,7 @@ const problemAmong = (sites: readonly string[], { site, title, detail }: SitePro
   detail,
 });
 
-function sumOfUrls(urls: readonly UrlTraffic[]): TrafficAnswer["total"] {
+function sumOfUrls(urls: readonly UrlTraffic[]): TrafficResponse["total"] {
   const sum = (
     figure: "requests" | "hits" | "excluded" | "errors" | "clientErrors",
     content?: UrlTraffic["content"],
@@ -219,7 +224,7 @@ function sumOfUrls(urls: readonly UrlTraffic[]): TrafficAnswer["total"] {
 const servedIn = (rows: readonly Pick<UrlTraffic, "requests" | "errors" | "clientErrors">[]): number =>
   rows.reduce((sum, row) => sum + row.requests - failuresOf(row), 0);
 
-function figuresOf(sample: MeterSample): TrafficAnswer["total"] {
+function figuresOf(sample: MeterSample): TrafficResponse["total"] {
   const { requests, hits, errors, originRequests, originErrors = 0, originFailures = 0, timeToFirstByte } = sample;
   const { storedPages = 0, storedPageSeconds = 0, fetchedPages = 0, fetchedPageSeconds = 0 } = sample;
   const quantile = (share: number): number | null => (timeToFirstByte ? quantileOf(timeToFirstByte, share) : null);

@@ -5,7 +5,7 @@ import type { TokenRecord } from "../../access/access.ts";
 import { isLimited, readableHosts } from "../../access/token-limits.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import { sumTraffic, type Traffic } from "../../meter/history.ts";
-import { answersIn, callAll, callHubs, throwIfAllStopped } from "../nodes.worker.ts";
+import { callAll, callHubs, splitResults, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { spansOf, type TrafficInfo } from "./traffic.ts";
 
@@ -17,15 +17,17 @@ export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours
     isLimited(token) ? undefined : callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
   ]);
   throwIfAllStopped(meters);
-  const { bodies, missing } = answersIn(meters);
+  const { bodies, missing } = splitResults(meters);
   const traffic = sumTraffic(bodies, ports.now());
-  const regions = meters.flatMap((meter) => (meter.kind === "answer" ? [{ ...meter.body, region: meter.region }] : []));
+  const regions = meters.flatMap((meter) =>
+    meter.kind === "response" ? [{ ...meter.body, region: meter.region }] : [],
+  );
   const info = { traffic, regions, missing, sites: configuredSites(ports) };
-  if (rollout?.kind !== "answer") return { ...info, purges: [], activations: [] };
+  if (rollout?.kind !== "response") return { ...info, purges: [], activations: [] };
   const { from, spanMillis } = spansOf(traffic, ports.now());
   const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;
   const purges = await callHubs<EpochMillis[]>(ports, rollout.region, { path });
-  return { ...info, purges: purges.kind === "answer" ? purges.body : [], activations: rollout.body.activations };
+  return { ...info, purges: purges.kind === "response" ? purges.body : [], activations: rollout.body.activations };
 }
 
 /** The local run makes its ports aliases of the front door, which therefore comes first. */

@@ -5,7 +5,7 @@ import { explainCause, generalRemedyOf } from "../../../config/runtime/explain/c
 import { errorText } from "../../../config/runtime/explain/errors.ts";
 import type { ApiExplanation } from "./explanation.ts";
 import { failuresOf } from "./site-problem.ts";
-import type { TrafficAnswer } from "./traffic.ts";
+import type { TrafficResponse } from "./traffic.ts";
 
 export interface UrlVerdict {
   /** `good`: the next request in some region is a hit, or needs no cache. */
@@ -26,7 +26,7 @@ const notCached = (cause: string): UrlVerdict => ({
   remedy: generalRemedyOf(cause),
 });
 
-type Row = TrafficAnswer["urls"][number];
+type Row = TrafficResponse["urls"][number];
 
 /** A row's latest 5xx, or else its latest 4xx. `why` is absent if the origin has sent a 4xx. */
 export function latestErrorOf({
@@ -52,9 +52,9 @@ export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (second
 }
 
 function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
-  const { edgeAnswer, regions, cause, mode, route, method, key, live, recentCause } = explanation;
-  if (edgeAnswer !== undefined) {
-    const { status, text } = edgeAnswer;
+  const { edgeAnswer: edgeResponse, regions, cause, mode, route, method, key, live, recentCause } = explanation;
+  if (edgeResponse !== undefined) {
+    const { status, text } = edgeResponse;
     return { tone: status < 400 ? "good" : "warn", sentence: `Meridian itself answers with ${status}: ${text}` };
   }
   if (regions.length === 0)

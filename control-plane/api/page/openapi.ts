@@ -3,7 +3,7 @@
 
 import * as z from "zod";
 import { PROBLEMS, type ProblemCode } from "../problems.ts";
-import type { ApiRoute, RouteAnswer } from "../route.ts";
+import type { ApiRoute, RouteResponse } from "../route.ts";
 import { ROUTES } from "../routes.ts";
 import { problemSchema } from "../schemas.ts";
 import { constraintsOf, type JsonSchema } from "../type-text.ts";
@@ -57,7 +57,7 @@ class Components {
     }));
   }
 
-  content(content: RouteAnswer["content"]): object {
+  content(content: RouteResponse["content"]): object {
     return Object.fromEntries(
       Object.entries(content).map(([type, { schema }]) => [type, { schema: this.of(schema, "output") }]),
     );
@@ -109,7 +109,7 @@ function operation(route: ApiRoute, components: Components): object {
   const isPublic = access === "public";
   const token = isPublic ? "No token." : `Requires a token with the scope ${access.join(" or ")}.`;
   const lines = line === undefined ? "" : ` Each line of the answer is a ${nameOf(components.of(line, "output"))}.`;
-  const answers: Readonly<Record<string, RouteAnswer>> = { ...problemResponses(route), ...responses };
+  const allResponses: Readonly<Record<string, RouteResponse>> = { ...problemResponses(route), ...responses };
   return {
     // Generated clients name their methods after it, so the names in `ROUTES` are public.
     operationId: Object.entries(ROUTES).find(([, declared]) => declared === route)?.[0],
@@ -121,7 +121,7 @@ function operation(route: ApiRoute, components: Components): object {
       requestBody: { required: true, content: { "application/json": { schema: components.of(body, "input") } } },
     }),
     responses: Object.fromEntries(
-      Object.entries(answers).map(([status, { description, content }]) => [
+      Object.entries(allResponses).map(([status, { description, content }]) => [
         status,
         { description, content: components.content(content) },
       ]),
@@ -131,7 +131,7 @@ function operation(route: ApiRoute, components: Components): object {
 
 const nameOf = ({ $ref }: JsonSchema): string => String($ref).replace(/^.*\//, "");
 
-function problemResponses({ access, isForAllHosts, problems, query }: ApiRoute): Record<string, RouteAnswer> {
+function problemResponses({ access, isForAllHosts, problems, query }: ApiRoute): Record<string, RouteResponse> {
   const codes: ProblemCode[] = [...problems, "internal"];
   if (access !== "public") codes.push(...OF_TOKENS);
   if (isForAllHosts) codes.push("host-not-allowed");

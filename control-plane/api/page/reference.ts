@@ -87,7 +87,7 @@ function routeSection(
     const about = [schema.description, constraintsOf(schema)].filter(Boolean).join(". ");
     return `<tr><td><code>${escaped(parameter)}</code></td><td>${place}${required ? ", required" : ""}</td><td><code>${linked(typeText(schema))}</code></td><td>${prose(about)}</td></tr>`;
   });
-  const answers = Object.entries(responses)
+  const responseRows = Object.entries(responses)
     .sort()
     .map(([status, { description, content }]) => {
       const types = Object.entries(content).map(([type, { schema }]) =>
@@ -101,7 +101,7 @@ function routeSection(
 <pre>${escaped(commandFor({ name, path, route }, schemas))}</pre>
 ${rows.length === 0 ? "" : `<table><tr><th>Parameter<th>In<th>Type<th></tr>${rows.join("")}</table>`}
 ${body === undefined ? "" : `<p>Body: <code>${linked(typeText(body))}</code></p>`}
-<table><tr><th>Status<th>Answer<th></tr>${answers.join("")}</table>
+<table><tr><th>Status<th>Answer<th></tr>${responseRows.join("")}</table>
 </section>`;
 }
 

@@ -22,7 +22,7 @@ export function groupScopes(scopes: readonly Scope[]): UnsignedReceipt["scopes"]
 }
 
 /** The response for a receipt, to be signed; `wait` is the state that the client requested, if any. */
-export function receiptAnswer(receipt: Receipt, wait?: PurgeCommand["wait"]): UnsignedReceipt {
+export function receiptResponse(receipt: Receipt, wait?: PurgeCommand["wait"]): UnsignedReceipt {
   const { severity, minVersion, state } = receipt;
   return {
     id: receipt.id,

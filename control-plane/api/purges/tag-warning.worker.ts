@@ -5,7 +5,7 @@
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
-import type { TagsAnswer } from "../../meter/ledger.ts";
+import type { TagsResponse } from "../../meter/ledger.ts";
 import type { Scope } from "../../purge/event.ts";
 import { hostOfPagesTag } from "../../purge/purge-target.ts";
 import { API_LIMITS } from "../limits.ts";
@@ -50,18 +50,18 @@ export class TagWarning {
     const { config, ownRegion } = this.#ports;
     if (!(await this.#saysNone(ownRegion))) return false;
     const others = regionsOf(config).filter((region) => region !== ownRegion);
-    const answers = others.map((region) => this.#saysNone(region));
+    const checks = others.map((region) => this.#saysNone(region));
     const objection = new Promise<false>((resolve) => {
-      for (const answer of answers) void answer.then((isNone) => isNone || resolve(false));
+      for (const check of checks) void check.then((isNone) => isNone || resolve(false));
     });
-    return Promise.race([objection, Promise.all(answers).then((all) => all.every(Boolean))]);
+    return Promise.race([objection, Promise.all(checks).then((all) => all.every(Boolean))]);
   }
 
   async #saysNone(region: RegionId): Promise<boolean> {
     const meter = { node: this.#ports.meter(region), region };
-    const answer = await callRegion<TagsAnswer>(this.#ports, meter, { path: "/tags" });
-    if (answer.kind !== "answer") return false;
-    if (answer.body.tags !== "none") this.#mayHaveTags = true;
-    return answer.body.tags === "none";
+    const result = await callRegion<TagsResponse>(this.#ports, meter, { path: "/tags" });
+    if (result.kind !== "response") return false;
+    if (result.body.tags !== "none") this.#mayHaveTags = true;
+    return result.body.tags === "none";
   }
 }

@@ -3,7 +3,7 @@
 
 import { isWebhook, scopesOfLimits } from "../../access/webhook.ts";
 import type { OwedChange, OwedResponse } from "../../purge/wire.ts";
-import { ACCESS_ROUTES, webhookAnswerSchema } from "../access/access-routes.ts";
+import { ACCESS_ROUTES, webhookResponseSchema } from "../access/access-routes.ts";
 import { admit } from "../access/admission.worker.ts";
 import { discardBody } from "../body.worker.ts";
 import { callHubs, problemOf } from "../nodes.worker.ts";
@@ -28,9 +28,9 @@ export function mountWebhooks(on: Mount): void {
     // A host may have become an alias since the webhook was created.
     const scopes = scopesOfLimits(token).flatMap((scope) => onSites(ports.config.aliases, scope));
     const command: OwedChange = { v: 1, scopes, by: token.name, ...OF_WEBHOOK };
-    const answer = await callHubs<OwedResponse>(ports, ports.ownRegion, { path: "/purges", command });
-    if (answer.kind !== "answer") return problemResponse(problemOf(answer));
+    const result = await callHubs<OwedResponse>(ports, ports.ownRegion, { path: "/purges", command });
+    if (result.kind !== "response") return problemResponse(problemOf(result));
     // Some CMSs take only 200 for success.
-    return jsonResponse(webhookAnswerSchema, { state: answer.body.state === "accepted" ? "accepted" : "queued" });
+    return jsonResponse(webhookResponseSchema, { state: result.body.state === "accepted" ? "accepted" : "queued" });
   });
 }

@@ -46,17 +46,17 @@ export async function refill(
   // A deployment's counts take too long to wait for, because visitors would miss the cache meanwhile.
   const uncountedSeconds = ports.localMode ? 0 : Math.ceil(uncounted / 1000);
   if (ports.localMode && uncounted > 0) await ports.pause(millis(uncounted));
-  const answers = await callAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
+  const results = await callAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
   const matching = matchingUrls(
-    answers.flatMap((one) => (one.kind === "answer" ? [{ region: one.region, popular: one.body }] : [])),
+    results.flatMap((one) => (one.kind === "response" ? [{ region: one.region, popular: one.body }] : [])),
     { purges, purgedUrls: ports.purgedUrls },
   );
   const chosen = matching.filter(({ url }) => mayRead(token, url)).slice(0, max);
   const visits = chosen.flatMap((one) => one.visits);
   const byRegion = [...Map.groupBy(visits, ({ region }) => region)];
   const visited = await Promise.all(byRegion.map(([region, own]) => refillRegion(ports, region, own)));
-  const unnamed = answers.flatMap((one): RefillLine[] => {
-    if (one.kind === "answer") return [];
+  const unnamed = results.flatMap((one): RefillLine[] => {
+    if (one.kind === "response") return [];
     const detail = `${one.region} was not refilled, because its meter ${failureText(one)}`;
     return [{ kind: "failed", url: "*", region: one.region, detail }];
   });
@@ -127,10 +127,12 @@ async function warmRegion(
     };
     const node = { node: ports.warmer(region, warmer), region };
     const timeout = millis(withinMillis + LIMITS.gatherTimeoutMillis);
-    const answer = await callRegion<(Warmed | null)[]>(ports, node, { path: "/warm", command }, timeout);
+    const result = await callRegion<(Warmed | null)[]>(ports, node, { path: "/warm", command }, timeout);
     for (const [index, query] of command.queries.entries()) {
       const warmed: Warmed | null | undefined =
-        answer.kind === "answer" ? answer.body[index] : { kind: "failed", detail: `${region} ${failureText(answer)}` };
+        result.kind === "response"
+          ? result.body[index]
+          : { kind: "failed", detail: `${region} ${failureText(result)}` };
       if (warmed) lines.set(query, refillLine(query.url, region, warmed));
     }
   };

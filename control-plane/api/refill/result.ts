@@ -39,7 +39,7 @@ export function refillLine(url: string, region: RegionId, warmed: Warmed): Refil
 function skipOf(warmed: Warmed): Skip | undefined {
   switch (warmed.kind) {
     case "answered":
-      return skipOfAnswer(warmed);
+      return skipOfResponse(warmed);
     case "passed-over":
       return { reason: "route", detail: "its route stores nothing now, or is restricted to other regions" };
     case "invalid":
@@ -49,8 +49,8 @@ function skipOf(warmed: Warmed): Skip | undefined {
   }
 }
 
-function skipOfAnswer(answer: Extract<Warmed, { readonly kind: "answered" }>): Skip | undefined {
-  const { status, stored, cause = "" } = answer;
+function skipOfResponse(response: Extract<Warmed, { readonly kind: "answered" }>): Skip | undefined {
+  const { status, stored, cause = "" } = response;
   if (status >= 500 || TRY_LATER.has(status)) return undefined;
   if (FORBIDDEN.has(status)) return { reason: "private", detail: `it is private (status ${status})` };
   if (status >= 400) return { reason: "gone", detail: `it is gone (status ${status})` };
@@ -60,7 +60,7 @@ function skipOfAnswer(answer: Extract<Warmed, { readonly kind: "answered" }>): S
     if (cause === "fill-differs") return { reason: "changed", detail: "its response is unlike what visitors got" };
     return NOT_SHARED.has(cause) ? { reason: "private", detail } : undefined;
   }
-  if (!answer.variesMore && answer.onlyLanguage === undefined) return undefined;
+  if (!response.variesMore && response.onlyLanguage === undefined) return undefined;
   return { reason: "changed", detail: "it varies by a header whose values are not known yet" };
 }
 

@@ -14,14 +14,14 @@ export type HubsRollout =
   | { readonly region: RegionId; readonly reason: string };
 
 /** `first`: the region whose hub decides, if it has responded. Undefined if none has. */
-export function configState(answers: readonly HubsRollout[], first: RegionId): ConfigState | undefined {
-  const states = answers.flatMap((answer) => ("state" in answer ? [answer.state] : []));
+export function configState(reports: readonly HubsRollout[], first: RegionId): ConfigState | undefined {
+  const states = reports.flatMap((report) => ("state" in report ? [report.state] : []));
   const state = states.find(({ region }) => region === first) ?? states[0];
   if (state === undefined) return undefined;
   const canary = states.find((other) => other.trial?.region === other.region)?.trial ?? state.trial;
   return {
     version: state.settled,
-    regions: answers.map((answer) => regionOf(answer, versionIn(state.active, answer.region))),
+    regions: reports.map((report) => regionOf(report, versionIn(state.active, report.region))),
     trial: canary && {
       region: canary.region,
       version: canary.version,
@@ -35,10 +35,10 @@ export function configState(answers: readonly HubsRollout[], first: RegionId): C
 }
 
 /** `decided`: the version that the region should use. Its own hub may not have heard of that yet. */
-function regionOf(answer: HubsRollout, decided: VersionId): ConfigState["regions"][number] {
-  const { region } = answer;
-  if ("reason" in answer) return { region, state: "unreachable", reason: answer.reason };
-  const { version, inForceAt, isInForce, problem } = answer.state.own;
+function regionOf(report: HubsRollout, decided: VersionId): ConfigState["regions"][number] {
+  const { region } = report;
+  if ("reason" in report) return { region, state: "unreachable", reason: report.reason };
+  const { version, inForceAt, isInForce, problem } = report.state.own;
   if (problem !== undefined) return { region, version, state: "kept", reason: problem };
   if (version !== decided) return { region, version, state: "changing" };
   return { region, version, state: isInForce ? "in-force" : "changing", inForceAt: instant(inForceAt) };

@@ -27,17 +27,17 @@ import { requesterOf } from "../access/request-info.worker.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import {
-  answersIn,
   callAll,
   callHubs,
-  type NodeAnswer,
+  type NodeResult,
   problemOf,
   reasonOf,
+  splitResults,
   throwIfAllStopped,
 } from "../nodes.worker.ts";
 import { countedTops } from "../observe/advice.worker.ts";
 import { missPathsIn } from "../observe/miss-paths.worker.ts";
-import { topsAnswer } from "../observe/top.ts";
+import { topsResponse } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { contentOf, presentVersion, type VersionText } from "../present-version.worker.ts";
 import { type ApiProblem, problem, type Result } from "../problems.ts";
@@ -62,7 +62,7 @@ export const API_SETTINGS_BODY_BYTES = 8 * MiB;
 /** Mounts the routes. */
 export function mountRollout(on: Mount): void {
   const { ports } = on;
-  mount(on, ROUTES.config, async () => stateAnswer(ports, await callAll(ports, ports.hub, { path: "/rollout" })));
+  mount(on, ROUTES.config, async () => stateResponse(ports, await callAll(ports, ports.hub, { path: "/rollout" })));
   mount(on, ROUTES.version, async ({ context }) => {
     const id = context.req.param("id") ?? "";
     const found = await contentOf(ports, id);
@@ -78,34 +78,34 @@ export function mountRollout(on: Mount): void {
 }
 
 /** The response to a change that a hub has accepted. The change holds even if no hub responds afterwards. */
-async function acceptedAnswer(
+async function acceptedResponse(
   ports: ControlPorts,
-  accepted: NodeAnswer<RolloutState>,
+  accepted: NodeResult<RolloutState>,
   written?: VersionId,
 ): Promise<Response> {
-  const answers = await callAll<RolloutState>(ports, ports.hub, { path: "/rollout" });
-  const latest = answers.map((one) => (one.kind !== "answer" && one.region === accepted.region ? accepted : one));
-  return stateAnswer(ports, latest, 202, written);
+  const results = await callAll<RolloutState>(ports, ports.hub, { path: "/rollout" });
+  const latest = results.map((one) => (one.kind !== "response" && one.region === accepted.region ? accepted : one));
+  return stateResponse(ports, latest, 202, written);
 }
 
-async function stateAnswer(
+async function stateResponse(
   ports: ControlPorts,
-  answers: readonly NodeAnswer<RolloutState>[],
+  results: readonly NodeResult<RolloutState>[],
   status = 200,
   written?: VersionId,
 ): Promise<Response> {
-  throwIfAllStopped(answers);
+  throwIfAllStopped(results);
   const state = configState(
-    answers.map((answer) =>
-      answer.kind === "answer"
-        ? { region: answer.region, state: answer.body }
-        : { region: answer.region, reason: reasonOf(answer) },
+    results.map((result) =>
+      result.kind === "response"
+        ? { region: result.region, state: result.body }
+        : { region: result.region, reason: reasonOf(result) },
     ),
     ports.ownRegion,
   );
   if (state === undefined) return problemResponse(problem("hub-unreachable", "no hub answers"));
   const fixed = ports.fixedSettings ?? (await fixedSettings(ports.config, sha256));
-  const reporters = answers.filter((one) => one.kind === "answer" && one.body.settled === state.version);
+  const reporters = results.filter((one) => one.kind === "response" && one.body.settled === state.version);
   const reporter = reporters.find(({ region }) => region === ports.ownRegion) ?? reporters[0];
   // The response to a change does not wait for a version to be read.
   const missPaths = status === 200 && reporter ? await missPathsIn(ports, state.version, reporter.region) : undefined;
@@ -144,17 +144,17 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
   const body = await readAs(rollbackBodySchema, context.req.raw);
   if (body.kind === "problem") return problemResponse(body.problem);
   let state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
-  if (state.kind !== "answer") return problemResponse(problemOf(state));
+  if (state.kind !== "response") return problemResponse(problemOf(state));
   const { to, comment } = body.value;
   const { trial: canary } = state.body;
   if (canary !== undefined) {
     const reason = comment ?? `rolled back by ${token.name}`;
     const command = { v: 1, ...requesterOf(ports, context), reason } satisfies EndCanaryCommand;
     state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout/end", command });
-    if (state.kind !== "answer") return problemResponse(problemOf(state));
+    if (state.kind !== "response") return problemResponse(problemOf(state));
     // If it has passed meanwhile, all regions use its version, and that is still to be undone.
     const hasPassed = state.body.settled === canary.version;
-    if (!hasPassed && (to === undefined || to === state.body.settled)) return acceptedAnswer(ports, state);
+    if (!hasPassed && (to === undefined || to === state.body.settled)) return acceptedResponse(ports, state);
   }
   const { settled, versions } = state.body;
   const [latest] = versions;
@@ -201,9 +201,9 @@ const NEXT: VersionId = "next";
 
 /** The most requested URLs that a token may see. */
 async function topUrls(ports: ControlPorts, token: TokenRecord): Promise<readonly string[]> {
-  const { answers, ...counted } = await countedTops(ports);
-  throwIfAllStopped(answers);
-  return topsAnswer({ ...counted, routes: [] }, token).urls.map(({ name }) => name);
+  const { results, ...counted } = await countedTops(ports);
+  throwIfAllStopped(results);
+  return topsResponse({ ...counted, routes: [] }, token).urls.map(({ name }) => name);
 }
 
 /** Like `commandFor`, for settings that no version has yet. A rollback may return to what an earlier release took. */
@@ -255,10 +255,10 @@ const pointed = ({ path, detail }: ConfigError) => ({
 
 /** The region with the fewest requests of late that still has enough to evaluate a version; the busiest if none has. */
 async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
-  const answers = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
-  const busy = answers.map((answer) => ({
-    region: answer.region,
-    requests: answer.kind === "answer" ? answer.body.samples.reduce((sum, { requests }) => sum + requests, 0) : 0,
+  const results = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
+  const busy = results.map((result) => ({
+    region: result.region,
+    requests: result.kind === "response" ? result.body.samples.reduce((sum, { requests }) => sum + requests, 0) : 0,
   }));
   const inOrder = busy.sort((a, b) => a.requests - b.requests);
   const enough = inOrder.find(({ requests }) => requests >= ROLLOUT_LIMITS.canaryRequests);
@@ -271,7 +271,7 @@ async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
  */
 async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Promise<ApiProblem | undefined> {
   if (settings.length <= EARLIER_VERSION_CHARACTERS) return undefined;
-  const { bodies } = answersIn(await callAll<RolloutState>(ports, ports.hub, { path: "/rollout" }));
+  const { bodies } = splitResults(await callAll<RolloutState>(ports, ports.hub, { path: "/rollout" }));
   const earlier = bodies.filter(({ versionBytes }) => versionBytes === undefined).map(({ region }) => region);
   if (earlier.length === 0) return undefined;
   const detail = `is too large for the earlier release in ${earlier.join(", ")}: try again when the deployment is over`;
@@ -281,10 +281,10 @@ async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Prom
 async function send(ports: ControlPorts, command: VersionCommand): Promise<Response> {
   const refusal = await refusalOfEarlierHubs(ports, command.settings);
   if (refusal !== undefined) return problemResponse(refusal);
-  const answer = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
-  if (answer.kind !== "answer") return problemResponse(problemOf(answer));
+  const result = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
+  if (result.kind !== "response") return problemResponse(problemOf(result));
   // A hub takes a version only if the one that it was made from is in use, so the newest one made from that is this
   // request's.
   const { replaces } = command;
-  return acceptedAnswer(ports, answer, answer.body.versions.find((version) => version.replaces === replaces)?.id);
+  return acceptedResponse(ports, result, result.body.versions.find((version) => version.replaces === replaces)?.id);
 }

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { someOf } from "../../../config/runtime/text/wording.ts";
-import type { AnswerOf } from "../../api/route.ts";
+import type { ResponseOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -20,7 +20,7 @@ interface AuditOptions extends CommonOptions {
   readonly via?: (typeof REGION_IDS)[number];
   readonly limit: number;
 }
-type ShownAuditEntry = AnswerOf<typeof ROUTES.audit>["entries"][number];
+type ShownAuditEntry = ResponseOf<typeof ROUTES.audit>["entries"][number];
 
 /** Adds `audit` to the program. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -54,13 +54,13 @@ async function audit(command: Command, terminal: Terminal): Promise<void> {
   do {
     const limit = String(Math.min(options.limit - entries.length, AUDIT_LIMITS.auditPage));
     const query = { limit, cursor, by, action, outcome, via, since: date?.toISOString() };
-    const answer = await client.call(ROUTES.audit, { query });
-    if (answer.kind === "failed") {
+    const result = await client.call(ROUTES.audit, { query });
+    if (result.kind === "failed") {
       await client.close();
-      return fail(answer.failure, options, terminal);
+      return fail(result.failure, options, terminal);
     }
-    entries.push(...answer.value.entries);
-    cursor = answer.value.cursor;
+    entries.push(...result.value.entries);
+    cursor = result.value.cursor;
   } while (cursor !== undefined && entries.length < options.limit);
   await client.close();
   if (options.json) for (const entry of entries) terminal.out(JSON.stringify(entry));

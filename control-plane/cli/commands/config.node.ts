@@ -15,7 +15,7 @@ import { readUrls } from "../../lists/read-list.ts";
 import { readRun } from "../../local/installation.node.ts";
 import { DEFAULT_CONFIG, invalidFile, type Unusable } from "../../local/prepare/configuration.node.ts";
 import { readSettingsFile, settingsInRun, unapplied } from "../../local/prepare/settings-file.node.ts";
-import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
+import type { ApiClient, FailedCall } from "../../operations/client.node.ts";
 import { differences } from "../../operations/config-differences.ts";
 import { findUndeployed, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
 import {
@@ -119,8 +119,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .action((to: string | undefined, _options: unknown, command: Command) =>
       run(command, terminal, async (call) => {
         const { comment } = command.optsWithGlobals<ApplyOptions>();
-        const answer = await call.client.call(ROUTES.rollback, { body: { to, comment } });
-        return answer.kind === "failed" ? answer : follow(call, answer.value);
+        const result = await call.client.call(ROUTES.rollback, { body: { to, comment } });
+        return result.kind === "failed" ? result : follow(call, result.value);
       }),
     );
 }
@@ -135,7 +135,7 @@ interface ConfigCall {
 const run = (
   command: Command,
   terminal: Terminal,
-  act: (call: ConfigCall) => Promise<CommandResult | FailedAnswer>,
+  act: (call: ConfigCall) => Promise<CommandResult | FailedCall>,
 ): Promise<void> => callApi(command, terminal, (client) => act({ client, command, terminal }));
 
 /** A file's routes and origins as the CDN would have them, and its other settings. */
@@ -175,17 +175,17 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
  * change that waits for a deployment must not keep an urgent one from the regions.
  */
 function withUnapplied(
-  result: CommandResult | FailedAnswer,
+  result: CommandResult | FailedCall,
   { fixed, redeploy }: ReadFile,
   state: ConfigState,
-): CommandResult | FailedAnswer {
+): CommandResult | FailedCall {
   if (result.kind === "failed") return result;
   const left = unapplied(fixed, state.fixedSettings);
   const code = result.code === EXIT.done && left.needsDeployment !== undefined ? EXIT.partial : result.code;
   return done({ ...result.value, ...left }, [result.text, ...unappliedText(left, redeploy)].join("\n"), code);
 }
 
-async function diff(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
+async function diff(call: ConfigCall, file?: string): Promise<CommandResult | FailedCall> {
   const read = await readFileOf(call, file);
   const { settings } = read;
   const state = await call.client.call(ROUTES.config, {});
@@ -198,7 +198,7 @@ async function diff(call: ConfigCall, file?: string): Promise<CommandResult | Fa
   return withUnapplied(shown, read, state.value);
 }
 
-async function apply(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
+async function apply(call: ConfigCall, file?: string): Promise<CommandResult | FailedCall> {
   const { client, command, terminal } = call;
   const { comment, canary, watch, dryRun, urls } = command.optsWithGlobals<ApplyOptions>();
   const usage = (message: string): never => command.error(`error: ${message}`, { exitCode: EXIT.usage });
@@ -213,9 +213,9 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
     const use = { command, terminal, api: client.api };
     const listed = urls === undefined ? undefined : fieldsOf(await readListFile(urls, readUrls, use)).urls;
     if (listed?.length === 0) return usage(`${urls} lists no URLs`);
-    const answer = await client.call(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
-    if (answer.kind === "failed") return answer;
-    const shown = done(answer.value, previewText(answer.value, terminal));
+    const result = await client.call(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
+    if (result.kind === "failed") return result;
+    const shown = done(result.value, previewText(result.value, terminal));
     if (Object.keys(fixed).length === 0) return shown;
     const state = await client.call(ROUTES.config, {});
     return state.kind === "failed" ? state : withUnapplied(shown, read, state.value);
@@ -224,12 +224,12 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
   const reason = isChosen ? undefined : await whyNoCanary(client, settings);
   if (reason !== undefined) terminal.err(`No canary: ${reason}.`);
   const body = { ...settings, trialSeconds: watch, comment, canary: reason === undefined ? region : ("none" as const) };
-  let answer = await client.call(ROUTES.applyVersion, { body });
-  if (answer.kind === "failed" && (await isOvertakenBySave(client, answer)))
-    answer = await client.call(ROUTES.applyVersion, { body });
-  return answer.kind === "failed"
-    ? answer
-    : withUnapplied(await follow(call, answer.value, settings), read, answer.value);
+  let result = await client.call(ROUTES.applyVersion, { body });
+  if (result.kind === "failed" && (await isOvertakenBySave(client, result)))
+    result = await client.call(ROUTES.applyVersion, { body });
+  return result.kind === "failed"
+    ? result
+    : withUnapplied(await follow(call, result.value, settings), read, result.value);
 }
 
 /** Shows a rollout's progress, and how it has ended. */
@@ -237,17 +237,17 @@ async function follow(
   { client, terminal }: ConfigCall,
   first: ConfigState,
   settings?: WrittenSettings,
-): Promise<CommandResult | FailedAnswer> {
+): Promise<CommandResult | FailedCall> {
   // Ending a canary writes no version. The canary's region may still report the canary.
   const wanted = first.written ?? first.version;
   let said = "";
-  const answer = await awaitRollout(client, first, (changing) => {
+  const result = await awaitRollout(client, first, (changing) => {
     const text = progressText(changing);
     if (text !== said) terminal.err(text);
     said = text;
   });
-  if (answer.kind === "failed") return answer;
-  const state = answer.value;
+  if (result.kind === "failed") return result;
+  const state = result.value;
   // `up` may have applied the same file meanwhile.
   const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
   const outcome = outcomeOf(state, isSame ? state.version : wanted);

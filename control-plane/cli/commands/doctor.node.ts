@@ -124,15 +124,15 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const origins =
     configuration.kind === "loaded" ? await originInfo(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
-  const answer = await client.call(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
-  const trial = answer.kind === "answer" ? answer.value.trial : undefined;
-  const counted = answer.kind === "answer" ? await client.call(ROUTES.top, {}) : undefined;
-  const tops = counted?.kind === "answer" ? counted.value : undefined;
-  const regions = answer.kind === "answer" ? await client.call(ROUTES.regions, {}) : undefined;
-  const expiring = regions?.kind === "answer" ? checkExpiry(regions.value) : [];
+  const result = await client.call(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
+  const trial = result.kind === "response" ? result.value.trial : undefined;
+  const counted = result.kind === "response" ? await client.call(ROUTES.top, {}) : undefined;
+  const tops = counted?.kind === "response" ? counted.value : undefined;
+  const regions = result.kind === "response" ? await client.call(ROUTES.regions, {}) : undefined;
+  const expiring = regions?.kind === "response" ? checkExpiry(regions.value) : [];
   const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...expiring];
-  const stats = answer.kind === "answer" ? await client.call(ROUTES.stats, {}) : undefined;
-  const images = stats?.kind === "answer" ? checkImages({ originalImages: stats.value.originalImages }) : [];
+  const stats = result.kind === "response" ? await client.call(ROUTES.stats, {}) : undefined;
+  const images = stats?.kind === "response" ? checkImages({ originalImages: stats.value.originalImages }) : [];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
   const sources = {
@@ -146,21 +146,22 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     tops,
     environment: terminal.environment,
   };
-  const visited = answer.kind === "answer" ? await siteInfo(sources) : NO_CDN;
+  const visited = result.kind === "response" ? await siteInfo(sources) : NO_CDN;
   const advice = adviceOnSite(visited);
   const site = checkSite(visited, advice);
-  const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
+  const isProbed = result.kind === "response" && isDeployment(client.api, result.value);
   const hasZone = isProbed && trial === undefined;
   const plain = hasZone && visited.kind === "observed" ? await checkPlainHttp(visited.urls[0].url, fetchResponse) : [];
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformInfo(client, visited, trial)) : [];
-  const shields = isProbed ? await shieldResults(client, answer.value, begin) : [];
-  const protection = answer.kind === "answer" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
+  const shields = isProbed ? await shieldResults(client, result.value, begin) : [];
+  const protection =
+    result.kind === "response" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
   await client.close();
 
   const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
   const runsOn = isLoopback(new URL(client.api).hostname) ? "machine" : "platform";
-  const isOther = answer.kind === "answer" || runsOn === "platform";
+  const isOther = result.kind === "response" || runsOn === "platform";
   const machineResults = async (): Promise<CheckResult[]> => {
     begin("this machine");
     const machine = await machineInfo(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
@@ -172,13 +173,13 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     ...(trial ? [checkTrial(trial)] : await machineResults()),
     ...checkConfiguration(configuration, trial ? "trial" : isProbed ? "platform" : runsOn),
     ...checkOwnCode(
-      answer.kind === "answer" ? answer.value.ownCode : undefined,
+      result.kind === "response" ? result.value.ownCode : undefined,
       configuration.kind === "loaded" ? configuration.settings : {},
     ),
     ...checkOrigins(origins, configuration.kind === "loaded" && !trial ? allRoutes(configuration.settings) : []),
-    ...(answer.kind === "answer"
+    ...(result.kind === "response"
       ? [
-          ...checkCdn({ diagnosis: answer.value, runsOn }),
+          ...checkCdn({ diagnosis: result.value, runsOn }),
           ...protection,
           ...purges,
           ...images,
@@ -188,9 +189,9 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
           ...checkOutage(visited),
           ...plain,
         ]
-      : [...site, checkReach(answer.failure, isNamed)]),
+      : [...site, checkReach(result.failure, isNamed)]),
   ];
-  const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
+  const diagnosis = result.kind === "response" ? { diagnosis: result.value } : {};
   const format = { ...options, isShown: trial && isOpenQuestion };
   terminal.out(
     options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, format, terminal),

@@ -92,22 +92,22 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const { method, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
   const fields = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content };
-  let answer = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
+  let result = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
   // A limited token may see the route of its host's alias, but not what is stored for it.
   const isForbidden =
-    answer.kind === "failed" && "problem" in answer.failure && answer.failure.problem.code === "host-not-allowed";
-  if (isForbidden && !options.live) answer = await client.call(ROUTES.explain, { query });
+    result.kind === "failed" && "problem" in result.failure && result.failure.problem.code === "host-not-allowed";
+  if (isForbidden && !options.live) result = await client.call(ROUTES.explain, { query });
   // Lost regions and cut links explain why a region is not the first. The explanation is useful without them.
-  const regions = answer.kind === "failed" || options.json ? undefined : await client.call(ROUTES.regions, {});
+  const regions = result.kind === "failed" || options.json ? undefined : await client.call(ROUTES.regions, {});
   await client.close();
-  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  const isIgnored = options.live && answer.value.live === undefined;
+  if (result.kind === "failed") return fail(result.failure, options, terminal);
+  const isIgnored = options.live && result.value.live === undefined;
   if (isIgnored) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
-  const silent = (answer.value.live ?? []).filter(({ state }) => state === "silent").map(({ region }) => region);
+  const silent = (result.value.live ?? []).filter(({ state }) => state === "silent").map(({ region }) => region);
   if (silent.length > 0) terminal.err(`Without ${silent.join(", ")}, which did not answer.`);
   const now = Date.now();
-  terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, options, now, terminal));
-  const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
+  terminal.out(options.json ? JSON.stringify(result.value) : explanationText(result.value, options, now, terminal));
+  const links = regions?.kind === "response" ? findingLines(regions.value, now, terminal) : [];
   if (links.length > 0) terminal.out(["", ...links].join("\n"));
   terminal.exit(isIgnored || (options.live && silent.length > 0) ? EXIT.partial : EXIT.done);
 }

@@ -8,13 +8,13 @@ import { millis } from "../../../config/runtime/units.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import { shardsSchema } from "../../../config/schema/shard-weights.ts";
 import { ROUTES } from "../../api/routes.ts";
-import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
+import type { ApiClient, FailedCall } from "../../operations/client.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommandResult, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatDuration } from "../text/measures.ts";
-import { type AnsweredRegion, namedShards, ringText, weightsIn } from "../text/ring-text.ts";
+import { namedShards, type ReportedRegion, ringText, weightsIn } from "../text/ring-text.ts";
 import { sharesOf, sharesText } from "../text/shares-text.node.ts";
 
 /** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
@@ -74,22 +74,22 @@ function shardsIn(written: string): Shards | "invalid" {
 
 async function change(
   client: ApiClient,
-  { before, id, shards }: { readonly before: AnsweredRegion; readonly id: RegionId; readonly shards: Shards },
+  { before, id, shards }: { readonly before: ReportedRegion; readonly id: RegionId; readonly shards: Shards },
   terminal: Terminal,
-): Promise<CommandResult | FailedAnswer> {
+): Promise<CommandResult | FailedCall> {
   const begunAt = performance.now();
   const wanted = weightsOf(shards).join();
-  const isDone = ({ ring }: AnsweredRegion): boolean => ring?.weights.join() === wanted && ring.next === undefined;
-  let answer = await client.call(ROUTES.shards, { parameters: { id }, body: { shards } });
-  if (answer.kind === "failed") return answer;
-  if (!isDone(answer.value))
+  const isDone = ({ ring }: ReportedRegion): boolean => ring?.weights.join() === wanted && ring.next === undefined;
+  let result = await client.call(ROUTES.shards, { parameters: { id }, body: { shards } });
+  if (result.kind === "failed") return result;
+  if (!isDone(result.value))
     terminal.err(`${id} changes from ${namedShards(weightsIn(before))} to ${namedShards(weightsOf(shards))} ...`);
-  while (!isDone(answer.value) && performance.now() - begunAt < RING_MILLIS) {
+  while (!isDone(result.value) && performance.now() - begunAt < RING_MILLIS) {
     await setTimeout(RING_PAUSE_MILLIS);
-    answer = await client.call(ROUTES.region, { parameters: { id } });
-    if (answer.kind === "failed") return answer;
+    result = await client.call(ROUTES.region, { parameters: { id } });
+    if (result.kind === "failed") return result;
   }
-  const region = answer.value;
+  const region = result.value;
   const took = formatDuration(millis(performance.now() - begunAt));
   if (!isDone(region)) {
     const why = region.reason ?? "another one is under way";
@@ -102,7 +102,7 @@ async function change(
 
 /** The region with its shares, compared with the `earlier` weights. Only its hub knows the weights in force. */
 function withShares(
-  region: AnsweredRegion,
+  region: ReportedRegion,
   headline: string,
   earlier: readonly number[] | undefined,
   terminal: Terminal,

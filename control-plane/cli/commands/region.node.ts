@@ -153,17 +153,17 @@ async function separate(from: string, to: string, action: "cut" | "heal", option
 async function drain(id: string, action: "drain" | "undrain", command: Command, terminal: Terminal): Promise<void> {
   if (!isRegionId(id)) return command.error(`error: unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`);
   return callApi(command, terminal, async (client) => {
-    const answer = await client.call(ROUTES[action], { parameters: { id } });
-    if (answer.kind === "failed") return answer;
-    if (answer.value.drained !== (action === "drain")) {
-      const state = answer.value.drained ? "still drained" : "not drained";
+    const result = await client.call(ROUTES[action], { parameters: { id } });
+    if (result.kind === "failed") return result;
+    if (result.value.drained !== (action === "drain")) {
+      const state = result.value.drained ? "still drained" : "not drained";
       return done(
-        answer.value,
+        result.value,
         `The ${action} is logged, but ${id} is ${state}: see npx meridian status`,
         EXIT.partial,
       );
     }
-    return done(answer.value, answer.value.drained ? drainedText(id, answer.value) : `${id} serves clients again`);
+    return done(result.value, result.value.drained ? drainedText(id, result.value) : `${id} serves clients again`);
   });
 }
 
@@ -185,8 +185,8 @@ async function callLocalRun(
   { state, json, terminal }: LocalCommand,
 ): Promise<void> {
   try {
-    const answer = await localRun(state ?? findStateFolder(terminal.folder)).call(method, path);
-    terminal.out(json === true ? JSON.stringify(answer) : regionsText(answer.regions, terminal));
+    const response = await localRun(state ?? findStateFolder(terminal.folder)).call(method, path);
+    terminal.out(json === true ? JSON.stringify(response) : regionsText(response.regions, terminal));
     terminal.exit(EXIT.done);
   } catch (error) {
     giveUp(terminal, (error as Error).message);

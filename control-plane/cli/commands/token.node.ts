@@ -11,7 +11,7 @@ import { isWebhook, WEBHOOKS_PATH } from "../../access/webhook.ts";
 import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_MAX, TOKEN_SECONDS_MIN } from "../../api/access/access-routes.ts";
 import { segmentOfName } from "../../api/access/token-name.ts";
 import { API_LIMITS } from "../../api/limits.ts";
-import type { AnswerOf } from "../../api/route.ts";
+import type { ResponseOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { makeToken } from "../../deploy/secrets/new-token.node.ts";
 import { shellWord } from "../../input/shell-word.ts";
@@ -95,26 +95,26 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   // A new address must be pasted by hand, so a webhook lasts as long as a token can.
   const isLasting = isWebhook({ scopes }) && command.getOptionValueSource("expires") === "default";
   const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: isLasting ? TOKEN_SECONDS_MAX : expires };
-  const answer = await client.call(ROUTES.createToken, { body });
+  const result = await client.call(ROUTES.createToken, { body });
   await client.close();
-  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  const sha256 = createHash("sha256").update(answer.value.secret).digest("hex");
+  if (result.kind === "failed") return fail(result.failure, options, terminal);
+  const sha256 = createHash("sha256").update(result.value.secret).digest("hex");
   // A record cannot have these limits, and would allow more than the token does.
   const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
-  show({ ...answer.value, record }, client.api, command, terminal);
+  show({ ...result.value, record }, client.api, command, terminal);
 }
 
 async function rotate(name: string, command: Command, terminal: Terminal): Promise<void> {
   const options = command.opts<RotateOptions>();
   const client = connect(command, options, terminal);
   const body = { overlapSeconds: options.overlap, expiresInSeconds: options.expires };
-  const answer = await client.call(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
+  const result = await client.call(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
   await client.close();
-  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  show(answer.value, client.api, command, terminal);
+  if (result.kind === "failed") return fail(result.failure, options, terminal);
+  show(result.value, client.api, command, terminal);
 }
 
-type Made = AnswerOf<typeof ROUTES.createToken> & { readonly record?: TokenRecord | undefined };
+type Made = ResponseOf<typeof ROUTES.createToken> & { readonly record?: TokenRecord | undefined };
 
 /** A token's lifetime lacks the time that its creation took. */
 const CREATION_SECONDS = 30;
@@ -163,9 +163,9 @@ function printRecord(command: Command, terminal: Terminal): void {
 
 const list = (command: Command, terminal: Terminal): Promise<void> =>
   callApi(command, terminal, async (client) => {
-    const answer = await client.call(ROUTES.tokens, { query: { digests: "true" } });
-    if (answer.kind === "failed") return answer;
-    const { tokens } = answer.value;
+    const result = await client.call(ROUTES.tokens, { query: { digests: "true" } });
+    if (result.kind === "failed") return result;
+    const { tokens } = result.value;
     const rows = tokens.map((token) => [
       token.replaced ? `${token.name} (replaced)` : token.name,
       token.scopes.join(", "),
@@ -180,13 +180,13 @@ async function revoke(name: string, command: Command, terminal: Terminal): Promi
   const options = command.opts<CommonOptions & { readonly withCreated?: true }>();
   const client = connect(command, options, terminal);
   const query = { withCreated: options.withCreated ? "true" : "false" } as const;
-  const answer = await client.call(ROUTES.revokeToken, { parameters: { name: segmentOfName(name) }, query });
+  const result = await client.call(ROUTES.revokeToken, { parameters: { name: segmentOfName(name) }, query });
   await client.close();
-  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  const { refusedEverywhereBy, missing, created } = answer.value;
+  if (result.kind === "failed") return fail(result.failure, options, terminal);
+  const { refusedEverywhereBy, missing, created } = result.value;
   const where = missing.length === 0 ? "" : ` No answer from ${missing.join(", ")}.`;
   const text = `Revoked ${name}. No region accepts it after ${refusedEverywhereBy}.${where}`;
-  terminal.out(options.json ? JSON.stringify({ ...answer.value, revoked: name }) : text);
+  terminal.out(options.json ? JSON.stringify({ ...result.value, revoked: name }) : text);
   if (created.length > 0)
     terminal.err(`It created tokens that remain valid: ${created.join(", ")}. To revoke them: --with-created`);
   terminal.exit(EXIT.done);

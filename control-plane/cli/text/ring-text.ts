@@ -6,9 +6,9 @@ import { weightsOf } from "../../../config/schema/places.ts";
 import type { regionSchema } from "../../api/schemas.ts";
 
 /** A region in a response of the control API. */
-export type AnsweredRegion = z.output<typeof regionSchema>;
+export type ReportedRegion = z.output<typeof regionSchema>;
 
-export const weightsIn = ({ ring, shards }: AnsweredRegion): readonly number[] => ring?.weights ?? weightsOf(shards);
+export const weightsIn = ({ ring, shards }: ReportedRegion): readonly number[] => ring?.weights ?? weightsOf(shards);
 
 /** `4 shards`, or `3 shards (weights 1,1,2)`. */
 export function namedShards(weights: readonly number[]): string {
@@ -17,7 +17,7 @@ export function namedShards(weights: readonly number[]): string {
 }
 
 /** A region's shards, and a change under way. */
-export function ringText(region: AnsweredRegion): string {
+export function ringText(region: ReportedRegion): string {
   const { id, ring } = region;
   const now = `${id} has ${namedShards(weightsIn(region))}`;
   if (ring?.next !== undefined) return `${now}, and ${namedShards(ring.next)} within seconds.`;

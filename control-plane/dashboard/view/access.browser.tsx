@@ -2,30 +2,30 @@
 
 import type { JSX } from "preact";
 import { someOf } from "../../../config/runtime/text/wording.ts";
-import type { Answers } from "../answers.ts";
 import { formatAgo, formatDate } from "../format.ts";
 import { instantOf } from "../model.ts";
+import type { Responses } from "../responses.ts";
 import { nowOf, type PageState } from "../state.ts";
 import { linkToReceipt } from "../views.ts";
-import { answered, panel, table } from "./table.browser.tsx";
+import { panel, table, whenLoaded } from "./table.browser.tsx";
 
-type AuditRow = Answers["audit"]["entries"][number];
-type TokenRow = Answers["tokens"]["tokens"][number];
+type AuditRow = Responses["audit"]["entries"][number];
+type TokenRow = Responses["tokens"]["tokens"][number];
 
 /** The view. */
 export function accessView(state: PageState): readonly JSX.Element[] {
-  const { audit, tokens } = state.answers;
+  const { audit, tokens } = state.responses;
   return [
     panel(
       "audit",
       "Audit log",
-      answered(audit, ({ entries }) => auditTable(entries, state)),
+      whenLoaded(audit, ({ entries }) => auditTable(entries, state)),
       "The latest changes and refused requests. `meridian audit --help` says how to filter them and to read further back.",
     ),
     panel(
       "tokens",
       "Tokens",
-      answered(tokens, (list) => tokenTable(list.tokens)),
+      whenLoaded(tokens, (list) => tokenTable(list.tokens)),
       "Tokens with more rights than yours are hidden. `meridian token` creates, rotates and revokes them.",
     ),
   ];

@@ -11,7 +11,7 @@ import type { PageState } from "../state.ts";
 import { adviceList, withheldList } from "./advice.browser.tsx";
 import { cookiePanels } from "./cookies.browser.tsx";
 import { prose } from "./prose.browser.tsx";
-import { answered, type PageColumn, panel, table } from "./table.browser.tsx";
+import { type PageColumn, panel, table, whenLoaded } from "./table.browser.tsx";
 
 type TopRow = TopLists["urls"][number];
 type MissCause = TopRow["causes"][number];
@@ -34,8 +34,8 @@ const EXCLUDED: PageColumn<Counted> = {
 };
 
 /** The view. */
-export function cachingView({ answers: { top } }: PageState): readonly (JSX.Element | false)[] {
-  if (top?.kind !== "value") return [panel("advice", WHY, answered(top, whyTable))];
+export function cachingView({ responses: { top } }: PageState): readonly (JSX.Element | false)[] {
+  if (top?.kind !== "value") return [panel("advice", WHY, whenLoaded(top, whyTable))];
   const { advice = [], withheldAdvice: withheld = [], refusedPurges = [], routes, outdated, missing } = top.value;
   const urgent = advice.filter(({ preventsWrongPages }) => preventsWrongPages);
   const tried = advice.filter(({ preventsWrongPages }) => !preventsWrongPages);

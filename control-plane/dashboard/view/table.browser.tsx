@@ -3,7 +3,7 @@
 // rules against explicit roles are off for views, also because a status that contains headings must be a `div`.
 
 import type { ComponentChildren, JSX } from "preact";
-import type { PageAnswer } from "../model.ts";
+import type { PageResult } from "../model.ts";
 import { explain } from "./problem.browser.ts";
 import { prose } from "./prose.browser.tsx";
 
@@ -82,12 +82,12 @@ export const withDot = (text: string, remark?: string): JSX.Element => (
 );
 
 /** What to show for a response: its value, why there is none, or that it is awaited. */
-export function answered<Value>(
-  answer: PageAnswer<Value> | undefined,
+export function whenLoaded<Value>(
+  response: PageResult<Value> | undefined,
   show: (value: Value) => JSX.Element,
 ): JSX.Element {
-  if (answer === undefined) return <p class="empty">Loading.</p>;
-  return answer.kind === "value" ? show(answer.value) : <p class="error">{explain(answer.problem)}</p>;
+  if (response === undefined) return <p class="empty">Loading.</p>;
+  return response.kind === "value" ? show(response.value) : <p class="error">{explain(response.problem)}</p>;
 }
 
 /** A panel with a heading. */

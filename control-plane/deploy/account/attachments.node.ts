@@ -4,7 +4,7 @@
 import * as z from "zod";
 import { type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
 import { hostPattern, isWithin, type PublicRoute } from "../../../config/deployment/public-routes.ts";
-import type { Account, PlatformAnswer } from "./account.node.ts";
+import type { Account, PlatformResult } from "./account.node.ts";
 import type { AccountHosts, Attachment } from "./attachments.ts";
 import { PERMISSIONS } from "./permissions.ts";
 
@@ -24,7 +24,7 @@ const recordsShape = z.array(z.object({ name: z.string(), type: z.string(), prox
 
 type Zone = z.infer<typeof zonesShape>[number];
 
-const listIn = <Item>(answer: PlatformAnswer<Item[]>): Item[] => (answer.kind === "value" ? answer.value : []);
+const listIn = <Item>(result: PlatformResult<Item[]>): Item[] => (result.kind === "value" ? result.value : []);
 
 /** The zones of these routes. Like wrangler, it tries a host's name and then each name above it. */
 async function zonesOf({ id, call }: Account, routes: readonly PublicRoute[]): Promise<Zone[]> {
@@ -102,11 +102,11 @@ async function recordsOf(
   const records = [];
   for (const zone of zones) {
     for (const host of [...hosts].filter((name) => !name.startsWith("*") && isWithin(name, zone.name))) {
-      const answer = await call(`/zones/${zone.id}/dns_records?name=${encodeURIComponent(host)}`, recordsShape);
-      if (answer.kind === "failed") break;
+      const result = await call(`/zones/${zone.id}/dns_records?name=${encodeURIComponent(host)}`, recordsShape);
+      if (result.kind === "failed") break;
       // A host's records are in the nearest zone above it.
       if (!zones.some(({ name }) => name.length > zone.name.length && isWithin(host, name))) lookedUp.push(host);
-      records.push(...answer.value.filter(({ type }) => ["A", "AAAA", "CNAME"].includes(type)));
+      records.push(...result.value.filter(({ type }) => ["A", "AAAA", "CNAME"].includes(type)));
     }
   }
   return { lookedUp, records: records.map(({ name, proxied }) => ({ name, isProxied: proxied === true })) };
@@ -123,8 +123,8 @@ export async function removeAttachments(
 ): Promise<{ readonly hosts: AccountHosts; readonly refusals: readonly string[] }> {
   const refusals = new Set<string>();
   for (const { resource } of unwanted) {
-    const answer = resource === undefined ? undefined : await account.call(resource, z.unknown(), "DELETE");
-    if (answer?.kind !== "value") refusals.add(answer?.detail ?? UNREAD_ZONE);
+    const result = resource === undefined ? undefined : await account.call(resource, z.unknown(), "DELETE");
+    if (result?.kind !== "value") refusals.add(result?.detail ?? UNREAD_ZONE);
   }
   return { hosts: unwanted.length === 0 ? hosts : await accountHosts(account, settings), refusals: [...refusals] };
 }

@@ -3,7 +3,7 @@
 
 import * as z from "zod";
 import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
-import { type Account, LOG_IN, type PlatformAnswer } from "./account.node.ts";
+import { type Account, LOG_IN, type PlatformResult } from "./account.node.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
 /** The codes by which wrangler recognizes a Worker that does not exist. */
@@ -25,7 +25,7 @@ const bindingsShape = z.object({
 const EMPTY_SCRIPT = /^export default \{ fetch\(\) \{\} \}\r?$/m;
 
 /** The Worker with this name. */
-export async function liveWorker({ id, call }: Account, name: string): Promise<PlatformAnswer<LiveWorker>> {
+export async function liveWorker({ id, call }: Account, name: string): Promise<PlatformResult<LiveWorker>> {
   const [secrets, service, listed, settings] = await Promise.all([
     call(`/accounts/${id}/workers/scripts/${name}/secrets`, secretsShape),
     call(`/accounts/${id}/workers/services/${name}`, serviceShape),
@@ -72,6 +72,6 @@ export async function liveWorker({ id, call }: Account, name: string): Promise<P
 
 /** The lines that say why a Worker could not be read. */
 export const describeUnread = (
-  { codes, detail }: Extract<PlatformAnswer<unknown>, { kind: "failed" }>,
+  { codes, detail }: Extract<PlatformResult<unknown>, { kind: "failed" }>,
   { name }: PlatformSettings,
 ): string[] => [`Cloudflare did not describe the Worker ${name}: ${detail}.`, ...(codes.length === 0 ? [] : LOG_IN)];

@@ -11,16 +11,16 @@ import { resolved } from "../../site/response.ts";
 const REDIRECTS = 5;
 
 /** A response's head, with the body of some errors, or why there is none. `code` is the system's or TLS's. */
-export type HostAnswer =
+export type HostResponse =
   | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>>; readonly body?: string }
   | { readonly code: string; readonly error: ConnectionError };
 
 /** Sends a GET with these headers. */
-export type FetchHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>;
+export type FetchHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostResponse>;
 
 /** Where the redirects of a first page end. */
 export interface FirstPage {
-  readonly answer: HostAnswer;
+  readonly response: HostResponse;
   /** Whether they return to a URL without having set a cookie. */
   readonly isLoop: boolean;
   /** Whether every response came through Meridian. */
@@ -34,21 +34,21 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
   let [isMeridians, hasCookie] = [true, false];
   for (let url = href + query; ; ) {
     requested.add(url);
-    const answer = await fetchHost(url, {});
-    if ("error" in answer) return { answer, isLoop: false, isMeridians: false };
-    const { status, fields } = answer;
-    isMeridians &&= isFromMeridian(answer);
+    const response = await fetchHost(url, {});
+    if ("error" in response) return { response, isLoop: false, isMeridians: false };
+    const { status, fields } = response;
+    isMeridians &&= isFromMeridian(response);
     hasCookie ||= fields["set-cookie"] !== undefined;
     const next = (status >= 300 && status < 400 && fields.location && resolved(fields.location, url)?.href) || "";
     if (!next.startsWith(href) || requested.has(next) || requested.size > REDIRECTS)
-      return { answer, isLoop: requested.has(next) && !hasCookie, isMeridians };
+      return { response, isLoop: requested.has(next) && !hasCookie, isMeridians };
     url = next;
   }
 }
 
 /** The status with which a page has ended, if it has. */
 export const statusOf = (page: FirstPage | undefined): number | undefined =>
-  page === undefined || page.isLoop || "error" in page.answer ? undefined : page.answer.status;
+  page === undefined || page.isLoop || "error" in page.response ? undefined : page.response.status;
 
 /** The cause for a page whose status has become an error. */
 function describeChange(before: number, now: number): string {
@@ -61,12 +61,12 @@ const NO_ORIGIN =
   /(?:^|, *)meridian;error=(dns_\w+|tls_\w+|connection_(?:refused|timeout|terminated)|destination_\w+|http_(?:response_timeout|protocol_error)|proxy_(?:loop_detected|configuration_error|internal_error))/;
 
 /** Why a page fails the deployment, if it does. */
-export function whyBroken({ answer, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
-  if ("error" in answer) return `Meridian answers, but not for its first page: ${answer.error.clause}`;
-  const { status, fields } = answer;
-  const limit = limitOfResponse(answer);
+export function whyBroken({ response, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
+  if ("error" in response) return `Meridian answers, but not for its first page: ${response.error.clause}`;
+  const { status, fields } = response;
+  const limit = limitOfResponse(response);
   const before = statusOf(earlier);
-  const earlierLimit = earlier && "status" in earlier.answer ? limitOfResponse(earlier.answer) : undefined;
+  const earlierLimit = earlier && "status" in earlier.response ? limitOfResponse(earlier.response) : undefined;
   if (limit !== undefined && limit !== earlierLimit) return explainLimit(limit);
   const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
   if (error !== undefined && status >= 500)
@@ -87,7 +87,7 @@ export function whyDoubtful(page: FirstPage, earlier: FirstPage | undefined): st
   const status = statusOf(page);
   if (status === undefined) return "its first page redirects to itself";
   if (status < 400) return undefined;
-  if ("fields" in page.answer && page.answer.fields["meridian-error"] === "password-needed")
+  if ("fields" in page.response && page.response.fields["meridian-error"] === "password-needed")
     return "its first page asks for the password, as configured: open it in a browser";
   return `its first page answers with ${status}${status === statusOf(earlier) ? ", as before" : ""}`;
 }

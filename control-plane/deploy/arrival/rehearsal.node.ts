@@ -27,7 +27,7 @@ export function makeRunToken(): { readonly token: string; readonly options: read
 
 /** What Meridian got for a first page. `skipped` says nothing about the origin. */
 export type Rehearsed =
-  | { readonly kind: "answered"; readonly status: number }
+  | { readonly kind: "responded"; readonly status: number }
   | { readonly kind: "no-origin" | "skipped"; readonly cause: string };
 
 /** Calls of the control API. */
@@ -68,15 +68,15 @@ async function purge(client: ApiClient, routes: readonly PublicRoute[]): Promise
   const hosts = [...new Set(routes.map(hostPattern))];
   // No scope is like `*example.com`.
   const scope = hosts.some((host) => /^\*(?!\.)/.test(host)) ? { everything: true } : { hosts };
-  const { purgeWaitSeconds: timeoutSeconds, answerMillis } = OPERATION_LIMITS;
+  const { purgeWaitSeconds: timeoutSeconds, responseMillis } = OPERATION_LIMITS;
   const body = { ...scope, wait: "complete", timeoutSeconds, reason: "deploy takes these hosts" } as const;
-  const answer = await client.call(
+  const result = await client.call(
     ROUTES.purge,
     { query: {}, body },
-    { timeoutMillis: timeoutSeconds * 1000 + answerMillis },
+    { timeoutMillis: timeoutSeconds * 1000 + responseMillis },
   );
-  if (answer.kind === "failed") return clauseOf(answer.failure);
-  return answer.status === 200 ? undefined : `the purge was not complete after ${timeoutSeconds} s`;
+  if (result.kind === "failed") return clauseOf(result.failure);
+  return result.status === 200 ? undefined : `the purge was not complete after ${timeoutSeconds} s`;
 }
 
 async function request(client: ApiClient, url: string, region: RegionId): Promise<Rehearsed> {
@@ -101,5 +101,5 @@ export function resultOf(status: number, outcome: string): Rehearsed {
   // A region that has just started may still be cut off.
   return outcome === "error"
     ? { kind: "skipped", cause: `Meridian answers with ${status}` }
-    : { kind: "answered", status };
+    : { kind: "responded", status };
 }

@@ -45,9 +45,9 @@ export async function reportShields(
     );
   err("Timing the origins from every region. A slow origin may take a minute.");
   const client = new ApiClient(api, token, undefined, connect());
-  const answer = await client.call(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
+  const result = await client.call(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
   await client.close();
-  for (const { severity, check, detail, advice } of checkShields(answer)) {
+  for (const { severity, check, detail, advice } of checkShields(result)) {
     if (severity === "ok") out(`The ${check}: ${detail}.`);
     else for (const line of [`warning: ${check}: ${detail}.`, `  ${advice}`]) err(line);
   }

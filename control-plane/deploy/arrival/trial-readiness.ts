@@ -10,7 +10,7 @@ import { isChallenge, WORKERS_DEV_CHALLENGE_ADVICE } from "../../client/cloudfla
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { isAccessLogin, limitIn } from "./arrival.ts";
 import { type HitPorts, reportHit } from "./first-hit.ts";
-import { type FetchHost, firstPage, type HostAnswer, whyBroken, whyDoubtful } from "./first-page.ts";
+import { type FetchHost, firstPage, type HostResponse, whyBroken, whyDoubtful } from "./first-page.ts";
 
 /** How long a trial gets to start working. Cloudflare's own starter, create-cloudflare, waits as long. */
 const TIMEOUT_MILLIS = 300_000;
@@ -84,7 +84,7 @@ async function checkOnce(
     if (match !== "same") return findingIn(url, response, match);
   }
   const page = await firstPage(site, "", fetchHost);
-  if (!page.isMeridians) return findingIn(site, page.answer);
+  if (!page.isMeridians) return findingIn(site, page.response);
   const cause = whyBroken(page, undefined) ?? whyDoubtful(page, undefined);
   return cause === undefined ? undefined : { kind: "broken", cause: `${site}: ${cause}` };
 }
@@ -107,7 +107,7 @@ async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (
 }
 
 /** Explains a response that is not that of the working trial. */
-function findingIn(url: string, response: HostAnswer, match?: DeploymentMatch): Finding {
+function findingIn(url: string, response: HostResponse, match?: DeploymentMatch): Finding {
   const pending = (cause: string): Finding => ({ kind: "pending", cause: `${url}: ${cause}` });
   const broken = (cause: string): Finding => ({ kind: "broken", cause: `${url}: ${cause}` });
   if ("error" in response) {

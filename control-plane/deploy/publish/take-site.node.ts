@@ -176,13 +176,13 @@ async function rehearse(
   const isComparable = before !== undefined && before < 300 && !mayRedirect;
   const result = await withRetries(
     () => rehearsal.request(url, region),
-    (one) => one.kind === "answered",
+    (one) => one.kind === "responded",
     ports,
   );
   if (result?.kind === "skipped") return { skipped: result.cause };
   if (result?.kind === "no-origin")
     return { error: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
-  const isWorse = result?.kind === "answered" && result.status >= 400 && isComparable;
+  const isWorse = result?.kind === "responded" && result.status >= 400 && isComparable;
   if (!isWorse) return {};
   const change = `its first page answers with ${before}, but the origin gives Meridian ${result.status}`;
   return { warning: `${name}: ${change}. A rule of the zone may explain that, so the check decides.` };

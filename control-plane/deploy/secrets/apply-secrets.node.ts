@@ -28,7 +28,7 @@ export async function watchSecrets(account: Account, settings: PlatformSettings)
     const [version, ...more] = after.kind === "value" ? after.value.versions : [];
     if (version === undefined || more.length > 0 || before.value.versions.includes(version))
       return [describeDelay(settings)];
-    const answer = await account.call(
+    const result = await account.call(
       `/accounts/${account.id}/workers/scripts/${name}/deployments`,
       z.unknown(),
       "POST",
@@ -38,9 +38,9 @@ export async function watchSecrets(account: Account, settings: PlatformSettings)
         code_update_strategy: { mode: "immediate" },
       },
     );
-    return answer.kind === "value"
+    return result.kind === "value"
       ? ["The regions now restart with the new secrets."]
-      : [`Cloudflare did not restart the regions: ${answer.detail}.`, describeDelay(settings)];
+      : [`Cloudflare did not restart the regions: ${result.detail}.`, describeDelay(settings)];
   };
 }
 

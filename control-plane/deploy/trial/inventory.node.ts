@@ -89,8 +89,8 @@ export async function deleteTrial(
   for (const name of own) {
     // The two are bound to each other, which needs `force`.
     const path = `/accounts/${account.id}/workers/services/${name}?force=true`;
-    const answer = await account.call(path, z.unknown(), "DELETE");
-    if (answer.kind === "failed") remaining.set(name, `Cloudflare did not delete ${name}: ${answer.detail}.`);
+    const result = await account.call(path, z.unknown(), "DELETE");
+    if (result.kind === "failed") remaining.set(name, `Cloudflare did not delete ${name}: ${result.detail}.`);
   }
   if (remaining.size === 0 && spared.length === 0) rmSync(recordFile, { force: true });
   return remaining;

@@ -79,7 +79,7 @@ function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
   };
 }
 
-function answer(): DeclaredBindings | string {
+function bindingsOrPlace(): DeclaredBindings | string {
   try {
     return read(...process.argv.slice(2));
   } catch (error) {
@@ -88,4 +88,4 @@ function answer(): DeclaredBindings | string {
   }
 }
 
-process.send?.(answer(), () => process.exit(0));
+process.send?.(bindingsOrPlace(), () => process.exit(0));

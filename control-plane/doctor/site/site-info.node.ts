@@ -15,7 +15,7 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { layersOf, withSiteActions } from "../../../config/schema/site-actions.ts";
 import type { Trial } from "../../api/observe/diagnosis.ts";
-import type { TopsAnswer } from "../../api/observe/top.ts";
+import type { TopsResponse } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
@@ -51,7 +51,7 @@ export interface SiteSources {
   readonly cookies?: readonly string[] | undefined;
   readonly environment: Readonly<NodeJS.ProcessEnv>;
   /** The CDN's statistics of real traffic, which `meridian top` shows. */
-  readonly tops?: TopsAnswer | undefined;
+  readonly tops?: TopsResponse | undefined;
 }
 
 type RunningSettings = Pick<Config, "origins" | "routes">;
@@ -102,7 +102,7 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
   const login = cookies && (await loginInfo(cookies, urls, isKnown, ports));
   const forms = await checkForms(urls, ports.get);
   const purges = await sources.client.call(ROUTES.purges, { query: { limit: "1" } });
-  const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
+  const lastPurgeAt = purges.kind === "response" ? purges.value.purges[0]?.acceptedAt : undefined;
   const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
   const routes = settings.routes.map(withFramework);
   const quirks = await checkQuirks(urls, routes, ports);
@@ -198,8 +198,8 @@ async function localDoor({ client, run }: SiteSources): Promise<string | undefin
   // A CDN that was started with another state folder has its front door at the port after the API's. The port is really
   // its own if the CDN treats `localhost` and `127.0.0.1` there as the same site.
   const door = `http://127.0.0.1:${Number(port) + 1}`;
-  const answer = await client.call(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
-  return answer.kind === "answer" && answer.value.url === `${door}/` ? door : undefined;
+  const result = await client.call(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
+  return result.kind === "response" && result.value.url === `${door}/` ? door : undefined;
 }
 
 /** The site's address on this machine: the front door, or a route's host at that port if all routes name hosts. */
@@ -226,27 +226,27 @@ async function planOf(
   sources: SiteSources,
 ): Promise<UrlPlan | undefined> {
   const { country } = sources;
-  const answer = await sources.client.call(ROUTES.explain, { query: { url: url.href, from: country } });
-  if (answer.kind === "failed") return undefined;
+  const result = await sources.client.call(ROUTES.explain, { query: { url: url.href, from: country } });
+  if (result.kind === "failed") return undefined;
   const {
-    edgeAnswer,
+    edgeAnswer: edgeResponse,
     originPath = pathAndQuery(url),
     origin: { name },
-  } = answer.value;
-  const [route, origin] = [routes.find((each) => each.name === answer.value.route), origins[name]];
+  } = result.value;
+  const [route, origin] = [routes.find((each) => each.name === result.value.route), origins[name]];
   if (route === undefined || origin === undefined) return undefined;
   const visitorFields = visitorFieldsFor(url, sources.tops?.advice ?? []);
   const originFields = { ...fieldsOfRoute(route, url, country), ...(country && { "meridian-country": country }) };
-  const lacksCountry = country === undefined && answer.value.byCountry?.some((rule) => rule !== "access");
+  const lacksCountry = country === undefined && result.value.byCountry?.some((rule) => rule !== "access");
   const { password, advice: forPassword } =
-    edgeAnswer?.reason === "password-needed" ? passwordFor(url, route, sources) : {};
+    edgeResponse?.reason === "password-needed" ? passwordFor(url, route, sources) : {};
   const isTrial = sources.trial !== undefined;
   const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry, password, isTrial };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
-  if (edgeAnswer !== undefined && password === undefined) {
-    const isByCountry = answer.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeAnswer.reason);
+  if (edgeResponse !== undefined && password === undefined) {
+    const isByCountry = result.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeResponse.reason);
     return notDirect(
-      `the route ${route.name} answers by itself (${edgeAnswer.reason})`,
+      `the route ${route.name} answers by itself (${edgeResponse.reason})`,
       isByCountry ? ACCESS_ADVICE : forPassword,
     );
   }

@@ -36,7 +36,7 @@ export class Joining {
   readonly #claims: Claims;
   readonly #now: () => EpochMillis;
   /** The states of hubs with the same regions that have responded since this hub started or began its log. */
-  readonly #answers = new Map<RegionId, JoiningWith | "joined">();
+  readonly #responses = new Map<RegionId, JoiningWith | "joined">();
   /** The latest end of earlier leases of which these hubs know. */
   #earlierLeasesUntil = epochMillis(0);
 
@@ -76,16 +76,16 @@ export class Joining {
    * A hub with the same regions responded to a query that was sent since this log began. This hub has all events that
    * the response named.
    */
-  answered({ region, vector, joining, earlierLeasesFor = millis(0) }: ExchangeResponse): void {
+  responded({ region, vector, joining, earlierLeasesFor = millis(0) }: ExchangeResponse): void {
     if (this.isDone || !covers(vector, { hub: this.#ledger.hub, counter: 1 })) return;
-    this.#answers.set(region, joining ?? "joined");
+    this.#responses.set(region, joining ?? "joined");
     this.#noteEarlierLeases(earlierLeasesFor);
     this.#decide();
   }
 
   /** The log was abandoned, and a new one begun. */
   restart(): void {
-    this.#answers.clear();
+    this.#responses.clear();
     this.#decide();
   }
 
@@ -115,16 +115,16 @@ export class Joining {
   #withNewRegions(before: readonly string[]): JoinDecision {
     const { region: own, regions } = this.#setup;
     const left = regions.filter((region) => region !== own && before.includes(region));
-    const answers = left.flatMap((region) => this.#answers.get(region) ?? []);
-    const withLogs = 1 + answers.filter((state) => state !== "new-log").length;
+    const states = left.flatMap((region) => this.#responses.get(region) ?? []);
+    const withLogs = 1 + states.filter((state) => state !== "new-log").length;
     // mutant: new-regions-at-once
     const isMajority = withLogs >= majorityOf(before.length);
     if (isMajority) return "joins";
-    return answers.length === left.length ? "purges-lost" : "waits";
+    return states.length === left.length ? "purges-lost" : "waits";
   }
 
   #count(state: JoiningWith | "joined"): number {
-    return [...this.#answers.values()].filter((other) => other === state).length;
+    return [...this.#responses.values()].filter((other) => other === state).length;
   }
 
   #noteEarlierLeases(duration: Millis): void {

@@ -66,7 +66,7 @@ export class LeaseClaims {
   }
 
   /** Another hub has responded. If it lacks this hub's claim, it may have been replaced by an earlier release. */
-  answered({ region, hub, claims = {} }: ExchangeResponse): void {
+  responded({ region, hub, claims = {} }: ExchangeResponse): void {
     const { log } = this.#parts.ports;
     this.#returned.set(region, { hub, claims });
     if (claims[this.#parts.ledger.hub] === undefined && log.remembered("claimed")) log.remember("claimed", "");

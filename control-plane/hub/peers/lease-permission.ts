@@ -25,7 +25,7 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
 import type { HubSetup } from "../ports.ts";
 import type { Joining } from "./joining.ts";
-import { isFailing, isUntried, type PeerLink, unansweredSince } from "./peer-link.ts";
+import { isFailing, isUntried, type PeerLink, silentSince } from "./peer-link.ts";
 
 /** The exchange with other hubs, as this class needs it. */
 export interface PeerExchange {
@@ -65,10 +65,10 @@ export class LeasePermission {
   heard(response: ExchangeResponse, requestedAt: EpochMillis): void {
     // mutant: other-regions-are-heard
     if (response.regions !== this.#regions) return;
-    this.#joining.answered(response);
+    this.#joining.responded(response);
     // mutant: new-logs-are-heard
     if (response.joining !== undefined) return;
-    // mutant: hearing-from-the-answer, with this.#hearing.heard(response.region, this.#exchange.now());
+    // mutant: hearing-from-the-response, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, requestedAt);
     const since = this.#hearing.since(this.#needed);
     // Until enough responses to this round of queries have arrived, `since` belongs to an earlier round.
@@ -82,8 +82,8 @@ export class LeasePermission {
   }
 
   /** Since when a region's hub has not responded to this one (peer-link.ts). */
-  unansweredSince(region: RegionId): EpochMillis | undefined {
-    return unansweredSince(this.#exchange.link(region), this.#exchange.now());
+  silentSince(region: RegionId): EpochMillis | undefined {
+    return silentSince(this.#exchange.link(region), this.#exchange.now());
   }
 
   /**
@@ -170,8 +170,8 @@ export class LeasePermission {
 
   /** Whether waiting would change nothing. Hubs that have just failed to respond are not waited for. */
   #isDecided(): boolean {
-    const mayAnswer = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
-    return this.#isLive() || !this.#isQuorum((region) => this.#isHeard(region) || mayAnswer(region));
+    const mayRespond = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
+    return this.#isLive() || !this.#isQuorum((region) => this.#isHeard(region) || mayRespond(region));
   }
 
   #isLive(): boolean {

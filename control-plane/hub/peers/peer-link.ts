@@ -27,33 +27,33 @@ export interface PeerLink {
   /** The same, but nothing clears it. */
   lastFailedAt?: EpochMillis;
   /** When the peer last responded to a query. */
-  answeredAt?: EpochMillis;
+  respondedAt?: EpochMillis;
   /** When the first query of the current run of failures was sent. */
-  unansweredSince?: EpochMillis;
+  silentSince?: EpochMillis;
 }
 
 /** A link to a hub that is known to have `held`. */
 export const newLink = (held: Vector): PeerLink => ({ sent: held, inFlight: 0, isPausing: false });
 
 /** The other hub responded at `now`. */
-export function noteAnswer(link: PeerLink, now: EpochMillis): void {
+export function noteResponse(link: PeerLink, now: EpochMillis): void {
   link.failedAt = undefined;
-  link.unansweredSince = undefined;
-  link.answeredAt = now;
+  link.silentSince = undefined;
+  link.respondedAt = now;
 }
 
 /** A query sent at `requestedAt` failed at `now`. */
 export function noteFailure(link: PeerLink, requestedAt: EpochMillis, now: EpochMillis): void {
   link.failedAt = now;
   link.lastFailedAt = now;
-  link.unansweredSince ??= requestedAt;
+  link.silentSince ??= requestedAt;
 }
 
 /**
  * Whether another message may be sent. A failing peer gets one at a time, since each would carry everything that it
  * lacks.
  */
-export function isOpen({ isPausing, inFlight, unansweredSince: since }: PeerLink): boolean {
+export function isOpen({ isPausing, inFlight, silentSince: since }: PeerLink): boolean {
   return !isPausing && inFlight < (since === undefined ? HUB_LIMITS.gossipInFlight : 1);
 }
 
@@ -68,7 +68,7 @@ export function pauseLeft({ pushedAt }: PeerLink, now: EpochMillis): Millis {
  * Whether it failed so recently that waiting for it is pointless. After a longer time without queries it may have
  * recovered.
  */
-export function isFailing({ unansweredSince: since, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
+export function isFailing({ silentSince: since, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
   if (since === undefined || lastFailedAt === undefined) return false;
   return now >= lastFailedAt && now - lastFailedAt <= LIMITS.hearingMillis;
 }
@@ -77,16 +77,16 @@ export function isFailing({ unansweredSince: since, lastFailedAt }: PeerLink, no
  * Since when queries over this link have failed; undefined if the last one got a response, or if none was sent within a
  * hearing, since an old failure says nothing about the link now.
  */
-export const unansweredSince = (link: PeerLink, now: EpochMillis): EpochMillis | undefined =>
-  isFailing(link, now) ? link.unansweredSince : undefined;
+export const silentSince = (link: PeerLink, now: EpochMillis): EpochMillis | undefined =>
+  isFailing(link, now) ? link.silentSince : undefined;
 
 /** Whether the link's state is too old for monitoring. A failure expires sooner than a response. */
-export function isUntried({ inFlight, answeredAt, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
+export function isUntried({ inFlight, respondedAt, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
   const isWithin = (at: EpochMillis | undefined, duration: number): boolean =>
     at !== undefined && now >= at && now - at < duration;
   return (
     inFlight === 0 &&
-    !isWithin(answeredAt, LIMITS.hearingMillis / 2) &&
+    !isWithin(respondedAt, LIMITS.hearingMillis / 2) &&
     !isWithin(lastFailedAt, HUB_LIMITS.hearRetryMillis)
   );
 }

@@ -29,7 +29,7 @@ import { Joining } from "./joining.ts";
 import { LeaseClaims, type OwnLongLeases } from "./lease-claims.ts";
 import { LeasePermission } from "./lease-permission.ts";
 import { deltaFor, type ExchangeScope, holdingsFor, isOldCopy, rememberedPeers, vectorToSend } from "./peer-delta.ts";
-import { isOpen, newLink, noteAnswer, noteFailure, type PeerLink, pauseLeft } from "./peer-link.ts";
+import { isOpen, newLink, noteFailure, noteResponse, type PeerLink, pauseLeft } from "./peer-link.ts";
 import { Quorum } from "./quorum.ts";
 
 /** Messages of one exchange, each way; the next repair sends the rest. */
@@ -130,7 +130,7 @@ export class Peers {
         requestedAt = this.#ports.now();
         const request = this.#request(link, scope);
         const response = await this.#ports.peers.exchange(region, request);
-        this.#processAnswer(response, link);
+        this.#processResponse(response, link);
         // A response to a query from before an abandoned log proves nothing about the new one.
         if (this.#ledger.hub === hub) this.#hear(response, requestedAt);
         this.#events.changed();
@@ -173,8 +173,8 @@ export class Peers {
     const state = { base, ...this.#holdings() };
     const more = request.news === true ? {} : state;
     const setup = { region: this.#region, regions: this.#regions, ...this.joining.report() };
-    const answer = { v: 1, hub, ...setup, vector, ...batch, ...more, claims: this.claims.report() } as const;
-    return stored.conflicting.has(request.from) ? { ...answer, restored: true } : answer;
+    const response = { v: 1, hub, ...setup, vector, ...batch, ...more, claims: this.claims.report() } as const;
+    return stored.conflicting.has(request.from) ? { ...response, restored: true } : response;
   }
 
   /** Another hub has reported its vector in a response about purges. */
@@ -277,12 +277,12 @@ export class Peers {
     return { ...message, ...this.#holdings() };
   }
 
-  #processAnswer(response: ExchangeResponse, link: PeerLink): void {
-    noteAnswer(link, this.#ports.now());
+  #processResponse(response: ExchangeResponse, link: PeerLink): void {
+    noteResponse(link, this.#ports.now());
     if (response.restored === true) this.#restart();
     if (isOldCopy(this.#ledger, this.#region, response)) this.#restart();
     this.#store(response);
-    this.claims.answered(response);
+    this.claims.responded(response);
     const peer = this.#recordPeer(response, reportedVectors(response));
     this.plan();
     // While other messages are in flight, their events may still arrive. The last response shows which were lost.

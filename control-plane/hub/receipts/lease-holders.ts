@@ -263,7 +263,7 @@ export class LeaseHolders {
   #acknowledged(holder: Holder, { vector, appliesIn = millis(0) }: Pick<ApplyResponse, "vector" | "appliesIn">): void {
     if (coversAll(holder.applied, vector)) return;
     holder.known = join(holder.known, vector);
-    // mutant: sent-answers-are-over
+    // mutant: sent-responses-are-over
     const wait = appliesIn === 0 ? 0 : appliesIn + HUB_LIMITS.sentMarginMillis;
     const at = addMillis(this.#context.now(), millis(wait));
     const sooner = holder.coming.filter((other) => other.at <= at || !coversAll(vector, other.vector));
@@ -305,12 +305,12 @@ export class LeaseHolders {
     try {
       const count = counted === undefined ? {} : ({ count: true } as const);
       const { shard } = holder;
-      const answer = await this.#context.shards.apply(shard, { ...delta, ...this.#context.regionState(), ...count });
-      if (counted !== undefined) this.entryCounts.note(counted, answer.counts ?? {}, answer.spared);
-      const answered = this.#holders.get(answer.isolate);
-      if (answered !== undefined) this.#acknowledged(answered, answer);
-      if (holder.isIdle) this.#acknowledged(holder, { ...answer, vector: join(delta.vector, answer.vector) });
-      for (const told of [answered, holder]) if (told !== undefined) told.drains = drains;
+      const response = await this.#context.shards.apply(shard, { ...delta, ...this.#context.regionState(), ...count });
+      if (counted !== undefined) this.entryCounts.note(counted, response.counts ?? {}, response.spared);
+      const responder = this.#holders.get(response.isolate);
+      if (responder !== undefined) this.#acknowledged(responder, response);
+      if (holder.isIdle) this.#acknowledged(holder, { ...response, vector: join(delta.vector, response.vector) });
+      for (const told of [responder, holder]) if (told !== undefined) told.drains = drains;
       this.#context.acknowledged();
       return !coversAll(before, holder.known);
     } catch {

@@ -15,15 +15,15 @@ import type { Completions } from "./completions.ts";
 const AWAIT_CONCURRENCY = 8;
 
 /** Called with a region's response to a query for `dots`. */
-export type OnAnswer = (answer: AwaitResponse, dots: readonly Dot[]) => void;
+export type OnResponse = (response: AwaitResponse, dots: readonly Dot[]) => void;
 
 /** The content of the next query to a region. */
 interface QueryBatch {
   readonly dots: Map<string, Dot>;
   /** How long the region may delay its response. */
   within: Millis;
-  readonly answered: Promise<boolean>;
-  readonly settle: (answered: boolean) => void;
+  readonly responded: Promise<boolean>;
+  readonly settle: (responded: boolean) => void;
 }
 
 interface Queue {
@@ -35,21 +35,21 @@ interface Queue {
 
 export class ReceiptQueries {
   readonly #peers: PeerPort;
-  readonly #onAnswer: OnAnswer;
+  readonly #onResponse: OnResponse;
   readonly #completions: Completions;
   /** By region and kind, the least recently served first. */
   readonly #queues = new Map<string, Queue>();
   #held = 0;
 
-  constructor(peers: PeerPort, completions: Completions, onAnswer: OnAnswer) {
+  constructor(peers: PeerPort, completions: Completions, onResponse: OnResponse) {
     this.#peers = peers;
     this.#completions = completions;
-    this.#onAnswer = onAnswer;
+    this.#onResponse = onResponse;
   }
 
   /**
    * Queries a region for these purges. The region responds once they are applied there, or when `within` is over.
-   * Resolves after `onAnswer` was called for all, with whether the region responded.
+   * Resolves after `onResponse` was called for all, with whether the region responded.
    */
   query(region: RegionId, dots: readonly Dot[], within: Millis): Promise<boolean> {
     const queue = this.#queueOf(region, within > 0 ? "held" : "at-once");
@@ -58,7 +58,7 @@ export class ReceiptQueries {
     for (const dot of dots) batch.dots.set(formatDot(dot), dot);
     batch.within = millis(Math.max(batch.within, within));
     this.#start();
-    return batch.answered;
+    return batch.responded;
   }
 
   #start(): void {
@@ -76,10 +76,10 @@ export class ReceiptQueries {
     queue.next = undefined;
     queue.isQuerying = true;
     if (queue.kind === "held") this.#held++;
-    const answered = await this.#request(queue.region, batch);
+    const responded = await this.#request(queue.region, batch);
     queue.isQuerying = false;
     if (queue.kind === "held") this.#held--;
-    batch.settle(answered);
+    batch.settle(responded);
     this.#start();
   }
 
@@ -90,7 +90,7 @@ export class ReceiptQueries {
         const some = dots.slice(start, start + HUB_LIMITS.awaitDots);
         const complete = this.#completions.among(some);
         const request = { v: 1, dots: some, complete, timeoutMillis: batch.within } as const;
-        this.#onAnswer(await this.#peers.await(region, request), some);
+        this.#onResponse(await this.#peers.await(region, request), some);
       }
       return true;
     } catch {
@@ -106,6 +106,6 @@ export class ReceiptQueries {
 }
 
 function newBatch(): QueryBatch {
-  const { promise: answered, resolve: settle } = Promise.withResolvers<boolean>();
-  return { dots: new Map(), within: millis(0), answered, settle };
+  const { promise: responded, resolve: settle } = Promise.withResolvers<boolean>();
+  return { dots: new Map(), within: millis(0), responded, settle };
 }

@@ -85,7 +85,7 @@ function resultOf(result: TestResult): ProbeResult {
   if (timings.firstByte === null) return { kind: "failed", reason: "the probe reports no time" };
   const fields = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
   return {
-    kind: "answered",
+    kind: "responded",
     observation: observe(status, fields),
     timeToFirstByte: millis(timings.firstByte),
     timeToLastByte: millis(timings.firstByte + (timings.download ?? 0)),

@@ -13,7 +13,7 @@ import type { Duplex } from "node:stream";
 import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../config/runtime/http/purge-methods.ts";
 import { printable } from "../../../config/runtime/text/printable.ts";
 import { KiB, type Millis, millis } from "../../../config/runtime/units.ts";
-import { lingerAfterAnswer } from "../link/early-answer.node.ts";
+import { lingerAfterResponse } from "../link/early-response.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import type { Barrier } from "./barrier.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
@@ -73,7 +73,7 @@ export function createDoor(options: DoorOptions): Server {
       // Connections may break at any time; release what belongs to them.
       request.on("error", () => response.destroy());
       response.on("error", () => response.destroy());
-      lingerAfterAnswer(request, response);
+      lingerAfterResponse(request, response);
       try {
         const passage = passageOf(request, options);
         if (passage.kind === "refused") refuse(response, problemOf(name, 400, passage.detail));

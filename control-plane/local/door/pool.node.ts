@@ -15,7 +15,7 @@ export const openPool = (): Agent => {
     allowH2: false,
     headersTimeout: 0,
     bodyTimeout: 0,
-    maxHeaderSize: LOCAL_LIMITS.doorAnswerHeadBytes,
+    maxHeaderSize: LOCAL_LIMITS.doorResponseHeadBytes,
     connect: (options, callback) =>
       connectorFor(options)(options, (...[error, socket]) => {
         // A failed connection has no socket, despite the types.

@@ -9,13 +9,13 @@ import { DelayStream } from "../link/delay-stream.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 
 /** Where a response comes from. */
-export interface AnswerSource {
+export interface ResponseSource {
   /** The emulated round-trip time between the client and the source. */
   readonly roundTrip: Millis;
 }
 
 /** The way back to a client. Destroying it aborts the response. */
-export function wayBack(client: Writable, { roundTrip }: AnswerSource): Writable {
+export function wayBack(client: Writable, { roundTrip }: ResponseSource): Writable {
   if (roundTrip <= 0) return client;
   const way = new DelayStream(roundTrip);
   way.on("error", () => way.destroy());
@@ -36,7 +36,7 @@ export interface ResponseHead {
  * Begins a response. Returns the stream for its body; destroying that aborts the response. Throws, before anything is
  * sent, if Node cannot write the head.
  */
-export function begin(response: ServerResponse, from: AnswerSource, head: ResponseHead): Writable {
+export function begin(response: ServerResponse, from: ResponseSource, head: ResponseHead): Writable {
   response.sendDate = false;
   const named = head.fields.findIndex((name, index) => index % 2 === 0 && name.toLowerCase() === "connection");
   const fields = lengthLast(endToEnd(head.fields, named < 0 ? undefined : head.fields[named + 1], []));

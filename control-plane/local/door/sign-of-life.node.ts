@@ -13,12 +13,12 @@ interface Endpoint {
 const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
 
 /** How many requests each target has responded to. */
-const answers = new Map<string, number>();
+const responseCounts = new Map<string, number>();
 
 /** Call it for each response from a target. */
-export function noteAnswer(target: Endpoint): void {
+export function noteResponse(target: Endpoint): void {
   const name = nameOf(target);
-  answers.set(name, (answers.get(name) ?? 0) + 1);
+  responseCounts.set(name, (responseCounts.get(name) ?? 0) + 1);
 }
 
 /**
@@ -51,19 +51,19 @@ const probes = new Map<string, Promise<boolean>>();
 function sharedProbe(target: Endpoint): Promise<boolean> {
   const name = nameOf(target);
   const shared =
-    probes.get(name) ?? answersProbe(target, LIMITS.aliveProbeTimeoutMillis).finally(() => probes.delete(name));
+    probes.get(name) ?? respondsToProbe(target, LIMITS.aliveProbeTimeoutMillis).finally(() => probes.delete(name));
   probes.set(name, shared);
   return shared;
 }
 
 /** False if a target responds neither to a probe nor to any request for `timeoutMillis`. */
-export async function answersProbe(target: Endpoint, timeoutMillis: number): Promise<boolean> {
+export async function respondsToProbe(target: Endpoint, timeoutMillis: number): Promise<boolean> {
   for (;;) {
-    const before = answers.get(nameOf(target));
+    const before = responseCounts.get(nameOf(target));
     if (await probe(target, AbortSignal.timeout(timeoutMillis))) return true;
     // If this process was busy itself, its timers have come before the responses that it has not read yet.
     await setImmediate();
-    if (answers.get(nameOf(target)) === before) return false;
+    if (responseCounts.get(nameOf(target)) === before) return false;
   }
 }
 
@@ -71,8 +71,8 @@ export async function answersProbe(target: Endpoint, timeoutMillis: number): Pro
 function probe({ host, port }: Endpoint, signal?: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {
     const question = httpRequest({ host, port, method: "M-SEARCH", path: "/", agent: false, signal });
-    question.on("response", (answer) => {
-      answer.resume();
+    question.on("response", (response) => {
+      response.resume();
       resolve(true);
     });
     question.on("error", () => resolve(false));

@@ -11,7 +11,7 @@ import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { connectionError } from "../../site/connection-errors.ts";
 import type { OriginAddress } from "../../site/origin-address.node.ts";
 import { DelayStream } from "./delay-stream.node.ts";
-import { readOnAfterFailedWrite } from "./early-answer.node.ts";
+import { readOnAfterFailedWrite } from "./early-response.node.ts";
 
 /** Concurrent connections over one link: far more than workerd opens, so only a bug would reach it. */
 const LINK_CONNECTIONS = 4_096;
@@ -53,9 +53,9 @@ interface Connection {
 
 /** Responds with the status by which the platform reports a failed connection (origin/failure.ts). */
 function reportFailure({ near }: Connection, status: number): void {
-  const answer = `HTTP/1.1 ${status} No Connection\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
+  const response = `HTTP/1.1 ${status} No Connection\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
   // The runtime takes a response that precedes its request for a lost connection.
-  near.once("data", () => near.end(answer)).once("end", () => near.end());
+  near.once("data", () => near.end(response)).once("end", () => near.end());
 }
 
 /** One direction of requests between two places; responses return over the same connections. */

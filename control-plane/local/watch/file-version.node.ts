@@ -5,7 +5,7 @@ import { ENDLESS_MILLIS } from "../../../config/runtime/time/waits.ts";
 import { SAVED_COMMENT } from "../../../config/runtime/version.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { type ApiAnswer, ApiClient } from "../../operations/client.node.ts";
+import { ApiClient, type ApiResult } from "../../operations/client.node.ts";
 import { differences } from "../../operations/config-differences.ts";
 import { checkVersion, earlierDefaultsLines } from "../../operations/earlier-defaults.node.ts";
 import { describeFailure } from "../../operations/failure.ts";
@@ -43,9 +43,9 @@ const staysText = ({ id }: AppliedVersion, paths: readonly string[]): string =>
   `the applied version ${id} stays in effect, and differs from the file in ${changesText(paths)}. ` +
   "To use the file: npx meridian config apply";
 
-function answered<Value>(answer: ApiAnswer<Value>): Value {
-  if (answer.kind === "failed") throw new Error(describeFailure(answer.failure).join(" "));
-  return answer.value;
+function valueOrThrow<Value>(result: ApiResult<Value>): Value {
+  if (result.kind === "failed") throw new Error(describeFailure(result.failure).join(" "));
+  return result.value;
 }
 
 async function withClient<Value>(cluster: Cluster, use: (client: ApiClient) => Promise<Value>): Promise<Value> {
@@ -56,20 +56,20 @@ async function withClient<Value>(cluster: Cluster, use: (client: ApiClient) => P
 }
 
 async function differing(client: ApiClient, id: string, settings: WrittenSettings): Promise<string[]> {
-  return differences(answered(await client.call(ROUTES.version, { parameters: { id } }, NO_TIMEOUT)), settings).map(
+  return differences(valueOrThrow(await client.call(ROUTES.version, { parameters: { id } }, NO_TIMEOUT)), settings).map(
     ({ path }) => path,
   );
 }
 
 /** Ends a canary that began before the file was saved. */
 async function withoutOlderCanary(client: ApiClient, savedAt: number): Promise<ConfigState> {
-  const state = answered(await client.call(ROUTES.config, {}, NO_TIMEOUT));
+  const state = valueOrThrow(await client.call(ROUTES.config, {}, NO_TIMEOUT));
   if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;
   const body = { to: state.version, comment: "the file was saved" };
-  return { ...answered(await client.call(ROUTES.rollback, { body }, NO_TIMEOUT)), trial: undefined };
+  return { ...valueOrThrow(await client.call(ROUTES.rollback, { body }, NO_TIMEOUT)), trial: undefined };
 }
 
-const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnswer<ConfigState>> =>
+const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiResult<ConfigState>> =>
   client.call(
     ROUTES.applyVersion,
     { body: { ...settings, actions: settings.actions ?? {}, canary: "none", comment: SAVED_COMMENT } },
@@ -86,10 +86,10 @@ export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSetting
       if (paths.length === 0) return { kind: "applied", paths };
       const newer = appliedAfter(state, id, savedAt);
       if (newer !== undefined) return { kind: "outranked", text: staysText(newer, paths) };
-      const answer = await sendFile(client, settings);
-      const failure = answer.kind === "failed" ? answer.failure : undefined;
+      const result = await sendFile(client, settings);
+      const failure = result.kind === "failed" ? result.failure : undefined;
       if (failure?.kind === "problem" && failure.problem.status === 409 && attempt < ATTEMPTS) continue;
-      await takeOver(cluster, answered(answer).version);
+      await takeOver(cluster, valueOrThrow(result).version);
       return { kind: "applied", paths };
     }
   });
@@ -103,16 +103,16 @@ export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: Last
     const paths = hasVersions ? await differing(client, holding?.id ?? state.version, file.settings) : [];
     const notices: string[] = [];
     if (paths.length > 0 && holding === undefined) {
-      await takeOver(cluster, answered(await sendFile(client, file.settings)).version);
+      await takeOver(cluster, valueOrThrow(await sendFile(client, file.settings)).version);
       notices.push(`the file is newer than version ${state.version}, and replaces it: ${changesText(paths)}`);
     } else if (paths.length > 0 && holding !== undefined) {
       const body = { to: holding.id, comment: `${holding.id}, which is newer than the file` };
       if (holding.id !== state.version)
-        await takeOver(cluster, answered(await client.call(ROUTES.rollback, { body }, NO_TIMEOUT)).version);
+        await takeOver(cluster, valueOrThrow(await client.call(ROUTES.rollback, { body }, NO_TIMEOUT)).version);
       notices.push(staysText(holding, paths));
     }
     await writeLastStart(cluster.stateFolder, start);
     if (holding === undefined) return notices;
     const checked = await checkVersion(client);
-    return [...notices, ...earlierDefaultsLines("failure" in checked ? answered<never>(checked) : checked)];
+    return [...notices, ...earlierDefaultsLines("failure" in checked ? valueOrThrow<never>(checked) : checked)];
   }).catch(({ message }: Error) => [`an applied version may be in force instead of the file: ${message}`]);

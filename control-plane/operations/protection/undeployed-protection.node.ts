@@ -22,13 +22,13 @@ const NAMED_ROUTES = 10;
 /** Compares a version; undefined if the deployed configuration is at least as strict. */
 export async function findUndeployed(client: ApiClient, version: VersionId): Promise<UndeployedProtection | undefined> {
   if (version === COMPILED) return undefined;
-  const answers = await Promise.all(
+  const results = await Promise.all(
     [version, COMPILED].map((id) => client.call(ROUTES.version, { parameters: { id } })),
   );
   // The file of a local run is what a deployment would have.
-  if (answers[0]?.kind === "answer" && answers[0].value.comment === SAVED_COMMENT) return undefined;
-  const [applied, deployed] = answers.map((answer) =>
-    answer.kind === "answer" ? checkSettings(answer.value) : answer,
+  if (results[0]?.kind === "response" && results[0].value.comment === SAVED_COMMENT) return undefined;
+  const [applied, deployed] = results.map((result) =>
+    result.kind === "response" ? checkSettings(result.value) : result,
   );
   if (applied?.kind !== "valid" || deployed?.kind !== "valid") return { kind: "not-compared", version };
   const routes = tightenedRoutes(applied.config, deployed.config);

@@ -43,7 +43,7 @@ export async function chooseServers(
     isOwn,
   };
   const { place, doubt } = shard ? { ...shard, doubt: async () => shard.doubt } : edgeReader(request, admitted);
-  const reader: Reader = { place, doubt: async (answer) => (answer ? undefined : doubt()) };
+  const reader: Reader = { place, doubt: async (response) => (response ? undefined : doubt()) };
   let names: readonly string[] = [];
   const result = await fetchFromNearest(
     request,
@@ -53,7 +53,7 @@ export async function chooseServers(
       names = servers;
       const times = { requestAt: arrivedAt, responseAt: arrivedAt, timings: {} };
       return {
-        kind: "answer",
+        kind: "response",
         status: 200,
         // A shard is taken to get a cacheable response, and an edge a private one.
         fields: Fields.from(shard ? [["cache-control", "max-age=60"]] : []),
@@ -64,7 +64,7 @@ export async function chooseServers(
     },
   );
   const primary = admitted.route.origin;
-  const whyPrimary = result.kind === "answer" ? result.whyPrimary : undefined;
+  const whyPrimary = result.kind === "response" ? result.whyPrimary : undefined;
   const again = shard ? ", or a response with a tag that was just purged" : ", or a cacheable response";
   const text = whyPrimary
     ? `the primary, because ${BECAUSE[whyPrimary]}`

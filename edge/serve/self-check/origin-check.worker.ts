@@ -10,7 +10,7 @@ import { edgeCounters } from "../../observe/counters.worker.ts";
 import { keyedUrl } from "../../observe/record.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { newRequestId } from "../../request/request-id.worker.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { EdgePorts } from "../edge-ports.ts";
 import { fetchAsMeridian } from "../fetch-from-regions.ts";
 import type { WorkerEdge } from "../isolate.worker.ts";
@@ -19,17 +19,17 @@ import { type ComparedResponse, compareVersions, confirming, isComparable } from
 /** Compares a region's response with its origin's present one, if it is in the sample. */
 export function checkOrigin(
   serving: AdmittedRequest,
-  { answer, region }: { readonly answer: UpstreamAnswer; readonly region: RegionId },
+  { response, region }: { readonly response: UpstreamResponse; readonly region: RegionId },
   edge: WorkerEdge,
   ports: EdgePorts,
 ): void {
   const { sample } = edge.common;
-  if (answer.meta?.answered.outcome !== "hit" || !sample.isDue(answer.responseAt)) return;
-  const { status, fields } = answer;
-  const stored = { status, fields, answered: answer.meta.answered };
+  if (response.meta?.answered.outcome !== "hit" || !sample.isDue(response.responseAt)) return;
+  const { status, fields } = response;
+  const stored = { status, fields, answered: response.meta.answered };
   // The origin has no rendition to compare.
   if (serving.image?.kind === "rendition" || !isComparable(serving, stored)) return;
-  ports.waitUntil(compare(serving, stored, { region, responses: sample.take(answer.responseAt) }, edge, ports));
+  ports.waitUntil(compare(serving, stored, { region, responses: sample.take(response.responseAt) }, edge, ports));
 }
 
 async function compare(
@@ -44,7 +44,7 @@ async function compare(
   const present = await fetchAsMeridian(edge, ports, own, region);
   const counters = edgeCounters(region);
   if (present.kind === "refused") return counters.count("meridian_origin_checks_total", { compared: "failed" });
-  const { status, fields, meta, body } = present.answer;
+  const { status, fields, meta, body } = present.response;
   discard(body);
   const compared = meta ? compareVersions(stored, { status, fields, answered: meta.answered }) : "failed";
   counters.count("meridian_origin_checks_total", { compared });

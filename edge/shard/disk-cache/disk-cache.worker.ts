@@ -44,7 +44,7 @@ export class DiskCacheShell {
   /** Writes that the disk has not confirmed yet. */
   #unconfirmed = 0;
   #isWaiting = false;
-  #answeredAt: EpochMillis | undefined;
+  #respondedAt: EpochMillis | undefined;
 
   constructor(ctx: DurableObjectState, megabytes: number, ports: ShellPorts) {
     const onOffer = (): void => this.#schedule();
@@ -62,8 +62,8 @@ export class DiskCacheShell {
   }
 
   /** Notes that the shard has begun to send a response. */
-  answered(): void {
-    this.#answeredAt = this.#now();
+  responded(): void {
+    this.#respondedAt = this.#now();
   }
 
   #schedule(): void {
@@ -77,7 +77,7 @@ export class DiskCacheShell {
     let left: number = DISK_CACHE_AFTER_MILLIS;
     do {
       await new Promise<void>((resolve) => this.#after(millis(left), resolve));
-      left = DISK_CACHE_AFTER_MILLIS - Math.abs(this.#now() - (this.#answeredAt ?? 0));
+      left = DISK_CACHE_AFTER_MILLIS - Math.abs(this.#now() - (this.#respondedAt ?? 0));
     } while (left > 0 && this.diskCache.batch === "open" && !this.diskCache.isDue);
     this.#isWaiting = false;
     if (this.diskCache.batch !== "empty") await this.#write();

@@ -14,7 +14,7 @@ import { plainMeta } from "../../http/compression.ts";
 import type { Fields } from "../../http/fields.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
-import type { UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
 
 /** Responses that a shard remembers, by the hash of their key. A wrong or missing entry never changes the content. */
 const REMEMBERED_RESPONSES = 1_024;
@@ -40,12 +40,12 @@ export class OversizedResponses {
   }
 
   /** Records whether a response is too large. If its length is unknown, `wasTooLarge` reports on the previous one. */
-  watch(request: UpstreamRequest, answer: UpstreamAnswer, requestedAs: "plain" | "as-given"): UpstreamAnswer {
-    const { status, fields, body, madeOf } = answer;
-    if (request.method !== "GET" || status !== 200 || madeOf === "stored") return answer;
+  watch(request: UpstreamRequest, response: UpstreamResponse, requestedAs: "plain" | "as-given"): UpstreamResponse {
+    const { status, fields, body, madeOf } = response;
+    if (request.method !== "GET" || status !== 200 || madeOf === "stored") return response;
     const mayHavePlainFile = requestedAs === "as-given" && isCodedFile(fields);
     // A client's own response may differ from the shared one. So it can cause a fill with `identity`, but nothing else.
-    if (request.isOwn && !mayHavePlainFile) return answer;
+    if (request.isOwn && !mayHavePlainFile) return response;
     const id = hash32(request.keyed.key);
     const forget = (): void => void (request.isOwn || this.#sightings.delete(id));
     const length = lengthOf(body);
@@ -54,9 +54,9 @@ export class OversizedResponses {
       if (!hasSegments(fields, length)) this.#note(id, mayHavePlainFile);
     } else if (body.kind === "stream") {
       const measured = measuring(body.open(), { fits: forget, exceeds: () => this.#note(id, mayHavePlainFile) });
-      return { ...answer, body: unsized(measured), ...(this.#sightings.has(id) && { wasTooLarge: true }) };
+      return { ...response, body: unsized(measured), ...(this.#sightings.has(id) && { wasTooLarge: true }) };
     }
-    return answer;
+    return response;
   }
 
   #note(id: number, mayHavePlainFile: boolean): void {

@@ -13,10 +13,10 @@ import { decideReuse } from "../../http/reuse.ts";
 import type { Policy } from "../../http/stored-response.ts";
 import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
-import { mayAnswer } from "../../sharing/recipient.ts";
+import { mayServe } from "../../sharing/recipient.ts";
 import type { VisitorInfo } from "../../sharing/visitor.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
-import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
+import type { CacheKey, UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
 import type { PurgeState } from "../purges/purge-state.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 
@@ -42,7 +42,7 @@ export interface EncodingRequest extends CacheKey {
 }
 
 /** The response made from a stored response of the same key in any encoding; undefined if none is usable. */
-export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest): UpstreamAnswer | undefined {
+export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest): UpstreamResponse | undefined {
   // Without a lease this tier asks the origin because it must not trust its store.
   const validFor = ports.purgeState.leaseLeftFor(wanted.route);
   // mutant: the-store-as-an-origin
@@ -57,19 +57,19 @@ export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest):
   const now = ports.now();
   const answered = { outcome: "hit", by: wanted.request.context.tier } as const;
   const meta = { v: 1, answered, cacheStatus: [], seen, bornAt: freshness.bornAt, validFor, timings: {} } as const;
-  const answer = { kind: "answer", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
+  const synthetic = { kind: "response", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
   if (evaluateConditions(wanted.request.fields, response) === "not-modified") {
     const confirming = notModifiedFields(fields);
     // Support for ranges in one encoding says nothing about another.
     confirming.delete("accept-ranges");
-    return { ...answer, status: 304, fields: confirming, body: { kind: "none" } };
+    return { ...synthetic, status: 304, fields: confirming, body: { kind: "none" } };
   }
   const bytes = body ?? new Uint8Array();
   const from = plainMeta(fields)?.encoding;
-  if (from === wanted.encoding) return { ...answer, status: 200, fields, body: { kind: "bytes", bytes } };
+  if (from === wanted.encoding) return { ...synthetic, status: 200, fields, body: { kind: "bytes", bytes } };
   if (from === undefined) {
     return {
-      ...answer,
+      ...synthetic,
       status: 200,
       ...inEncoding(ports, { fields, body: { kind: "bytes", bytes } }, wanted.encoding),
     };
@@ -80,7 +80,7 @@ export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest):
   // Only a body with a length can answer a range.
   const length = identity.has("content-length") ? Number(identity.get("content-length")) : undefined;
   const decoded: Body = { kind: "stream", length, open: () => plain };
-  return { ...answer, status: 200, ...inEncoding(ports, { fields: identity, body: decoded }, wanted.encoding) };
+  return { ...synthetic, status: 200, ...inEncoding(ports, { fields: identity, body: decoded }, wanted.encoding) };
 }
 
 interface PlainBody {
@@ -126,7 +126,7 @@ export function siblingOf(
     const item = store.inMemory(key, variantKey(names, inForm(request, form).fields));
     if (item?.kind !== "entry" || isManifest(item) || item.part !== undefined) continue;
     if (!plainMeta(item.response.fields)?.shared) continue;
-    if (mayAnswer(item.response, visitor, "same-variant") !== "yes") continue;
+    if (mayServe(item.response, visitor, "same-variant") !== "yes") continue;
     const verdict = purgeState.purges.verdict(item.target, item.seen);
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });
     if (reuse.kind === "fresh") usable.push(item);

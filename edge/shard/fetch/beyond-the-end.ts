@@ -6,25 +6,25 @@ import { discard, NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
 import { conditionsForOrigin, evaluateUnstored } from "../../http/unstored-conditions.ts";
 import { notModifiedFields } from "../../http/validate.ts";
-import type { UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
 import type { Fetch, FetchPorts } from "./keep.ts";
 
 const EVALUATED = ["if-match", "if-unmodified-since", "if-none-match"];
 const CONDITIONS = [...EVALUATED, "if-modified-since", "if-range"];
 
 /** Whether a fetch has got a 416, and its client has a condition that the origin has not seen. */
-export function hidesCondition({ whole, own, part }: Fetch, { status }: UpstreamAnswer): boolean {
+export function hidesCondition({ whole, own, part }: Fetch, { status }: UpstreamResponse): boolean {
   if (status !== 416 || part === undefined || whole.context.tier !== "shard") return false;
   const seen = own === "whole" ? conditionsForOrigin(whole.fields) : new Fields();
   return EVALUATED.some((name) => whole.fields.has(name) && !seen.has(name));
 }
 
 /** The 304 or 412 that replaces the 416 to `sent`; undefined if the 416 stands. */
-export async function answerByConditions(
+export async function responseByConditions(
   { upstream }: Pick<FetchPorts, "upstream">,
   { whole, own }: Fetch,
   sent: UpstreamRequest,
-): Promise<UpstreamAnswer | undefined> {
+): Promise<UpstreamResponse | undefined> {
   const fields = sent.fields.only((name) => !CONDITIONS.includes(name));
   fields.set("range", "bytes=0-0");
   const first = await upstream({ ...sent, fields, stored: undefined });

@@ -25,7 +25,7 @@ import {
 } from "../../sharing/outline.ts";
 import type { Disagreement } from "../../sharing/reasons.ts";
 import { doubtedTraits } from "../../sharing/suitability.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Expectation, type Fetch, type FetchPorts, sourceOf } from "./keep.ts";
 
@@ -36,16 +36,16 @@ const GATHERED_BYTES = 2 * MiB;
 
 /** Adds the promise of a digest to a visitor's own cacheable response, if a comparison may need it. */
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
-  if (result.kind !== "unstored" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
-  const { answer } = result;
-  const { status, fields, body } = answer;
+  if (result.kind !== "unstored" || result.reason !== "scout" || result.response.madeOf === "header") return result;
+  const { response } = result;
+  const { status, fields, body } = response;
   const { visitor } = fetch;
   const isWanted =
     visitor.cookies.length > 0 ||
     isStrong(fields.get("etag")) ||
-    doubtedTraits(answer, visitor).length > 0 ||
-    mayBeOneOff(answer, fetch);
-  const max = isTaggedFile(answer) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
+    doubtedTraits(response, visitor).length > 0 ||
+    mayBeOneOff(response, fetch);
+  const max = isTaggedFile(response) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
   if (!isWanted || status === 206 || status === 304 || (lengthOf(body) ?? 0) > max) return result;
   if (body.kind !== "stream") {
     const digest = digestOf(ports.digester, fields, body.kind === "bytes" ? body.bytes : new Uint8Array());
@@ -53,61 +53,61 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
   }
   // The buffer reads ahead of a slow client, because others may be waiting for the digest.
   const buffer = new BodyBuffer("unread", ports.hold);
-  const passedOn = bodyFrom(buffer, answer);
+  const passedOn = bodyFrom(buffer, response);
   const digester = ports.digester(fields.get("content-encoding"));
   const content = pump(ports.after, digesting(sourceOf(ports, fetch, body), digester), buffer, body.length).then(() =>
     buffer.isComplete ? digester.end() : void digester.cancel(),
   );
-  return { ...result, answer: { ...answer, body: passedOn }, content };
+  return { ...result, response: { ...response, body: passedOn }, content };
 }
 
 /** Waits for the bodies that are needed to judge a fill; undefined if its header is enough. Never rejects. */
 export function onceComparable(
   ports: FetchPorts,
   fetch: Fetch,
-  answer: UpstreamAnswer,
-): Promise<UpstreamAnswer> | undefined {
+  response: UpstreamResponse,
+): Promise<UpstreamResponse> | undefined {
   const { expects, request } = fetch;
-  const { status, body } = answer;
+  const { status, body } = response;
   if (expects === undefined || request.method !== "GET" || status === 304) return undefined;
-  if (isOriginError(status) || verdictOn(ports, { ...fetch, expects }, answer) !== "unknown") return undefined;
-  const max = Math.min(isTaggedFile(answer) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
+  if (isOriginError(status) || verdictOn(ports, { ...fetch, expects }, response) !== "unknown") return undefined;
+  const max = Math.min(isTaggedFile(response) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
   const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= max;
   const whole = mayGather ? gathered(body, max, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
-  return Promise.all([whole, expects.contents()]).then(([body]) => ({ ...answer, body }));
+  return Promise.all([whole, expects.contents()]).then(([body]) => ({ ...response, body }));
 }
 
 /** Why the response to a fill is not what visitors would get; undefined if nothing shows that. */
-export function disagreementOf(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Disagreement | undefined {
+export function disagreementOf(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): Disagreement | undefined {
   const { expects } = fetch;
-  const { status, meta } = answer;
+  const { status, meta } = response;
   if (expects === undefined) return undefined;
   if (isOriginError(status)) {
     const isUnlikeScout = expects.follows === "scout" && !expects.outlines().some((own) => isOriginError(own.status));
     return isUnlikeScout || meta?.differs ? "fill-fails" : undefined;
   }
-  return verdictOn(ports, { ...fetch, expects }, answer) === "same" ? undefined : "fill-differs";
+  return verdictOn(ports, { ...fetch, expects }, response) === "same" ? undefined : "fill-differs";
 }
 
 function verdictOn(
   { digester }: FetchPorts,
   { expects, policy, url }: Fetch & { readonly expects: Expectation },
-  answer: UpstreamAnswer,
+  response: UpstreamResponse,
 ): ContentVerdict {
-  const { status, fields, body, meta, madeOf } = answer;
+  const { status, fields, body, meta, madeOf } = response;
   if (meta?.differs) return "different";
   // The next tier has already compared what it stores. Of an image, the original was compared.
   const isFromCache = madeOf === "stored" || ((meta?.cacheStatus.length ?? 0) > 0 && meta?.personal !== true);
   if (isFromCache || madeOf === "image" || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();
-  const fill = outlineOf(answer);
+  const fill = outlineOf(response);
   // An origin that never expected a cache chooses the language without saying so in `Vary`.
   const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
-  const page = { status: wholeStatus(status), fields, bornAt: answer.responseAt };
+  const page = { status: wholeStatus(status), fields, bornAt: response.responseAt };
   if (isTranslated && hasPageLifetime(page, policy, url)) return "different";
   const isUnproven = expects.follows === "scout" || expects.follows === "doubt";
-  const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(answer, { policy, url }) };
-  const byHeader = evaluateFill(withContent(fill, answer, undefined), outlines, doubts);
+  const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(response, { policy, url }) };
+  const byHeader = evaluateFill(withContent(fill, response, undefined), outlines, doubts);
   if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
-  return evaluateFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines, doubts);
+  return evaluateFill(withContent(fill, response, digestOf(digester, fields, body.bytes)), outlines, doubts);
 }

@@ -23,7 +23,7 @@ import { compiled, hostOf } from "../../route/match-route.ts";
 import { suits } from "../../sharing/suitability.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Fetch, type FetchPorts, keep, listing } from "./keep.ts";
@@ -32,31 +32,31 @@ import { selection } from "./selection.ts";
 /** These statuses answer a request's conditions or range, so the file still exists. */
 const OF_THE_REQUEST: ReadonlySet<number> = new Set([304, 412, 416]);
 
-const lacksFile = (answer: UpstreamAnswer): boolean =>
-  !hasFile(answer) && !OF_THE_REQUEST.has(answer.status) && !isOriginError(answer.status);
+const lacksFile = (response: UpstreamResponse): boolean =>
+  !hasFile(response) && !OF_THE_REQUEST.has(response.status) && !isOriginError(response.status);
 
 const SCRIPT_OR_STYLE = /^\w+\/(?:(?:x-)?javascript|css)\b/i;
 
 /** How a server, a single-page application and a bucket say that they lack a file. Any other refusal is obeyed. */
-const isNotFound = ({ status, fields }: UpstreamAnswer): boolean =>
+const isNotFound = ({ status, fields }: UpstreamResponse): boolean =>
   status === 404 || status === 200 || (status === 403 && fields.has("x-amz-request-id"));
 
 /** Whether the next tier has answered without a file, although this shard keeps one for the key. */
-export function isDropped(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean {
+export function isDropped(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean {
   // mutant: dropped-file-goes
-  return lacksFile(answer) && survivingFiles(ports, fetch, answer).length > 0;
+  return lacksFile(response) && survivingFiles(ports, fetch, response).length > 0;
 }
 
 /** Whether storing that 404 or redirect would evict the file: a response with another `Vary` replaces all variants. */
-export const wouldEvictFile = (ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>
-  isDropped(ports, fetch, answer) &&
-  selection(ports, fetch, answer).vary.join() !== ports.store.varyOf(fetch.key)?.join();
+export const wouldEvictFile = (ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean =>
+  isDropped(ports, fetch, response) &&
+  selection(ports, fetch, response).vary.join() !== ports.store.varyOf(fetch.key)?.join();
 
 /** Answers a fill from the stored file, in place of `missing`. Undefined if no stored variant fits the request. */
 export async function fromDroppedFile(
   ports: FetchPorts,
   fetch: Fetch,
-  missing: UpstreamAnswer,
+  missing: UpstreamResponse,
 ): Promise<FetchResult | undefined> {
   const { purgeState, store, now } = ports;
   const { key, url, policy, route, request } = fetch;
@@ -82,26 +82,26 @@ export async function fromDroppedFile(
   const answered = { outcome: "hit", by: request.context.tier } as const;
   const meta = { v: 1, answered, cacheStatus: [], seen, bornAt: response.freshness.bornAt, validFor, timings } as const;
   const times = { requestAt: now(), responseAt: now(), timings };
-  const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, meta, ...times } as const;
+  const synthetic = { kind: "response", madeOf: "dropped", ...response, body: NO_BODY, meta, ...times } as const;
   // Keep the file's variant, even if this fill has sent further headers.
   const plain = { ...fetch, selecting: [] };
   if (isOwnVariant(chosen) || isAccepted(fetch, entry)) {
     const form = { segments: entry.segments, isOnDisk: isOwnVariant(chosen) && entry.isOnDisk };
-    const { store: put, ...listed } = listing(ports, plain, { answer, seen }, response, form);
+    const { store: put, ...listed } = listing(ports, plain, { response: synthetic, seen }, response, form);
     put(body);
     ports.finished(fetch.flight);
-    return { kind: "stored", ...listed, entry: { ...listed.entry, body }, buffer: undefined, answer };
+    return { kind: "stored", ...listed, entry: { ...listed.entry, body }, buffer: undefined, response: synthetic };
   }
   const encoding = encodingOf(entry);
   const source = encoding && ports.decode?.(once(body ?? new Uint8Array()), encoding);
   if (source === undefined) return { kind: "failed", failure: FAILURES.overloaded };
   const fields = fieldsWithoutEncoding(response.fields);
-  const decoded = { ...answer, fields, body: { kind: "stream", length: undefined, open: () => source } } as const;
-  return keep(ports, plain, { answer: decoded, seen }, { ...response, fields });
+  const decoded = { ...synthetic, fields, body: { kind: "stream", length: undefined, open: () => source } } as const;
+  return keep(ports, plain, { response: decoded, seen }, { ...response, fields });
 }
 
 /** The stored variants that outlast `missing`. */
-function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamAnswer): HeldVariant[] {
+function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamResponse): HeldVariant[] {
   const { store, now } = ports;
   return store.variantsOf(fetch).filter(({ entry }) => {
     const { response } = entry;

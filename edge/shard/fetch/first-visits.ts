@@ -7,12 +7,12 @@
 import { isFreshWithoutRoute } from "../../http/freshness.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import { type Predicted, presentOf, type ScoutNote } from "../../sharing/predictor.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { FetchResult } from "./flight.ts";
 import { isSmallByHeader } from "./head-as-get.ts";
 import type { FetchPorts } from "./keep.ts";
-import { cacheable, evidenceOf, isFromOrigin, shareabilityOfAnswer } from "./observations.ts";
+import { cacheable, evidenceOf, isFromOrigin, shareabilityOfResponse } from "./observations.ts";
 
 type Ports = Pick<FetchPorts, "predictor" | "store" | "purgeState" | "now">;
 
@@ -24,8 +24,8 @@ const ofHeads = (shardRequest: ShardRequest): Predicted => ({
 });
 
 /** Saves a scout's result to disk. Only the tier that contacts the origin does that, because all scouts pass it. */
-export function noteScout(ports: Ports, request: Predicted, answer: UpstreamAnswer): void {
-  const note = isFromOrigin(answer) ? ports.predictor.noteOf(request, presentOf(ports)) : undefined;
+export function noteScout(ports: Ports, request: Predicted, response: UpstreamResponse): void {
+  const note = isFromOrigin(response) ? ports.predictor.noteOf(request, presentOf(ports)) : undefined;
   // mutant: scouts-in-memory
   if (note !== undefined) ports.store.keepNote(request.key, note);
 }
@@ -34,18 +34,18 @@ export function noteScout(ports: Ports, request: Predicted, answer: UpstreamAnsw
 export function noteHead(ports: Ports, shardRequest: ShardRequest, result: FetchResult): void {
   const present = presentOf(ports);
   if (result.kind !== "unstored" || ports.predictor.knows(shardRequest, present)) return;
-  const { answer, seen } = result;
-  if (shareabilityOfAnswer(shardRequest, answer).kind !== "shareable" || !isSmallByHeader(answer)) return;
-  if (!isFreshWithoutRoute({ ...answer, bornAt: answer.responseAt }, shardRequest.policy, shardRequest.url)) return;
+  const { response, seen } = result;
+  if (shareabilityOfResponse(shardRequest, response).kind !== "shareable" || !isSmallByHeader(response)) return;
+  if (!isFreshWithoutRoute({ ...response, bornAt: response.responseAt }, shardRequest.policy, shardRequest.url)) return;
   // Some servers compute the entity tag from the body, which a HEAD lacks.
-  const outline = { ...outlineOf(answer, shardRequest.visitor.parameters), etag: undefined };
+  const outline = { ...outlineOf(response, shardRequest.visitor.parameters), etag: undefined };
   ports.predictor.observe(
     ofHeads(shardRequest),
     cacheable(shardRequest.visitor, outline),
     present,
-    evidenceOf(seen, answer),
+    evidenceOf(seen, response),
   );
-  noteScout(ports, ofHeads(shardRequest), answer);
+  noteScout(ports, ofHeads(shardRequest), response);
 }
 
 /** Restores the result of an earlier scout or HEAD, if the predictor knows nothing of the URL. */

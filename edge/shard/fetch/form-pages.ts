@@ -16,7 +16,7 @@ import { SHARD_LIMITS } from "../../limits.ts";
 import { wholeStatus } from "../../sharing/outline.ts";
 import type { Entry } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
-import type { UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
+import type { UpstreamResponse, UpstreamResult } from "../../tier/tier.ts";
 import { discardsPrivate, type Fetch, type FetchPorts } from "./keep.ts";
 import { hasUsablePage } from "./stored-errors.ts";
 
@@ -28,9 +28,13 @@ const REFRESH_MILLIS = 60_000;
 const TAG = /<[^\s\d=]/;
 
 /** The answer, once its body has been read; undefined if it need not be. Never rejects. */
-export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Promise<UpstreamResult> | undefined {
+export function onceRead(
+  ports: FetchPorts,
+  fetch: Fetch,
+  response: UpstreamResponse,
+): Promise<UpstreamResult> | undefined {
   const { policy, url, request } = fetch;
-  const { status, fields, body, madeOf, responseAt: bornAt } = answer;
+  const { status, fields, body, madeOf, responseAt: bornAt } = response;
   const isWhole = status === 200 && request.method === "GET" && madeOf !== "header";
   if (fields.has(FORM_TOKEN_MARK) || (body.kind === "none" && !isWhole)) return undefined;
   // mutant: troubled-refresh-deletes
@@ -53,9 +57,9 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
       discard(body);
       return ORIGIN_FAILURES.pageBroken;
     }
-    if (!isShareable(text, fetch)) return { ...answer, body, fields: marked(fields, FORM_TOKEN_MARK) };
+    if (!isShareable(text, fetch)) return { ...response, body, fields: marked(fields, FORM_TOKEN_MARK) };
     // A range without a token says nothing about the rest of its page.
-    return { ...answer, body, fields: isWhole ? marked(fields, READ_MARK) : fields };
+    return { ...response, body, fields: isWhole ? marked(fields, READ_MARK) : fields };
   });
 }
 
@@ -77,7 +81,7 @@ export function readForRenewal(
 }
 
 /** Whether a fetch has joined one in another encoding, and would give that fetch's token to a second visitor. */
-export const hasBorrowedToken = (fetch: Fetch, { madeOf, fields }: UpstreamAnswer): boolean =>
+export const hasBorrowedToken = (fetch: Fetch, { madeOf, fields }: UpstreamResponse): boolean =>
   madeOf === "under-way" && fields.has(FORM_TOKEN_MARK) && !discardsPrivate(fetch);
 
 const isShareable = (text: string | undefined, { route }: Fetch): boolean =>

@@ -11,7 +11,7 @@ import { ageAt } from "../../http/stored-response.ts";
 import { headSays, mergeNotModified } from "../../http/validate.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
-import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
+import { bornAtOfResponse } from "../../upstream/origin-response.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { UnstoredResult } from "./flight.ts";
@@ -21,7 +21,7 @@ import type { FetchPorts } from "./keep.ts";
 export function applyHead(
   ports: Pick<FetchPorts, "store" | "purgeState" | "now">,
   shardRequest: ShardRequest,
-  { answer, seen, vary }: UnstoredResult,
+  { response: headResponse, seen, vary }: UnstoredResult,
 ): void {
   const { store, purgeState, now } = ports;
   const names = store.varyOf(shardRequest.key);
@@ -30,22 +30,22 @@ export function applyHead(
   const variant = variantKey(names, shardRequest.request.fields);
   const entry = store.inMemory(shardRequest.key, variant);
   if (entry?.kind !== "entry" || purgeState.purges.verdict(entry.target, entry.seen) === "hard") return;
-  const bornAt = bornAtOfAnswer(answer);
+  const bornAt = bornAtOfResponse(headResponse);
   // A response fetched by a GET since then is newer than this.
   if (bornAt < entry.response.freshness.bornAt) return;
   const rowKey = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
   const put = (update: Partial<Entry>): void => store.update(rowKey, { ...entry, ...update });
   const { response } = entry;
 
-  switch (headSays(response, answer)) {
+  switch (headSays(response, headResponse)) {
     case "nothing":
       return;
     case "same": {
       // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
       if (!coversAll(purgeState.vector, seen)) return;
-      if (isSettling(purgeState, entry.target, answer.fields, answer)) return;
-      const fields = mergeNotModified(response, answer);
-      const renewed = { status: response.status, fields, bornAt, receivedAt: answer.responseAt };
+      if (isSettling(purgeState, entry.target, headResponse.fields, headResponse)) return;
+      const fields = mergeNotModified(response, headResponse);
+      const renewed = { status: response.status, fields, bornAt, receivedAt: headResponse.responseAt };
       const decision = decideStore(
         { method: "GET", url: shardRequest.url, fields: shardRequest.request.fields, personal: false },
         renewed,

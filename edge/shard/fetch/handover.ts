@@ -154,14 +154,14 @@ export class OriginQueue {
 }
 
 /** The response header that the edge reports after a handover. If it reports none, waiting requests look up again. */
-export async function answerUnder(slot: LentSlot, region: RegionId, now: () => EpochMillis): Promise<UpstreamResult> {
+export async function responseUnder(slot: LentSlot, region: RegionId, now: () => EpochMillis): Promise<UpstreamResult> {
   const requestAt = now();
   const header = await slot.header;
   if (header === undefined) return { ...NO_FREE_CONNECTION, handover: { region } };
   const responseAt = now();
   const times = { requestAt, responseAt, timings: { origin: millis(responseAt - requestAt) } };
   return {
-    kind: "answer",
+    kind: "response",
     madeOf: "header",
     status: header.status,
     fields: Fields.from(header.fields),

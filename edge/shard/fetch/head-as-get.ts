@@ -8,7 +8,7 @@ import { expectedOf, type Known } from "../../sharing/known.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import { presentOf } from "../../sharing/predictor.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
+import type { TierRequest, UpstreamResponse } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { Found } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
@@ -22,9 +22,9 @@ const isSmall = ({ status, type, length }: ResponseOutline): boolean =>
   length === undefined ? status !== 200 || type === "text/html" : Number(length) <= HEAD_FILL_BYTES;
 
 /** Some servers send `Content-Length: 0` in response to every HEAD. */
-export function isSmallByHeader(answer: UpstreamAnswer): boolean {
-  const length = answer.fields.get("content-length");
-  const outline = outlineOf(answer);
+export function isSmallByHeader(response: UpstreamResponse): boolean {
+  const length = response.fields.get("content-length");
+  const outline = outlineOf(response);
   return isSmall(outline) && isSmall({ ...outline, length: length === "0" ? undefined : length });
 }
 

@@ -18,10 +18,10 @@ import type { Evidence } from "../../sharing/predictor.ts";
 import { doubtedTraits, equalsFill, headOf, type Shareability, shareabilityOf } from "../../sharing/suitability.ts";
 import { asFill, type VisitorInfo } from "../../sharing/visitor.ts";
 import { FAILURES } from "../../tier/failures.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import { isHeldBack } from "../../upstream/only-once.ts";
-import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
+import { bornAtOfResponse } from "../../upstream/origin-response.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { FetchResult, UnstoredResult } from "./flight.ts";
 import { senderOf } from "./selection.ts";
@@ -33,17 +33,20 @@ export const LONG_POLL_MILLIS = 2_000;
 
 type VisitorRequest = Pick<ShardRequest, "visitor" | "policy">;
 
-const dated = (answer: UpstreamAnswer): StoreResponse => ({
-  ...answer,
-  bornAt: bornAtOfAnswer(answer),
-  receivedAt: answer.responseAt,
+const dated = (response: UpstreamResponse): StoreResponse => ({
+  ...response,
+  bornAt: bornAtOfResponse(response),
+  receivedAt: response.responseAt,
 });
 
 /** What an answer shows about sharing its URL with visitors like that of the request. */
-export const shareabilityOfAnswer = ({ visitor, policy }: VisitorRequest, answer: UpstreamAnswer): Shareability =>
-  answer.meta?.answered.by === "none" ? { kind: "nothing" } : shareabilityOf(dated(answer), visitor, policy);
+export const shareabilityOfResponse = (
+  { visitor, policy }: VisitorRequest,
+  response: UpstreamResponse,
+): Shareability =>
+  response.meta?.answered.by === "none" ? { kind: "nothing" } : shareabilityOf(dated(response), visitor, policy);
 
-export const isLongPoll = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
+export const isLongPoll = ({ timings }: UpstreamResponse): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
 
 export function cacheable(visitor: VisitorInfo, outline: ResponseOutline): Observation & { kind: "cacheable" } {
   const isGuest = visitor.traits.length === 0 && doubtedTraits(headOf(outline), visitor).length === 0;
@@ -51,9 +54,9 @@ export function cacheable(visitor: VisitorInfo, outline: ResponseOutline): Obser
 }
 
 /** What the answer to a client's whole request shows. `isTransient`: see stored-errors.ts. */
-export function ofOwnAnswer(
+export function ofOwnResponse(
   request: ShardRequest,
-  answer: UpstreamAnswer,
+  upstream: UpstreamResponse,
   {
     known,
     sentAt,
@@ -61,30 +64,30 @@ export function ofOwnAnswer(
   }: { readonly known: Known; readonly sentAt: EpochMillis; readonly isTransient: boolean },
 ): Observation | undefined {
   const { visitor } = request;
-  const shareability = shareabilityOfAnswer(request, answer);
-  if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) {
-    return { kind: "error", limitedClient: answer.status === 429 ? shortHash(senderOf(request.request)) : undefined };
+  const shareability = shareabilityOfResponse(request, upstream);
+  if (isErrorOfOrigin(upstream) && (isTransient || shareability.kind !== "shareable")) {
+    return { kind: "error", limitedClient: upstream.status === 429 ? shortHash(senderOf(request.request)) : undefined };
   }
-  if (shareability.kind === "nothing" || BAD_REQUEST_STATUSES.has(answer.status)) return undefined;
+  if (shareability.kind === "nothing" || BAD_REQUEST_STATUSES.has(upstream.status)) return undefined;
   if (shareability.kind === "shareable") {
-    const observed = cacheable(visitor, outlineOf(answer, visitor.parameters));
-    return { ...observed, mayBeOneOff: mayBeOneOff(answer, { policy: request.policy, url: visitor.url }) };
+    const observed = cacheable(visitor, outlineOf(upstream, visitor.parameters));
+    return { ...observed, mayBeOneOff: mayBeOneOff(upstream, { policy: request.policy, url: visitor.url }) };
   }
   // No cookie is blamed for a 404 where no shared page is known, or for a response that sets a cookie the visitor
   // lacks.
-  const isBlamed = (shareability.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
+  const isBlamed = (shareability.unless ?? []).every(isDeletion) && (upstream.status < 400 || known.page !== undefined);
   const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(hashedTrait) : [];
-  const response = privateResponse(shareability, answer, request.arrivedAt);
-  return { kind: "private", visitor, response, isHtml: isHtml(answer.fields.get("content-type")), blamed, sentAt };
+  const response = privateResponse(shareability, upstream, request.arrivedAt);
+  return { kind: "private", visitor, response, isHtml: isHtml(upstream.fields.get("content-type")), blamed, sentAt };
 }
 
 /** The observation for a shared fill whose response was not stored. */
-export function ofUnstoredFill(request: ShardRequest, { answer, reason }: UnstoredResult): Observation | undefined {
-  if (isErrorOfOrigin(answer)) return { kind: "fill-fails", limitEndsAt: limitEndOf(answer) };
+export function ofUnstoredFill(request: ShardRequest, { response, reason }: UnstoredResult): Observation | undefined {
+  if (isErrorOfOrigin(response)) return { kind: "fill-fails", limitEndsAt: limitEndOf(response) };
   const visitor = asFill(request.visitor);
-  const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);
+  const shareability = shareabilityOfResponse({ ...request, visitor }, response);
   if (shareability.kind !== "private") {
-    return reason === "fill-differs" ? { kind: "fill-differs", outline: outlineOf(answer) } : undefined;
+    return reason === "fill-differs" ? { kind: "fill-differs", outline: outlineOf(response) } : undefined;
   }
   // A guest would have got this too if the fill omitted nothing, or if the origin sets a cookie for each new visitor.
   const isGuests = shareability.unless !== undefined || (equalsFill(request.visitor) && !request.visitor.isFill);
@@ -92,43 +95,43 @@ export function ofUnstoredFill(request: ShardRequest, { answer, reason }: Unstor
   return {
     kind: "private",
     visitor,
-    response: privateResponse(shareability, answer, request.arrivedAt),
-    isHtml: isHtml(answer.fields.get("content-type")),
+    response: privateResponse(shareability, response, request.arrivedAt),
+    isHtml: isHtml(response.fields.get("content-type")),
     blamed: [],
-    sentAt: answer.requestAt,
+    sentAt: response.requestAt,
   };
 }
 
-function limitEndOf({ status, fields, responseAt }: UpstreamAnswer): EpochMillis | undefined {
+function limitEndOf({ status, fields, responseAt }: UpstreamResponse): EpochMillis | undefined {
   if (status !== 429) return undefined;
   return epochMillis(responseAt + (retryAfterOf(fields.get("retry-after") ?? null, responseAt) || 0));
 }
 
 /** An error of a shield itself says nothing about a URL. */
-export const isErrorOfOrigin = ({ status, meta }: UpstreamAnswer): boolean =>
+export const isErrorOfOrigin = ({ status, meta }: UpstreamResponse): boolean =>
   isOriginError(status) && meta?.answered.by !== "none";
 
 /** Whether a fetch was a repeat that no tier has sent to the origin (upstream/only-once.ts). */
 export const wasHeldBack = (result: FetchResult): boolean =>
-  result.kind === "failed" ? result.failure === FAILURES.heldBack : isHeldBack(result.answer);
+  result.kind === "failed" ? result.failure === FAILURES.heldBack : isHeldBack(result.response);
 
 /** Whether no other tier has handled an answer. Only tiers add members to Cache-Status. */
-export const isFromOrigin = ({ meta }: UpstreamAnswer): boolean => (meta?.cacheStatus.length ?? 0) === 0;
+export const isFromOrigin = ({ meta }: UpstreamResponse): boolean => (meta?.cacheStatus.length ?? 0) === 0;
 
-export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer, "status" | "fields">): Evidence {
+export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamResponse, "status" | "fields">): Evidence {
   const vary = isOriginError(response.status) ? undefined : outlineOf(response).vary;
   return { seen, tags: tagsOf(response.fields), vary };
 }
 
 function privateResponse(
   { reason, unless }: Shareability & { readonly kind: "private" },
-  answer: UpstreamAnswer,
+  response: UpstreamResponse,
   beganAt: EpochMillis,
 ): PrivateResponse {
   // Only a shard can see that a page has lost its token, so its requests stay scouts unless it is popular.
   if (reason === "form-token") return { reason, weight: "form", beganAt };
-  const isSuccess = answer.status < 300 || answer.status === 304;
-  const weight = isSuccess && isLongPoll(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
-  const isMissing = weight === "status" && [404, 410].includes(answer.status);
+  const isSuccess = response.status < 300 || response.status === 304;
+  const weight = isSuccess && isLongPoll(response) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
+  const isMissing = weight === "status" && [404, 410].includes(response.status);
   return { reason, unless, weight, isMissing, beganAt };
 }

@@ -29,7 +29,7 @@ import { EDGE_LIMITS } from "../../limits.ts";
 import { WIDENED_RANGE } from "../../sharing/after-fetch.ts";
 import { isReusable } from "../../sharing/ranges.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
 import {
   discardsPrivate,
@@ -42,7 +42,7 @@ import {
   passOn,
   sourceOf,
 } from "./keep.ts";
-import { shareabilityOfAnswer } from "./observations.ts";
+import { shareabilityOfResponse } from "./observations.ts";
 import { type PartWanted, partToFetch } from "./part-wanted.ts";
 
 /**
@@ -70,43 +70,44 @@ export async function concludePart(
   fetched: FetchedPart,
 ): Promise<FetchResult | Refetch> {
   const { part, request } = fetch;
-  const { answer, seen, bornAt } = fetched;
-  const where = answer.status === 206 ? readContentRange(answer.fields.get("content-range")) : undefined;
-  if (answer.status === 416 && part.kind !== "rest") return concludeRefusal(ports, fetch, fetched);
+  const { response: upstream, seen, bornAt } = fetched;
+  const where = upstream.status === 206 ? readContentRange(upstream.fields.get("content-range")) : undefined;
+  if (upstream.status === 416 && part.kind !== "rest") return concludeRefusal(ports, fetch, fetched);
   const isWhole = where?.first === 0 && where.last === where.total - 1;
-  if (!isWhole && leavesStored(ports, fetch, answer)) {
+  if (!isWhole && leavesStored(ports, fetch, upstream)) {
     ports.finished(fetch.flight);
-    return { kind: "unstored", answer, seen, shared: false, reason: "part" };
+    return { kind: "unstored", response: upstream, seen, shared: false, reason: "part" };
   }
   // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
   const isAsRequested = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
   const passedOn = (reason: string): Promise<FetchResult> | Refetch =>
-    isAsRequested || isDropped(fetch, answer)
+    isAsRequested || isDropped(fetch, upstream)
       ? passOn(ports, fetch, fetched, { reason, isShareable: false })
-      : fetchAgain(fetch, answer, "verbatim");
-  if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return passedOn("status");
-  const fields = fieldsOfWhole(answer.fields, where.total);
-  const decision = decideWhole(fetch, fields, answer, bornAt);
-  if (decision.kind === "refuse" || answer.meta?.personal === true) {
+      : fetchAgain(fetch, upstream, "verbatim");
+  if (where === undefined || upstream.body.kind !== "stream" || fetch.unsegmented) return passedOn("status");
+  const fields = fieldsOfWhole(upstream.fields, where.total);
+  const decision = decideWhole(fetch, fields, upstream, bornAt);
+  if (decision.kind === "refuse" || upstream.meta?.personal === true) {
     return passedOn(decision.kind === "refuse" ? decision.reason : "personal");
   }
   const response = { status: 200, fields, freshness: decision.freshness };
   if (isWhole) {
-    const body = { ...answer.body, length: where.total };
-    const whole = { ...answer, status: 200, fields, body };
-    return keep(ports, { ...fetch, part: undefined }, { answer: whole, seen }, response);
+    const body = { ...upstream.body, length: where.total };
+    const whole = { ...upstream, status: 200, fields, body };
+    return keep(ports, { ...fetch, part: undefined }, { response: whole, seen }, response);
   }
   const listed = listing(ports, fetch, fetched, response, { total: where.total });
   if (listed.settling) {
-    if (part.kind !== "verbatim") return fetchAgain(fetch, answer, "verbatim");
+    if (part.kind !== "verbatim") return fetchAgain(fetch, upstream, "verbatim");
     ports.finished(fetch.flight);
-    return { kind: "unstored", answer, seen, shared: false, reason: "settling" };
+    return { kind: "unstored", response: upstream, seen, shared: false, reason: "settling" };
   }
-  if (listed.entry.segments !== undefined) return keepInSegments(ports, fetch, listed, { answer, covered: where });
+  if (listed.entry.segments !== undefined)
+    return keepInSegments(ports, fetch, listed, { response: upstream, covered: where });
   if (where.total > EDGE_LIMITS.entryBytes || !isReusable(response)) return passedOn("part");
   switch (part.kind) {
     case "aligned":
-      return fetchAgain(fetch, answer, "whole");
+      return fetchAgain(fetch, upstream, "whole");
     case "verbatim":
       return keepPart(ports, fetch, fetched, { response, where });
     case "rest":
@@ -118,13 +119,13 @@ export async function concludePart(
 function concludeRefusal(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
-  { answer, seen }: Fetched,
+  { response, seen }: Fetched,
 ): FetchResult | Refetch {
-  const isFinal = refusesOwnRange(fetch, answer);
+  const isFinal = refusesOwnRange(fetch, response);
   if (!isFinal && (!fetch.flight.shared || isResumption(fetch.request.fields)))
-    return fetchAgain(fetch, answer, "verbatim");
+    return fetchAgain(fetch, response, "verbatim");
   ports.finished(fetch.flight);
-  return { kind: "unstored", answer, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
+  return { kind: "unstored", response, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
 }
 
 /** Whether a request has `If-Range` and one range with a first byte, which every server of ranges understands. */
@@ -136,7 +137,7 @@ function isResumption(headers: Fields): boolean {
 /** Whether a 416 also holds for the range as the client wrote it. */
 function refusesOwnRange(
   { part, request }: Fetch & { readonly part: PartWanted },
-  { fields }: UpstreamAnswer,
+  { fields }: UpstreamResponse,
 ): boolean {
   if (part.kind === "verbatim") return true;
   // The fill has omitted `If-Range`, with which the client may get the whole file.
@@ -148,38 +149,38 @@ function refusesOwnRange(
 }
 
 /** Whether a response is an error to one client's own fill, with its own range. It must not be stored for others. */
-export const mayBeErrorOfRange = ({ part, flight }: Fetch, { status }: UpstreamAnswer): boolean =>
+export const mayBeErrorOfRange = ({ part, flight }: Fetch, { status }: UpstreamResponse): boolean =>
   status >= 400 && part?.kind === "verbatim" && !flight.shared;
 
 /** Whether the stored file stays, although its revalidation has brought a 206 (`UNCONFIRMED_MILLIS`). */
-const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>
+const leavesStored = ({ now }: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean =>
   fetch.part?.kind === "verbatim" &&
   fetch.confirm !== undefined &&
   now() - fetch.confirm.storedAt < UNCONFIRMED_MILLIS &&
   !fetch.personal &&
-  answer.meta?.personal !== true &&
-  shareabilityOfAnswer(fetch, answer).kind === "shareable";
+  response.meta?.personal !== true &&
+  shareabilityOfResponse(fetch, response).kind === "shareable";
 
 /** Whether an answer is private and will be discarded, because its visitor then sends their whole request. */
-const isDropped = (fetch: Fetch, answer: UpstreamAnswer): boolean =>
-  discardsPrivate(fetch) && shareabilityOfAnswer(fetch, answer).kind === "private";
+const isDropped = (fetch: Fetch, response: UpstreamResponse): boolean =>
+  discardsPrivate(fetch) && shareabilityOfResponse(fetch, response).kind === "private";
 
 /** Asks once more: for the client's range as it was written, or for everything. */
 function fetchAgain(
   fetch: Fetch & { readonly part: PartWanted },
-  answer: UpstreamAnswer,
+  response: UpstreamResponse,
   want: "verbatim" | "whole",
 ): Refetch {
-  discard(answer.body);
+  discard(response.body);
   const part = want === "verbatim" && fetch.part.kind !== "rest" ? partToFetch(fetch.request, "all") : undefined;
   return { kind: "again", part };
 }
 
 /** Whether the whole representation, of which this is a part, may be stored. */
-const decideWhole = (fetch: Fetch, fields: Fields, answer: UpstreamAnswer, bornAt: EpochMillis) =>
+const decideWhole = (fetch: Fetch, fields: Fields, response: UpstreamResponse, bornAt: EpochMillis) =>
   decideStore(
     { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
-    { status: 200, fields, bornAt, receivedAt: answer.responseAt },
+    { status: 200, fields, bornAt, receivedAt: response.responseAt },
     fetch.policy,
   );
 
@@ -187,53 +188,58 @@ const decideWhole = (fetch: Fetch, fields: Fields, answer: UpstreamAnswer, bornA
 function keepPart(
   ports: FetchPorts,
   fetch: Fetch,
-  { answer, seen }: Fetched,
+  { response: upstream, seen }: Fetched,
   { response, where }: { readonly response: StoredResponse; readonly where: Where },
 ): FetchResult {
-  if (answer.body.kind !== "stream") throw new Error("a part has a body");
+  if (upstream.body.kind !== "stream") throw new Error("a part has a body");
   const part = { first: where.first, total: where.total };
-  const { entry, store } = listing(ports, fetch, { answer, seen }, response, { part });
+  const { entry, store } = listing(ports, fetch, { response: upstream, seen }, response, { part });
   const buffer = new BodyBuffer("whole", ports.hold);
-  const body = bodyFrom(buffer, answer);
-  void pump(ports.after, sourceOf(ports, fetch, answer.body), buffer, answer.body.length).then(() => {
+  const body = bodyFrom(buffer, upstream);
+  void pump(ports.after, sourceOf(ports, fetch, upstream.body), buffer, upstream.body.length).then(() => {
     if (buffer.whole && buffer.held > 0 && buffer.held <= lengthOf(where)) store(buffer.bytes());
     ports.finished(fetch.flight);
     buffer.release();
   });
-  return { kind: "unstored", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
+  return { kind: "unstored", response: { ...upstream, body }, seen: entry.seen, shared: false, reason: "part" };
 }
 
 /** Joins the part to the stored one, or fetches everything where that is not allowed. */
 async function combine(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
-  { answer, seen, bornAt }: FetchedPart,
+  { response, seen, bornAt }: FetchedPart,
   { where, held }: { readonly where: Where; readonly held: Entry },
 ): Promise<FetchResult | Refetch> {
   const { part, body: own, response: stored } = held;
-  const isSame = equalsStrongly(stored.fields.get("etag") ?? "", answer.fields.get("etag") ?? "");
+  const isSame = equalsStrongly(stored.fields.get("etag") ?? "", response.fields.get("etag") ?? "");
   const isPurged = ports.purgeState.purges.verdict(held.target, held.seen) === "hard";
   // The joined body gets the stored part's stamp. That is safe only if the new part has seen all of those purges.
   const isYounger = coversAll(seen, held.seen);
-  if (part === undefined || own === undefined || answer.body.kind !== "stream" || where.total !== part.total) {
-    return fetchAgain(fetch, answer, "whole");
+  if (part === undefined || own === undefined || response.body.kind !== "stream" || where.total !== part.total) {
+    return fetchAgain(fetch, response, "whole");
   }
   const touches = where.first === part.first + own.byteLength || where.last + 1 === part.first;
   const fills = lengthOf(where) + own.byteLength === part.total;
-  if (!isSame || isPurged || !isYounger || !touches || !fills) return fetchAgain(fetch, answer, "whole");
+  if (!isSame || isPurged || !isYounger || !touches || !fills) return fetchAgain(fetch, response, "whole");
 
   const buffer = new BodyBuffer("whole", ports.hold);
-  await pump(ports.after, sourceOf(ports, fetch, answer.body), buffer, lengthOf(where));
+  await pump(ports.after, sourceOf(ports, fetch, response.body), buffer, lengthOf(where));
   const received = buffer.whole ? buffer.bytes() : undefined;
   buffer.release();
-  const fields = fieldsOfWhole(mergeNotModified(stored, answer), part.total);
-  const decision = decideWhole(fetch, fields, answer, epochMillis(Math.min(bornAt, stored.freshness.bornAt)));
+  const fields = fieldsOfWhole(mergeNotModified(stored, response), part.total);
+  const decision = decideWhole(fetch, fields, response, epochMillis(Math.min(bornAt, stored.freshness.bornAt)));
   if (received === undefined || decision.kind === "refuse") return { kind: "again", part: undefined };
   const bytes = new Uint8Array(part.total);
   bytes.set(own, part.first);
   bytes.set(received, where.first);
-  const whole = { ...answer, status: 200, fields, body: { kind: "bytes", bytes } as const };
-  return keep(ports, fetch, { answer: whole, seen: held.seen }, { status: 200, fields, freshness: decision.freshness });
+  const whole = { ...response, status: 200, fields, body: { kind: "bytes", bytes } as const };
+  return keep(
+    ports,
+    fetch,
+    { response: whole, seen: held.seen },
+    { status: 200, fields, freshness: decision.freshness },
+  );
 }
 
 const lengthOf = ({ first, last }: ByteRange): number => last - first + 1;

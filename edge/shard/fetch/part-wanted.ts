@@ -46,7 +46,7 @@ export function howToFetch(
   if (found.kind === "entry" && flightKind !== "own-request") {
     const { entry, reuse } = found;
     if (reuse.kind !== "revalidate") return { part: restToFetch(entry) };
-    return answersFromPart(request, entry) ? { part: partIfChanged(request, entry) } : {};
+    return canServeFromPart(request, entry) ? { part: partIfChanged(request, entry) } : {};
   }
   const part = partToFetch(request, flightKind === "shared-fill" ? route.forward : "all");
   return replaced > 1 ? { part, unsegmented: true } : { part };
@@ -88,7 +88,7 @@ function restToFetch(held: Entry): PartWanted | undefined {
 }
 
 /** Whether an entry with a part can answer a request. */
-export function answersFromPart(request: TierRequest, entry: Entry): boolean {
+export function canServeFromPart(request: TierRequest, entry: Entry): boolean {
   if (entry.part === undefined || request.method === "HEAD") return true;
   const { first, total } = entry.part;
   const end = first + (entry.body?.byteLength ?? 0);

@@ -8,20 +8,20 @@ import { discard } from "../../body/source.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";
 import { decideStore, isListedError } from "../../http/store.ts";
 import { conditionsForOrigin } from "../../http/unstored-conditions.ts";
-import { answersFor, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
+import { appliesToStored, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
 import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { isUnvetted } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
-import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
+import type { TierRequest, UpstreamResponse } from "../../tier/tier.ts";
+import { bornAtOfResponse } from "../../upstream/origin-response.ts";
 import { staysCurrent } from "../disk-cache/row.ts";
-import { answerByConditions, hidesCondition } from "./beyond-the-end.ts";
+import { hidesCondition, responseByConditions } from "./beyond-the-end.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import { type FetchResult, SUPERSEDED } from "./flight.ts";
 import { hasBorrowedToken, onceRead, readForRenewal } from "./form-pages.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, listing, passOn } from "./keep.ts";
-import { shareabilityOfAnswer } from "./observations.ts";
+import { shareabilityOfResponse } from "./observations.ts";
 import { concludePart, mayBeErrorOfRange } from "./part-fill.ts";
 import { ownByVary, selection, senderOf, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
 import { wouldReplaceByError } from "./stored-errors.ts";
@@ -59,13 +59,13 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const result = await ports.upstream(upstreamRequest);
   if (result.kind === "failure") return { kind: "failed", failure: result };
   const conditional = hidesCondition(fetch, result)
-    ? await answerByConditions(ports, fetch, upstreamRequest)
+    ? await responseByConditions(ports, fetch, upstreamRequest)
     : undefined;
   if (conditional !== undefined) {
     discard(result.body);
     ports.finished(fetch.flight);
     const seen = conditional.meta?.seen ?? vector;
-    return { kind: "unstored", answer: conditional, seen, shared: false, reason: "status" };
+    return { kind: "unstored", response: conditional, seen, shared: false, reason: "status" };
   }
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;
@@ -78,23 +78,24 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
     discard(read.body);
     return runFetch(ports, { ...fetch, isAlone: true });
   }
-  const answer: UpstreamAnswer =
+  const response: UpstreamResponse =
     meta !== undefined && isUnvetted(fetch.route, meta) ? { ...read, meta: { ...meta, personal: true } } : read;
-  const withheld = withheldOf(fetch, answer);
+  const withheld = withheldOf(fetch, response);
   // A response made without a field that it varies by does not answer a request that has the field.
   if (withheld.learned.length > 0 || withheld.unlisted.length > 0) {
-    discard(answer.body);
-    ports.learned?.(selection(ports, fetch, answer).vary);
+    discard(response.body);
+    ports.learned?.(selection(ports, fetch, response).vary);
     return runFetch(ports, withWithheld(fetch, withheld));
   }
   // The next tier may know more than this one, and answer a whole request with a shared response.
-  const own = answer.meta !== undefined && answer.meta.personal !== true ? undefined : fetch.own;
+  const own = response.meta !== undefined && response.meta.personal !== true ? undefined : fetch.own;
   const sent = { ...fetch, own, confirm };
-  const received = isOwn || answer.meta !== undefined ? answer : withoutGuestCookies(answer, request, fetch.policy);
-  const shareability = own === "whole" ? shareabilityOfAnswer(fetch, answer) : undefined;
+  const received =
+    isOwn || response.meta !== undefined ? response : withoutGuestCookies(response, request, fetch.policy);
+  const shareability = own === "whole" ? shareabilityOfResponse(fetch, response) : undefined;
   // Do not report withheld headers for a private response: adding them to `variantHeaders` would not help.
   const isPrivate = shareability !== undefined && shareability.kind !== "shareable";
-  const reported = { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, answer, withheld) };
+  const reported = { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, response, withheld) };
   const comparable = own === undefined ? onceComparable(ports, reported, received) : undefined;
   if (comparable !== undefined) ports.comparing?.(received);
   return conclude(ports, reported, comparable === undefined ? received : await comparable);
@@ -111,53 +112,61 @@ function withExpectation({ request, expects }: Fetch): TierRequest {
 }
 
 /** Stores or forwards an answer. Synchronous where possible, so that readers attach before the body flows. */
-function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): FetchResult | Promise<FetchResult> {
+function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): FetchResult | Promise<FetchResult> {
   const { request, confirm, vector } = fetch;
-  const ownBy = ownByVary(fetch, answer);
+  const ownBy = ownByVary(fetch, response);
   // mutant: store-time-stamps, with ports.purgeState.vector
-  const seen = answer.meta?.seen ?? vector;
-  const fetched = { answer, seen };
+  const seen = response.meta?.seen ?? vector;
+  const fetched = { response, seen };
   // The shield's own error, such as an overload, says nothing about the URL. All waiting requests share it.
-  if (answer.meta?.answered.by === "none")
+  if (response.meta?.answered.by === "none")
     return passOn(ports, fetch, fetched, { reason: "shield-error", isShareable: true });
-  if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fetch, confirm, fetched);
+  if (response.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fetch, confirm, fetched);
   if (ownBy !== undefined) return passOn(ports, fetch, fetched, { reason: ownBy, isShareable: false });
   // mutant: scout-stored
   if (fetch.own !== undefined) return passOnOwn(ports, fetch, fetched);
-  const disagreement = disagreementOf(ports, fetch, answer);
+  const disagreement = disagreementOf(ports, fetch, response);
   // mutant: any-fill-is-shared
   if (disagreement !== undefined) return passOn(ports, fetch, fetched, { reason: disagreement, isShareable: false });
-  const bornAt = bornAtOfAnswer(answer);
-  if (fetch.part !== undefined && (answer.status === 206 || answer.status === 416)) {
+  const bornAt = bornAtOfResponse(response);
+  if (fetch.part !== undefined && (response.status === 206 || response.status === 416)) {
     return concludePart(ports, { ...fetch, part: fetch.part }, { ...fetched, bornAt }).then((result) =>
       result.kind === "again" ? runFetch(ports, { ...fetch, part: result.part }) : result,
     );
   }
   const decision = decideStore(
     { method: request.method, url: fetch.url, fields: request.fields, personal: fetch.personal },
-    { status: answer.status, fields: answer.fields, bornAt, receivedAt: answer.responseAt },
+    { status: response.status, fields: response.fields, bornAt, receivedAt: response.responseAt },
     fetch.policy,
   );
-  if (decision.kind === "refuse" || answer.meta?.personal === true || request.method !== "GET") {
+  if (decision.kind === "refuse" || response.meta?.personal === true || request.method !== "GET") {
     const reason = decision.kind === "refuse" ? decision.reason : request.method === "GET" ? "personal" : "method";
-    const isShareable = decision.kind === "refuse" && decision.shareable && answer.meta?.personal !== true;
+    const isShareable = decision.kind === "refuse" && decision.shareable && response.meta?.personal !== true;
     return passOn(ports, fetch, fetched, { reason, isShareable });
   }
   // mutant: error-stored-instead
-  if (wouldReplaceByError(ports, fetch, answer.status) || isOneClientsError(ports, fetch, answer)) {
+  if (wouldReplaceByError(ports, fetch, response.status) || isOneClientsError(ports, fetch, response)) {
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal });
   }
-  if (wouldEvictFile(ports, fetch, answer) || mayBeErrorOfRange(fetch, answer))
+  if (wouldEvictFile(ports, fetch, response) || mayBeErrorOfRange(fetch, response))
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
-  return keep(ports, fetch, fetched, { status: answer.status, fields: answer.fields, freshness: decision.freshness });
+  return keep(ports, fetch, fetched, {
+    status: response.status,
+    fields: response.fields,
+    freshness: decision.freshness,
+  });
 }
 
 /**
  * Whether an error was made from all of one client's headers, and no other client has got one. With a lifetime of its
  * own, the origin has said that it is for everybody. A 429 is about its sender even then (RFC 6585 section 4).
  */
-function isOneClientsError(ports: FetchPorts, { route, policy, key, request }: Fetch, answer: UpstreamAnswer): boolean {
-  const { status, fields, meta, responseAt: bornAt } = answer;
+function isOneClientsError(
+  ports: FetchPorts,
+  { route, policy, key, request }: Fetch,
+  response: UpstreamResponse,
+): boolean {
+  const { status, fields, meta, responseAt: bornAt } = response;
   if (status === 429 && !isListedError(status, policy)) return true;
   if (route.forward !== "all" || !isListedError(status, policy) || meta?.answered.outcome === "hit") return false;
   if (hasExplicitLifetime({ fields, bornAt }, policy)) return false;
@@ -165,13 +174,13 @@ function isOneClientsError(ports: FetchPorts, { route, policy, key, request }: F
 }
 
 function passOnOwn(ports: FetchPorts, fetch: Fetch, fetched: Fetched): Promise<FetchResult> {
-  const reason = whyOwn(fetch, fetched.answer);
+  const reason = whyOwn(fetch, fetched.response);
   return passOn(ports, fetch, fetched, { reason, isShareable: false }).then((result) => digested(ports, fetch, result));
 }
 
 /** Why the response to a whole request is not stored. `scout`: only because the request was whole. */
-function whyOwn(fetch: Fetch, answer: UpstreamAnswer): string {
-  const shareability = shareabilityOfAnswer(fetch, answer);
+function whyOwn(fetch: Fetch, response: UpstreamResponse): string {
+  const shareability = shareabilityOfResponse(fetch, response);
   if (shareability.kind === "private") return shareability.reason;
   return shareability.kind === "nothing" ? "status" : fetch.request.method === "GET" ? "scout" : "method";
 }
@@ -181,7 +190,7 @@ async function mergeConfirmation(
   ports: FetchPorts,
   fetch: Fetch,
   confirm: Entry,
-  { answer, seen }: Fetched,
+  { response: notModified, seen }: Fetched,
 ): Promise<FetchResult> {
   // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
   const { purgeState } = ports;
@@ -189,25 +198,25 @@ async function mergeConfirmation(
   const knowsAllPurges = coversAll(purgeState.vector, seen) || (await purgeState.consult(seen)).kind !== "behind";
   // mutant: no-check-after-304
   const isPurged = !knowsAllPurges || purgeState.purges.verdict(confirm.target, confirm.seen) === "hard";
-  const answers = answersFor(confirm.response, answer.fields, fetch.policy.notModified);
-  if (isPurged || answer.meta?.overtaken !== undefined) {
+  const applies = appliesToStored(confirm.response, notModified.fields, fetch.policy.notModified);
+  if (isPurged || notModified.meta?.overtaken !== undefined) {
     const vector = purgeState.joined(fetch.vector);
     if (ports.mayRepeat?.(vector) === false) return SUPERSEDED;
     return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });
   }
-  if (!answers) return runFetch(ports, { ...fetch, confirm: undefined });
-  const merged = mergeNotModified(confirm.response, answer);
-  const guestCookies = answer.fields.get(GUEST_COOKIES_FIELD);
+  if (!applies) return runFetch(ports, { ...fetch, confirm: undefined });
+  const merged = mergeNotModified(confirm.response, notModified);
+  const guestCookies = notModified.fields.get(GUEST_COOKIES_FIELD);
   if (guestCookies !== undefined) merged.set(GUEST_COOKIES_FIELD, guestCookies);
-  const renewed = { status: confirm.response.status, fields: merged, bornAt: bornAtOfAnswer(answer) };
+  const renewed = { status: confirm.response.status, fields: merged, bornAt: bornAtOfResponse(notModified) };
   const fields = readForRenewal(ports, fetch, confirm, renewed);
   if (fields === undefined) return runFetch(ports, { ...fetch, confirm: undefined });
   const decision = decideStore(
     { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
-    { ...renewed, fields, receivedAt: answer.responseAt },
+    { ...renewed, fields, receivedAt: notModified.responseAt },
     fetch.policy,
   );
-  const whole = { ...answer, status: confirm.response.status, fields };
+  const whole = { ...notModified, status: confirm.response.status, fields };
   if (decision.kind === "refuse" && (confirm.segments ?? confirm.part) !== undefined) {
     return runFetch(ports, { ...fetch, confirm: undefined });
   }
@@ -215,13 +224,27 @@ async function mergeConfirmation(
     // The new fields forbid storing it: it answers this request and is dropped.
     const body =
       confirm.body === undefined ? ({ kind: "none" } as const) : ({ kind: "bytes", bytes: confirm.body } as const);
-    return passOn(ports, fetch, { answer: { ...whole, body }, seen }, { reason: decision.reason, isShareable: false });
+    return passOn(
+      ports,
+      fetch,
+      { response: { ...whole, body }, seen },
+      { reason: decision.reason, isShareable: false },
+    );
   }
   const response = { status: confirm.response.status, fields, freshness: decision.freshness };
   // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.
   const isOnDisk = confirm.isOnDisk && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
-  const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isOnDisk });
+  const { entry, store, ...listed } = listing(ports, fetch, { response: notModified, seen }, response, {
+    ...confirm,
+    isOnDisk,
+  });
   store(confirm.body);
   ports.finished(fetch.flight);
-  return { kind: "stored", ...listed, entry: { ...entry, body: confirm.body }, buffer: undefined, answer };
+  return {
+    kind: "stored",
+    ...listed,
+    entry: { ...entry, body: confirm.body },
+    buffer: undefined,
+    response: notModified,
+  };
 }

@@ -16,9 +16,9 @@ import {
   withheldFrom,
 } from "../../request/withheld.ts";
 import type { ErrorMadeFor } from "../../sharing/after-fetch.ts";
-import { mayAnswerOthers } from "../../sharing/recipient.ts";
+import { mayServeOthers } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
+import type { TierRequest, UpstreamResponse } from "../../tier/tier.ts";
 import type { ResponseMeta } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
@@ -74,10 +74,14 @@ export const needsOtherVariant = (
 const NOTHING: Withheld = { learned: [], unlisted: [], constant: [] };
 
 /** The headers that a response varies by, but that its fill omitted. Empty for an error, which is not worth a retry. */
-export function withheldOf({ route, request, own, selecting = [] }: FetchQuestion, answer: UpstreamAnswer): Withheld {
+export function withheldOf(
+  { route, request, own, selecting = [] }: FetchQuestion,
+  response: UpstreamResponse,
+): Withheld {
   // A shield has already sent what its origin needs. Only tiers add members to Cache-Status.
-  if (own !== undefined || isOriginError(answer.status) || (answer.meta?.cacheStatus.length ?? 0) > 0) return NOTHING;
-  const vary = varyOf(answer.fields);
+  if (own !== undefined || isOriginError(response.status) || (response.meta?.cacheStatus.length ?? 0) > 0)
+    return NOTHING;
+  const vary = varyOf(response.fields);
   return vary.kind === "any" ? NOTHING : withheldFrom(route, vary.names, request.fields, selecting);
 }
 
@@ -97,7 +101,7 @@ export function withWithheld<
 /** The fields that a response varies by and that shared fills do not send, if its request had any of them. */
 export function withheldToReport(
   { own, route, request }: FetchQuestion,
-  { fields, meta }: UpstreamAnswer,
+  { fields, meta }: UpstreamResponse,
   ofFill: Withheld,
 ): readonly string[] | undefined {
   const vary = varyOf(fields);
@@ -110,11 +114,11 @@ export function withheldToReport(
 /** Why a response belongs to one client because of what it varies by; undefined if it does not. */
 export function ownByVary(
   { own, route, visitor }: FetchQuestion & Pick<ShardRequest, "visitor">,
-  answer: UpstreamAnswer,
+  response: UpstreamResponse,
 ): "vary-withheld" | "vary" | undefined {
   if (own === "vary") return "vary-withheld";
   // `decideStore` refuses `Vary: *`, unless it has a better reason.
-  if (varyOf(answer.fields).kind === "any" || mayAnswerOthers(answer, visitor)) return undefined;
+  if (varyOf(response.fields).kind === "any" || mayServeOthers(response, visitor)) return undefined;
   if (route.forward === "all") return "vary";
   return own === undefined ? "vary-withheld" : undefined;
 }
@@ -126,7 +130,7 @@ export function ownByVary(
 export function selection(
   { store }: { readonly store: ShardStore },
   { route, key, request, selecting = [], own, personal }: FetchQuestion,
-  { fields, meta }: Pick<UpstreamAnswer, "fields" | "meta">,
+  { fields, meta }: Pick<UpstreamResponse, "fields" | "meta">,
 ): { readonly vary: readonly string[]; readonly variant: string; readonly hasUnlisted: boolean } {
   const vary = varyOf(fields);
   const names = selectingNames(route, {
@@ -143,7 +147,7 @@ export function selection(
 /** Which requests may share an error. For an outage, only the headers that the origin has seen must match. */
 export function errorMadeFor(
   { route, request, selecting = [] }: FetchQuestion,
-  { status, meta }: UpstreamAnswer,
+  { status, meta }: UpstreamResponse,
   vary: readonly string[],
 ): ErrorMadeFor {
   const isOfAll = isOutage(status) || meta?.answered.by === "none";

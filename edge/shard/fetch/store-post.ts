@@ -11,25 +11,25 @@ import { decideStore } from "../../http/store.ts";
 import { bornAt, type Freshness } from "../../http/stored-response.ts";
 import { cacheKey } from "../../request/cache-key.ts";
 import { matchRoute } from "../../route/match-route.ts";
-import { mayAnswerOthers } from "../../sharing/recipient.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import { mayServeOthers } from "../../sharing/recipient.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
 /** The terms for storing the response to a POST as its URL's representation; undefined if it must not be stored. */
 export function freshnessOfPost(
   shardRequest: ShardRequest,
-  answer: UpstreamAnswer,
+  upstream: UpstreamResponse,
   routes: readonly Route[],
 ): Freshness | undefined {
   const { request, route, policy, personal } = shardRequest;
   if (request.method !== "POST" || route.storePost !== "explicit" || route.mode !== "cache") return undefined;
-  if (answer.status !== 200 || !isOfItsUrl(shardRequest, answer, routes)) return undefined;
-  if (!mayAnswerOthers(answer, shardRequest.visitor)) return undefined;
+  if (upstream.status !== 200 || !isOfItsUrl(shardRequest, upstream, routes)) return undefined;
+  if (!mayServeOthers(upstream, shardRequest.visitor)) return undefined;
   const response = {
-    status: answer.status,
-    fields: answer.fields,
-    bornAt: bornAt(answer),
-    receivedAt: answer.responseAt,
+    status: upstream.status,
+    fields: upstream.fields,
+    bornAt: bornAt(upstream),
+    receivedAt: upstream.responseAt,
   };
   if (!hasExplicitLifetime(response, policy)) return undefined;
   // With `max-age=0`, a page has only the TTL of `pageSeconds`. Its path does not matter: `/cart` has none at all.
@@ -41,7 +41,7 @@ export function freshnessOfPost(
 /** Whether Content-Location names the POSTed URL, by cache key, and GETs of that URL use the same route. */
 function isOfItsUrl(
   { request, route, key }: ShardRequest,
-  { fields }: UpstreamAnswer,
+  { fields }: UpstreamResponse,
   routes: readonly Route[],
 ): boolean {
   const reference = fields.get("content-location");

@@ -31,7 +31,7 @@ type StoreQuery = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly conf
 export function wouldReplaceByError(ports: Ports, query: StoreQuery, status: number): boolean {
   if (!isOriginError(status)) return false;
   return goodEntries(ports, query, ports.store.variantsOf(query)).some(
-    (entry) => !isListedError(status, query.policy) || canAnswer(entry, ports.now()),
+    (entry) => !isListedError(status, query.policy) || canServe(entry, ports.now()),
   );
 }
 
@@ -50,7 +50,7 @@ export function hasUsablePage(
       entry.response.status === 200 &&
       isHtml(entry.response.fields.get("content-type")) &&
       ttlOf(entry.response.freshness, ports.now()) + staleFor > 0 &&
-      canAnswer(entry, ports.now()),
+      canServe(entry, ports.now()),
   );
 }
 
@@ -95,6 +95,6 @@ export class FailedClients {
 }
 
 /** An immutable file answers even after the origin has deleted it. */
-const canAnswer = ({ response: { freshness }, target }: Entry, now: EpochMillis): boolean =>
+const canServe = ({ response: { freshness }, target }: Entry, now: EpochMillis): boolean =>
   target.isImmutable === true ||
   ttlOf(freshness, now) + Math.max(freshness.staleWhileRevalidateFor, freshness.staleIfErrorFor) > 0;

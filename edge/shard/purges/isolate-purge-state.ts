@@ -185,7 +185,7 @@ export class IsolatePurgeState {
 
   /** Records a lease, which counts from `requestedAt`. It never shortens one that another shard has got. */
   granted(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
-    // mutant: lease-from-the-answer, with latest(this.leasedUntil, addMillis(now, lease), addMillis(now, lease))
+    // mutant: lease-from-the-response, with latest(this.leasedUntil, addMillis(now, lease), addMillis(now, lease))
     this.leasedUntil = latest(this.leasedUntil, addMillis(requestedAt, lease), addMillis(now, lease));
     this.refusedAt = undefined;
   }

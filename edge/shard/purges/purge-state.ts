@@ -252,7 +252,7 @@ export class PurgeState {
     let lease: Millis | undefined;
     try {
       let response = await this.#callHub(this.vector, want, when);
-      // The hub leaves out what another shard of this isolate is still receiving (control-plane/hub/large-answers.ts).
+      // The hub leaves out what another shard of this isolate is still receiving (control-plane/hub/large-responses.ts).
       for (let waited = 0; waited < SHARD_LIMITS.syncTimeoutMillis; waited += PURGE_LIMITS.gapPauseMillis) {
         if (coversAll(this.vector, response.since ?? EMPTY_VECTOR)) break;
         requestedAt = this.#now();

@@ -3,7 +3,7 @@
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import type { Reuse } from "../../http/reuse.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { Hit, Miss } from "../store/shard-store.ts";
 import type { ShardRequest } from "./shard-request.ts";
 
@@ -59,15 +59,15 @@ const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as cons
  * response is a hit, because no request was forwarded (RFC 9211 section 2.1); one made from another request's fill is
  * collapsed.
  */
-export function forwarded(why: ForwardReason, answer: UpstreamAnswer, whyNotStored?: string): Outcome {
-  if (answer.madeOf === "stored" || answer.madeOf === "dropped") {
-    return { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY), detail: MADE_OF[answer.madeOf] };
+export function forwarded(why: ForwardReason, response: UpstreamResponse, whyNotStored?: string): Outcome {
+  if (response.madeOf === "stored" || response.madeOf === "dropped") {
+    return { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY), detail: MADE_OF[response.madeOf] };
   }
-  const isShared = why === "collapsed" || answer.madeOf === "under-way";
+  const isShared = why === "collapsed" || response.madeOf === "under-way";
   const reason = isShared
     ? { reason: why === "collapsed" ? ("uri-miss" as const) : why, collapsed: true }
     : { reason: why };
   const storage = whyNotStored === undefined ? { stored: true } : { stored: false, detail: whyNotStored };
-  const { status, origin, whyPrimary } = answer;
+  const { status, origin, whyPrimary } = response;
   return { kind: "forwarded", ...reason, status, origin, whyPrimary, ...storage };
 }

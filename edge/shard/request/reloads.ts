@@ -20,10 +20,10 @@ const RELOADED_KEYS = 1_024;
 interface Round {
   beganAt: EpochMillis;
   /** Its requests that have no response yet. */
-  unanswered: number;
+  pending: number;
   /** Resolves when the next round begins; absent until a request waits for that. */
   next?: Promise<EpochMillis> | undefined;
-  onAnswered?: (() => void) | undefined;
+  onResponded?: (() => void) | undefined;
 }
 
 /** `fresh`: only its directives keep the request from a hit. `stale`: any request would revalidate the response. */
@@ -48,32 +48,32 @@ export class Reloads {
     this.#ports = ports;
   }
 
-  /** Calls `answer` when the request's round begins, or when its time is up or its client has left. */
-  async inRound<Answer>(
+  /** Calls `respond` when the request's round begins, or when its time is up or its client has left. */
+  async inRound<Result>(
     shardRequest: ShardRequest,
     of: ReloadOf,
     signal: CancelSignal | undefined,
-    answer: (shardRequest: ShardRequest) => Promise<Answer>,
-  ): Promise<Answer> {
+    respond: (shardRequest: ShardRequest) => Promise<Result>,
+  ): Promise<Result> {
     const { now, after } = this.#ports;
     const { key, arrivedAt } = shardRequest;
-    const round = this.#rounds.get(key) ?? { beganAt: now(), unanswered: 0 };
+    const round = this.#rounds.get(key) ?? { beganAt: now(), pending: 0 };
     setLatest(this.#rounds, key, round, RELOADED_KEYS);
     if (arrivedAt > round.beganAt) {
       const pause = of === "fresh" ? round.beganAt + RELOAD_PAUSE_MILLIS - now() : 0;
-      if (round.next === undefined && round.unanswered === 0 && pause <= 0) round.beganAt = now();
+      if (round.next === undefined && round.pending === 0 && pause <= 0) round.beganAt = now();
       else {
         round.next ??= this.#next(round, pause);
         const beganAt = await waitFor(round.next, timeLeft(shardRequest, now()), after, signal);
-        if (beganAt === undefined) return answer({ ...shardRequest, roundBeganAt: arrivedAt });
+        if (beganAt === undefined) return respond({ ...shardRequest, roundBeganAt: arrivedAt });
       }
     }
-    round.unanswered += 1;
+    round.pending += 1;
     try {
-      return await answer({ ...shardRequest, roundBeganAt: round.beganAt });
+      return await respond({ ...shardRequest, roundBeganAt: round.beganAt });
     } finally {
-      round.unanswered -= 1;
-      if (round.unanswered === 0) round.onAnswered?.();
+      round.pending -= 1;
+      if (round.pending === 0) round.onResponded?.();
     }
   }
 
@@ -81,9 +81,9 @@ export class Reloads {
   async #next(round: Round, pause: number): Promise<EpochMillis> {
     const { now, after } = this.#ports;
     await new Promise<void>((resolve) => after(millis(Math.max(0, pause)), resolve));
-    if (round.unanswered > 0) {
+    if (round.pending > 0) {
       await new Promise<void>((resolve) => {
-        round.onAnswered = resolve;
+        round.onResponded = resolve;
       });
     }
     round.next = undefined;

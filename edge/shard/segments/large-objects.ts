@@ -9,13 +9,13 @@ import type { ByteRange } from "../../http/range.ts";
 import { WHOLE_BYTES } from "../../segments/segments.ts";
 import { type Entry, type Manifest, segmentsOfManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { ManifestMeta, SegmentRequest } from "../../tier/wire.ts";
 import { detailsOf } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ReuseCheck } from "../reuse-check.ts";
-import type { SegmentAnswer } from "./segment-answer.ts";
 import { type OwnerPorts, SegmentOwner } from "./segment-owner.ts";
+import type { SegmentResult } from "./segment-response.ts";
 import { SegmentStore } from "./segment-store.ts";
 import { StreamingBodies } from "./streaming-bodies.ts";
 import { UnsteadyObjects } from "./unsteady-objects.ts";
@@ -51,15 +51,15 @@ export class LargeObjects {
   take(
     object: ObjectRequest,
     manifest: Manifest,
-    { answer, covered, isUnranged }: { answer: UpstreamAnswer; covered: ByteRange; isUnranged: boolean },
+    { response, covered, isUnranged }: { response: UpstreamResponse; covered: ByteRange; isUnranged: boolean },
   ): void {
     const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
-    const above = answer.meta?.head;
+    const above = response.meta?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
     // The next tier has the segments, and their owners will ask it. This body has not been opened.
-    if (above !== undefined || answer.body.kind !== "stream") return;
+    if (above !== undefined || response.body.kind !== "stream") return;
     if (isUnranged) this.#bodies.markUnranged(wanted);
-    const source = received(answer.body, object.route.origin, this.#ports, "segmentReadBytes");
+    const source = received(response.body, object.route.origin, this.#ports, "segmentReadBytes");
     this.#bodies.take(wanted, {
       source,
       covered,
@@ -81,16 +81,16 @@ export class LargeObjects {
   }
 
   /** Answers a request for a segment. */
-  async answer(shardRequest: ShardRequest, { headSeen, ...segment }: SegmentRequest): Promise<SegmentAnswer> {
+  async serve(shardRequest: ShardRequest, { headSeen, ...segment }: SegmentRequest): Promise<SegmentResult> {
     const wanted = wantedOf(shardRequest, segment);
-    const answer = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).answer(wanted);
-    if (headSeen === undefined || answer.kind !== "segment") return answer;
+    const result = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).serve(wanted);
+    if (headSeen === undefined || result.kind !== "segment") return result;
     // 1. The manifest is released under a lease, and its first segment is requested.
     // 2. The lease expires, or a purge of this object arrives.
     // 3. The bytes arrive, but the response may no longer begin.
     const isRefused = this.#reuseCheck.trust(await this.#reuseCheck.withLease(shardRequest)) === "refuse";
-    if (!isRefused && this.#ports.purgeState.purges.verdict(wanted.target, headSeen) !== "hard") return answer;
-    discard(answer.body);
+    if (!isRefused && this.#ports.purgeState.purges.verdict(wanted.target, headSeen) !== "hard") return result;
+    discard(result.body);
     return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "replaced" };
   }
 

@@ -22,25 +22,25 @@ import {
   SEGMENT_FAILURES,
   segmentOriginFailed,
 } from "../../tier/failures.ts";
-import type { KeyedRequest, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
+import type { KeyedRequest, UpstreamResponse, UpstreamResult } from "../../tier/tier.ts";
 import type { SegmentRequest, ShardChange } from "../../tier/wire.ts";
-import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
+import { bornAtOfResponse } from "../../upstream/origin-response.ts";
 import { forwarded } from "../request/lookup-result.ts";
-import { type NoSegment, type SegmentAnswer, segmentEntry } from "./segment-answer.ts";
+import { type NoSegment, type SegmentResult, segmentEntry } from "./segment-response.ts";
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment } from "./wanted-segment.ts";
 
 export interface OwnerPorts extends SegmentPorts {
   readonly invalidate: (change: ShardChange) => Promise<unknown>;
   /** Sends a request to the shard of this region that owns the object's manifest. Undefined if it does not answer. */
-  readonly fetchFromManifestShard: (request: KeyedRequest) => Promise<UpstreamAnswer | undefined>;
+  readonly fetchFromManifestShard: (request: KeyedRequest) => Promise<UpstreamResponse | undefined>;
 }
 
 interface ComingSegment {
   readonly kind: "coming";
   readonly entry: Entry;
   readonly buffer: BodyBuffer;
-  readonly answer: UpstreamAnswer;
+  readonly response: UpstreamResponse;
 }
 
 interface SegmentFlight {
@@ -69,7 +69,7 @@ export class SegmentOwner {
     return this.#inFlight.size;
   }
 
-  async answer(wanted: WantedSegment): Promise<SegmentAnswer> {
+  async serve(wanted: WantedSegment): Promise<SegmentResult> {
     const { askedAs, budgetMillis } = wanted.request.context;
     for (let attempt = 0; attempt < SHARD_LIMITS.fetchAttempts; attempt += 1) {
       const stored = this.#store.hit(wanted);
@@ -84,11 +84,11 @@ export class SegmentOwner {
       const isOthers = known !== undefined && wanted.route.forward === "all" && isOriginsRefusal(result);
       if (isOthers && attempt === 0) continue;
       if (result.kind !== "coming") return result;
-      const { entry, buffer, answer } = result;
+      const { entry, buffer, response } = result;
       // The buffer has dropped its first bytes, as happens when memory is short. Try again.
       if (!buffer.joinable) continue;
-      const outcome = forwarded(known === undefined ? "partial" : "collapsed", answer);
-      return { kind: "segment", entry, body: bodyFrom(buffer, answer), outcome, answer };
+      const outcome = forwarded(known === undefined ? "partial" : "collapsed", response);
+      return { kind: "segment", entry, body: bodyFrom(buffer, response), outcome, response };
     }
     return { kind: "failed", failure: FAILURES.overloaded };
   }
@@ -111,25 +111,25 @@ export class SegmentOwner {
     finished: () => void,
   ): Promise<ComingSegment | NoSegment> {
     const { segment, route, url } = wanted;
-    const answer = await this.#fetchUpstream(wanted, vector);
-    if (answer.kind === "failure" || answer.body.kind !== "stream" || !isUsable(wanted, answer)) {
-      const refusal = refusalOf(answer);
+    const response = await this.#fetchUpstream(wanted, vector);
+    if (response.kind === "failure" || response.body.kind !== "stream" || !isUsable(wanted, response)) {
+      const refusal = refusalOf(response);
       // The next request then starts with the current version.
       const replaced = { etag: segment.etag, total: segment.total };
       if (refusal.kind === "replaced") await this.#ports.invalidate({ ...changeTo(url), replaced });
       finished();
       return refusal;
     }
-    const stamp = { seen: answer.meta?.seen ?? vector, bornAt: bornAtOfAnswer(answer) };
+    const stamp = { seen: response.meta?.seen ?? vector, bornAt: bornAtOfResponse(response) };
     const { first, last } = rangeOf(segment, segment.index);
     const length = last - first + 1;
-    void pump(this.#ports.after, received(answer.body, route.origin, this.#ports), buffer, length).then(() => {
+    void pump(this.#ports.after, received(response.body, route.origin, this.#ports), buffer, length).then(() => {
       if (buffer.whole) this.#store.put(wanted, stamp, buffer.bytes());
       finished();
       buffer.release();
     });
     const entry = segmentEntry(wanted, stamp, this.#ports.now());
-    return { kind: "coming", entry, buffer, answer: { ...answer, body: { ...answer.body, length } } };
+    return { kind: "coming", entry, buffer, response: { ...response, body: { ...response.body, length } } };
   }
 
   /** The answer that should contain the segment. */
@@ -145,10 +145,10 @@ export class SegmentOwner {
     const { selecting = [] } = segment;
     // A download that has begun must not wait behind slow pages.
     const urgency = (): Urgency => ({ priority: "high" });
-    const answer = await this.#ports.upstream({ ...request, keyed: wanted, fields, vector, selecting, urgency });
-    if (answer.kind === "failure" || isSegment(answer, segment)) return answer;
-    if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return answer;
-    discard(answer.body);
+    const result = await this.#ports.upstream({ ...request, keyed: wanted, fields, vector, selecting, urgency });
+    if (result.kind === "failure" || isSegment(result, segment)) return result;
+    if (!mayBeStored(wanted, result) || mismatchOf(result, segment) === "replaced") return result;
+    discard(result.body);
     return (await this.#fetchFromManifestShard(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
   }
 
@@ -157,32 +157,32 @@ export class SegmentOwner {
     wanted: WantedSegment,
     vector: Vector,
     fromWhole: SegmentRequest["fromWhole"],
-  ): Promise<UpstreamAnswer | undefined> {
+  ): Promise<UpstreamResponse | undefined> {
     const { request } = wanted;
     // Shards of earlier releases know only `onlyStored`.
     const segment = { ...wanted.segment, fromWhole, onlyStored: true } as const;
     const context = { ...request.context, vector, segment, askedAs: "owner" } as const;
-    const answer = await this.#ports.fetchFromManifestShard({ ...request, keyed: wanted, context });
-    if (answer?.meta === undefined) return undefined;
-    if (answer.status === SEGMENT_ABSENT) return void discard(answer.body);
+    const response = await this.#ports.fetchFromManifestShard({ ...request, keyed: wanted, context });
+    if (response?.meta === undefined) return undefined;
+    if (response.status === SEGMENT_ABSENT) return void discard(response.body);
     // The manifest's shard is in the same tier, so it appears in neither `Cache-Status` nor `Server-Timing`.
-    const madeOf = answer.meta.answered.outcome === "hit" ? "stored" : undefined;
-    return { ...answer, madeOf, meta: { ...answer.meta, cacheStatus: [] }, timings: {} };
+    const madeOf = response.meta.answered.outcome === "hit" ? "stored" : undefined;
+    return { ...response, madeOf, meta: { ...response.meta, cacheStatus: [] }, timings: {} };
   }
 }
 
 const isOriginsRefusal = (result: ComingSegment | NoSegment): boolean =>
   result.kind === "failed" && result.failure.code.startsWith("segment-origin-");
 
-const isUsable = (wanted: WantedSegment, answer: UpstreamAnswer): boolean =>
-  isSegment(answer, wanted.segment) && mayBeStored(wanted, answer);
+const isUsable = (wanted: WantedSegment, response: UpstreamResponse): boolean =>
+  isSegment(response, wanted.segment) && mayBeStored(wanted, response);
 
 /** Why an answer is not the requested segment. An origin's error says nothing about the version. */
-function refusalOf(answer: UpstreamResult): NoSegment {
-  if (answer.kind === "failure") return { kind: "failed", failure: answer };
-  discard(answer.body);
-  if (reportsChallenge(answer)) return { kind: "failed", failure: ORIGIN_FAILURES.challenged };
-  return isOriginError(answer.status)
-    ? { kind: "failed", failure: segmentOriginFailed(answer.status) }
+function refusalOf(result: UpstreamResult): NoSegment {
+  if (result.kind === "failure") return { kind: "failed", failure: result };
+  discard(result.body);
+  if (reportsChallenge(result)) return { kind: "failed", failure: ORIGIN_FAILURES.challenged };
+  return isOriginError(result.status)
+    ? { kind: "failed", failure: segmentOriginFailed(result.status) }
     : { kind: "replaced" };
 }

@@ -6,7 +6,7 @@ import { policyOf } from "../../http/stored-response.ts";
 import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../../store/entry.ts";
 import { rowKeyOfSegment, type SegmentLookup } from "../store/shard-store.ts";
-import { type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
+import { type SegmentResult, type Stamp, segmentEntry } from "./segment-response.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";
 
 export class SegmentStore {
@@ -17,7 +17,7 @@ export class SegmentStore {
   }
 
   /** The answer from the stored segment; undefined if there is none. */
-  hit(wanted: WantedSegment): SegmentAnswer | undefined {
+  hit(wanted: WantedSegment): SegmentResult | undefined {
     const entry = this.#ports.store.lookUpSegment(this.#lookupOf(wanted));
     const outcome = { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY) } as const;
     return entry && { kind: "segment", entry, body: bodyOf(entry), outcome };

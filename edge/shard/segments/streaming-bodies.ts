@@ -21,8 +21,8 @@ import { countOf, coveredBy, mismatchOf, rangeOf, wholeSegmentsIn } from "../../
 import { SEGMENT_FAILURES, segmentOriginFailed } from "../../tier/failures.ts";
 import type { UpstreamFailure, UpstreamRequest } from "../../tier/tier.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
-import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
-import { type NoSegment, type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
+import { bornAtOfResponse } from "../../upstream/origin-response.ts";
+import { type NoSegment, type SegmentResult, type Stamp, segmentEntry } from "./segment-response.ts";
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from "./wanted-segment.ts";
 
@@ -109,7 +109,7 @@ export class StreamingBodies {
   }
 
   /** Answers the owner of a segment: from this shard's store, from a body, or not at all. */
-  async answer(wanted: WantedSegment): Promise<SegmentAnswer> {
+  async serve(wanted: WantedSegment): Promise<SegmentResult> {
     if (wanted.segment.fromWhole === "any") this.markUnranged(wanted);
     for (;;) {
       const known = this.#store.hit(wanted) ?? this.#fromNearest(wanted);
@@ -142,7 +142,7 @@ export class StreamingBodies {
   }
 
   /** The segment from the body that is nearest to it. If that is far away, a range is better, where possible. */
-  #fromNearest(wanted: WantedSegment): SegmentAnswer | undefined {
+  #fromNearest(wanted: WantedSegment): SegmentResult | undefined {
     let nearest: StampedBody | undefined;
     let min = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SKIPPED_SEGMENTS;
     for (const stamped of this.#current(wanted)) {
@@ -152,7 +152,7 @@ export class StreamingBodies {
     return nearest && this.#from(nearest, wanted);
   }
 
-  #from({ body, stamp }: StampedBody, wanted: WantedSegment): SegmentAnswer {
+  #from({ body, stamp }: StampedBody, wanted: WantedSegment): SegmentResult {
     const { first, last } = rangeOf(wanted.segment, wanted.segment.index);
     const source = body.segment(wanted.segment.index);
     return {
@@ -164,22 +164,22 @@ export class StreamingBodies {
   }
 
   /** Requests the object from this segment on, or all of it if the response does not include the segment. */
-  async #request(wanted: WantedSegment): Promise<SegmentAnswer> {
+  async #request(wanted: WantedSegment): Promise<SegmentResult> {
     const { segment, route } = wanted;
     const { first, last } = rangeOf(segment, segment.index);
     for (const from of [first, undefined]) {
       const request = this.#wholeRequest(wanted, from);
-      const answer = await this.#ports.upstream(request);
-      if (answer.kind === "failure") return failed(answer);
-      const covered = mayBeStored(wanted, answer) ? coveredBy(answer, segment) : undefined;
-      if (answer.body.kind === "stream" && covered !== undefined && covered.first <= first && covered.last >= last) {
-        const stamp = { seen: answer.meta?.seen ?? request.vector, bornAt: bornAtOfAnswer(answer) };
-        const source = received(answer.body, route.origin, this.#ports, "segmentReadBytes");
+      const response = await this.#ports.upstream(request);
+      if (response.kind === "failure") return failed(response);
+      const covered = mayBeStored(wanted, response) ? coveredBy(response, segment) : undefined;
+      if (response.body.kind === "stream" && covered !== undefined && covered.first <= first && covered.last >= last) {
+        const stamp = { seen: response.meta?.seen ?? request.vector, bornAt: bornAtOfResponse(response) };
+        const source = received(response.body, route.origin, this.#ports, "segmentReadBytes");
         return this.#from(this.take(wanted, { source, covered, stamp }), wanted);
       }
-      discard(answer.body);
-      if (isOriginError(answer.status)) return failed(segmentOriginFailed(answer.status));
-      if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return { kind: "replaced" };
+      discard(response.body);
+      if (isOriginError(response.status)) return failed(segmentOriginFailed(response.status));
+      if (!mayBeStored(wanted, response) || mismatchOf(response, segment) === "replaced") return { kind: "replaced" };
     }
     return failed(SEGMENT_FAILURES.refused);
   }

@@ -10,9 +10,9 @@ import { targetsOf } from "../../http/stored-response.ts";
 import { selectDirectives } from "../../http/targeted.ts";
 import { withoutOwnFields } from "../../http/validate.ts";
 import { segmentKey } from "../../segments/segments.ts";
-import { mayAnswerOthers } from "../../sharing/recipient.ts";
+import { mayServeOthers } from "../../sharing/recipient.ts";
 import type { VisitorInfo } from "../../sharing/visitor.ts";
-import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
+import type { CacheKey, TierRequest, Upstream, UpstreamResponse } from "../../tier/tier.ts";
 import type { SegmentRequest } from "../../tier/wire.ts";
 import type { PurgeState } from "../purges/purge-state.ts";
 import { impersonal, type ShardRequest } from "../request/shard-request.ts";
@@ -70,7 +70,7 @@ export function withIndex(wanted: WantedSegment, index: number): WantedSegment {
 }
 
 /** Whether a response's bytes may be stored as a segment. The variant needs no check: it is in the segment's key. */
-export function mayBeStored({ route, visitor }: WantedSegment, answer: UpstreamAnswer): boolean {
-  const { directives } = selectDirectives(answer.fields, targetsOf(route));
-  return !directives.noStore && !directives.private && mayAnswerOthers(answer, visitor);
+export function mayBeStored({ route, visitor }: WantedSegment, response: UpstreamResponse): boolean {
+  const { directives } = selectDirectives(response.fields, targetsOf(route));
+  return !directives.noStore && !directives.private && mayServeOthers(response, visitor);
 }

@@ -7,7 +7,7 @@ import type { CancelSignal } from "../../../origin/ports.ts";
 import { discard } from "../../body/source.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { ownedKey } from "../../segments/segments.ts";
-import type { TierResponse, Upstream, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
+import type { TierResponse, Upstream, UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
 /**
@@ -23,8 +23,8 @@ export async function fetchFromOwner(
   if (owner === undefined) return undefined;
   const reply = await fetchFrom(owner, { ...request, context: { ...request.context, askedAs: "owner" } }, signal);
   if (reply.kind === "overloaded") return reply.kind;
-  const meta = reply.kind === "answer" ? reply.answer.meta : undefined;
-  return reply.kind === "answer" && meta ? { ...reply.answer, meta } : undefined;
+  const meta = reply.kind === "response" ? reply.response.meta : undefined;
+  return reply.kind === "response" && meta ? { ...reply.response, meta } : undefined;
 }
 
 /** Wraps the next tier, so that a key's earlier owner is asked first. */
@@ -36,7 +36,7 @@ export const behindEarlierOwners =
 async function fetchFromEarlierOwner(
   { ring, fetchFrom }: OtherShards,
   request: UpstreamRequest,
-): Promise<UpstreamAnswer | undefined> {
+): Promise<UpstreamResponse | undefined> {
   const { method, fields, content, keyed, vector } = request;
   const { lease: _lease, has: _has, ...context } = request.context;
   const isConfirmation = fields.has("if-none-match") || fields.has("if-modified-since");
@@ -48,9 +48,9 @@ async function fetchFromEarlierOwner(
   const role = { askedAs: "earlier-owner", takesHead: "earlier-owner" } as const;
   const ownerRequest = { method, fields, content, context: { ...context, vector, ...role } };
   const reply = await fetchFrom(owner, ownerRequest, request.signal);
-  if (reply.kind !== "answer") return undefined;
-  const { answer } = reply;
-  if (answer.meta !== undefined && answer.meta.answered.by !== "none") return answer;
-  discard(answer.body);
+  if (reply.kind !== "response") return undefined;
+  const { response } = reply;
+  if (response.meta !== undefined && response.meta.answered.by !== "none") return response;
+  discard(response.body);
   return undefined;
 }

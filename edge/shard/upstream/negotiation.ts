@@ -39,16 +39,16 @@ import { purgeTagsOf } from "../../request/purge-tags.ts";
 import { selectingNames } from "../../request/withheld.ts";
 import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { mayBeOneOff } from "../../sharing/one-off.ts";
-import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
+import { type MadeFor, mayServe, mayServeOthers } from "../../sharing/recipient.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
-import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse, UpstreamResult } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
 import { OversizedResponses } from "../encoding/oversized.ts";
 import {
-  answerFromSibling,
   type EncodingRequest,
   inEncoding,
   inForm,
+  responseFromSibling,
   type SiblingPorts,
   siblingOf,
 } from "../encoding/siblings.ts";
@@ -75,7 +75,7 @@ export interface NegotiationPorts extends SiblingPorts {
 /** An origin's response that will be stored, with its body not yet encoded. */
 interface Plain {
   readonly kind: "plain";
-  readonly answer: UpstreamAnswer;
+  readonly response: UpstreamResponse;
   readonly body: Body;
   /** Whether clients get it encoded; if not, all get it as it is. */
   readonly encodable: boolean;
@@ -138,7 +138,7 @@ export class Negotiation {
     // mutant: a-fill-for-each-encoding
     if (!mayShare || hasPassed) return this.#alone(wanted);
     if (purgeState.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await purgeState.ensure({}, route);
-    return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
+    return responseFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
   }
 
   /** An unsafe method has changed a resource: no request joins the fetches that may bring its old state. */
@@ -167,8 +167,8 @@ export class Negotiation {
 
   /** Asks the origin for this request alone. */
   async #alone(wanted: EncodingRequest): Promise<UpstreamResult> {
-    const answer = await this.#fetch(wanted);
-    return answer.kind === "plain" ? this.#inEncoding(wanted, answer) : answer;
+    const result = await this.#fetch(wanted);
+    return result.kind === "plain" ? this.#inEncoding(wanted, result) : result;
   }
 
   /** Asks the origin for this request and for all others that join before the body has ended. */
@@ -192,36 +192,36 @@ export class Negotiation {
       this.#inFlight.end(inFlight);
     };
     const urgency = urgencyWith(request, inFlight.followers);
-    const answer = await this.#fetch({ ...wanted, request: { ...request, urgency } }).catch((cause: unknown) => {
+    const result = await this.#fetch({ ...wanted, request: { ...request, urgency } }).catch((cause: unknown) => {
       end();
       throw cause;
     });
     const isJoined = inFlight.followers.length > 0;
     if (
-      answer.kind !== "plain" ||
-      !isForAllEncodings(answer.answer.fields) ||
-      !(answer.encodable || isJoined) ||
-      mayBeOneOff(answer.answer, wanted)
+      result.kind !== "plain" ||
+      !isForAllEncodings(result.response.fields) ||
+      !(result.encodable || isJoined) ||
+      mayBeOneOff(result.response, wanted)
     ) {
       end();
-      return answer.kind === "plain" ? this.#inEncoding(wanted, answer) : answer;
+      return result.kind === "plain" ? this.#inEncoding(wanted, result) : result;
     }
     // By the next task the encoded response is stored, and later requests find it there.
     const endSoon = (): unknown => this.#ports.after(millis(0), end);
-    inFlight.tags = purgeTagsOf(inFlight.url, answer.answer);
-    const { body } = answer;
-    const shared = { ...answer, madeFor: madeFor(wanted, answer.answer) };
+    inFlight.tags = purgeTagsOf(inFlight.url, result.response);
+    const { body } = result;
+    const shared = { ...result, madeFor: madeFor(wanted, result.response) };
     if (body.kind !== "stream") {
       land(shared);
       if (isJoined) endSoon();
       else end();
-      return this.#inEncoding(wanted, answer);
+      return this.#inEncoding(wanted, result);
     }
     const buffer = new BodyBuffer("whole", this.#ports.hold);
     const reader = buffer.read();
     land({ ...shared, buffer });
     void pump(this.#ports.after, body.open(), buffer, body.length);
-    const coded = this.#inEncoding(wanted, { ...answer, body: { ...body, open: () => reader } });
+    const coded = this.#inEncoding(wanted, { ...result, body: { ...body, open: () => reader } });
     // An encoder ends some tasks after its input. Until then nothing is stored, so requests must still find this body.
     const encoded = watched(sourceOf(coded.body), () => {
       endSoon();
@@ -244,19 +244,19 @@ export class Negotiation {
     if (shared === undefined || shared.buffer?.joinable === false) {
       // By the next task the response may be stored: revalidated, or completely received.
       await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
-      return answerFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
+      return responseFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
     }
     // After a purge, the stamp below leads to a repetition. Another one here would be that request's third fetch.
     if (known.invalidated || !this.#inFlight.has(known)) {
-      return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
+      return responseFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
     // mutant: encodings-share-any-variant
-    const verdict = mayAnswer(shared.answer, visitor, { requestHeaders: request.fields, madeFor: shared.madeFor });
+    const verdict = mayServe(shared.response, visitor, { requestHeaders: request.fields, madeFor: shared.madeFor });
     if (verdict !== "yes") {
       const more = shared.madeFor.vary.filter((name) => !learned.includes(name));
       return more.length > 0 ? this.#share(wanted, [...learned, ...more]) : this.#alone(wanted);
     }
-    const { timings } = shared.answer;
+    const { timings } = shared.response;
     const answered = { outcome: "collapsed", by: "origin" } as const;
     // The stamp is that of the original fetch, not of the moment of joining.
     const meta = { v: 1, answered, cacheStatus: [], seen: known.vector, timings } as const;
@@ -285,24 +285,30 @@ export class Negotiation {
     return result.kind === "failure" ? result : this.#plainOf(wanted, result, confirm);
   }
 
-  async #plainOf(wanted: EncodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {
+  async #plainOf(
+    wanted: EncodingRequest,
+    given: UpstreamResponse,
+    confirm?: Fields,
+  ): Promise<UpstreamResponse | Plain> {
     const { request, encoding } = wanted;
-    const answer = withoutGuestCookies(given, request, wanted.policy);
-    if (answer.status === 304) {
-      return confirm === undefined ? answer : { ...answer, fields: confirmedFields(answer.fields, confirm) };
+    const response = withoutGuestCookies(given, request, wanted.policy);
+    if (response.status === 304) {
+      return confirm === undefined ? response : { ...response, fields: confirmedFields(response.fields, confirm) };
     }
     // The fill will be repeated with the fields that the response varies by.
-    if (isWithheld(wanted, answer)) return answer;
+    if (isWithheld(wanted, response)) return response;
     // An unstored response would be compressed again for each client, and might contain secrets (BREACH).
-    if (!willBeStored(wanted, answer)) return answer;
-    const { body } = answer;
-    const encodable = mayEncode(answer);
+    if (!willBeStored(wanted, response)) return response;
+    const { body } = response;
+    const encodable = mayEncode(response);
     if (request.method === "HEAD") {
-      return encodable ? { ...answer, fields: fieldsInEncoding(identityFields(answer.fields), encoding) } : answer;
+      return encodable
+        ? { ...response, fields: fieldsInEncoding(identityFields(response.fields), encoding) }
+        : response;
     }
     const length = lengthOf(body);
-    if (body.kind === "none" || (length ?? 0) > EDGE_LIMITS.entryBytes) return answer;
-    const plain = { kind: "plain", answer } as const;
+    if (body.kind === "none" || (length ?? 0) > EDGE_LIMITS.entryBytes) return response;
+    const plain = { kind: "plain", response } as const;
     if (body.kind === "bytes" || !encodable || encoding === undefined || length !== undefined)
       return { ...plain, body, encodable };
     // A body of unknown length is worth encoding unless it soon ends below the least length.
@@ -311,9 +317,9 @@ export class Negotiation {
     return { ...plain, body: peeked, encodable: peeked.kind === "stream" };
   }
 
-  #inEncoding({ encoding }: EncodingRequest, { answer, encodable, body }: Plain): UpstreamAnswer {
-    if (!encodable) return { ...answer, body };
-    return { ...answer, ...inEncoding(this.#ports, { fields: identityFields(answer.fields), body }, encoding) };
+  #inEncoding({ encoding }: EncodingRequest, { response, encodable, body }: Plain): UpstreamResponse {
+    if (!encodable) return { ...response, body };
+    return { ...response, ...inEncoding(this.#ports, { fields: identityFields(response.fields), body }, encoding) };
   }
 
   /** The headers of the stored response that this request revalidates, if the origin sent that response uncompressed. */
@@ -333,7 +339,7 @@ function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
 }
 
 /** The variant of a plain response, which is the same for all encodings. */
-function madeFor({ request, route }: EncodingRequest, { fields }: UpstreamAnswer): MadeFor {
+function madeFor({ request, route }: EncodingRequest, { fields }: UpstreamResponse): MadeFor {
   const named = varyOf(fields);
   const vary = selectingNames(route, {
     known: [],
@@ -344,16 +350,19 @@ function madeFor({ request, route }: EncodingRequest, { fields }: UpstreamAnswer
   return { vary, variant: variantKey(vary, request.fields) };
 }
 
-function isWithheld({ request, route, key, personal }: EncodingRequest, answer: UpstreamAnswer): boolean {
-  const { learned, unlisted } = withheldOf({ ...request, request, route, key, personal }, answer);
+function isWithheld({ request, route, key, personal }: EncodingRequest, response: UpstreamResponse): boolean {
+  const { learned, unlisted } = withheldOf({ ...request, request, route, key, personal }, response);
   return learned.length > 0 || unlisted.length > 0;
 }
 
 /** Whether the cache will store the response, so that it is encoded only once. */
-function willBeStored({ request, url, policy, personal, visitor }: EncodingRequest, answer: UpstreamAnswer): boolean {
-  if (!mayAnswerOthers(answer, visitor)) return false;
-  const { status, fields, responseAt } = answer;
-  const response = { status, fields, bornAt: bornAt(answer), receivedAt: responseAt };
+function willBeStored(
+  { request, url, policy, personal, visitor }: EncodingRequest,
+  upstream: UpstreamResponse,
+): boolean {
+  if (!mayServeOthers(upstream, visitor)) return false;
+  const { status, fields, responseAt } = upstream;
+  const response = { status, fields, bornAt: bornAt(upstream), receivedAt: responseAt };
   return decideStore({ method: "GET", url, fields: request.fields, personal }, response, policy).kind === "store";
 }
 

@@ -93,12 +93,12 @@ export class ShieldClient {
         isAlive: async (shield) => shield === region || this.#ports.isAlive(this.#ownerIn(shield, request)),
         call: async (shield) =>
           shield === region
-            ? { kind: "answer", answer: await this.#fetchFromOrigin(inTime(), route) }
+            ? { kind: "response", response: await this.#fetchFromOrigin(inTime(), route) }
             : this.#connect(this.#ownerIn(shield, request), inTime()),
       },
       { health: this.#healthFor(request), now },
     );
-    if (outcome.kind === "answer") return outcome.answer;
+    if (outcome.kind === "response") return outcome.response;
     // A shield of another release or with other key rules: until the deployment ends, each region asks the origin itself.
     if (outcome.kind === "other-release" && request.upload === undefined) return this.#fetchFromOrigin(inTime(), route);
     return SHIELD_FAILURES[outcome.kind];
@@ -116,8 +116,8 @@ export class ShieldClient {
     // mutant: warming-reaches-the-origin
     if (request.context.isWarming) return FAILURES.heldBack;
     const result = await origin({ ...request, urgency: this.#queue.urgencyOf(request) }, route);
-    if (result.kind === "answer") this.#queue.moved();
-    if (result.kind === "answer" || !lacksConnection(result)) return result;
+    if (result.kind === "response") this.#queue.moved();
+    if (result.kind === "response" || !lacksConnection(result)) return result;
     const { slot } = result;
     const replica = config.origins[route.origin]?.replicas?.find((name) => name === slot?.origin);
     return { ...result, handover: { region, slot: slot && { shard, id: slot.id }, replica } };
@@ -136,7 +136,7 @@ export class ShieldClient {
     const { host } = context.client;
     const connection = await connections.take({ to: "shields", host, rank: rankOf(request), urgency, signal });
     if (connection.kind === "none-free")
-      return { kind: "answer", answer: { ...NO_FREE_CONNECTION, handover: { region: to.region } }, unsent: true };
+      return { kind: "response", response: { ...NO_FREE_CONNECTION, handover: { region: to.region } }, unsent: true };
     if (connection.kind !== "admitted") return { kind: connection.kind === "queue-full" ? "overloaded" : "late" };
     const inTime = withBudget(request, millis(Math.max(0, until - now())));
     return this.#fetchFromShield(to, inTime).finally(connection.leave);
@@ -161,15 +161,15 @@ export class ShieldClient {
     for (let attempt = 0; attempt < 2; attempt += 1) {
       const dated = { ...request, context: { ...context, sentAt: context.sentAt && now() } };
       const reply = await this.#ports.request(to, withOwnKeyRules(config, dated), { usesSlowProbe, onSilent });
-      if (reply.kind === "answer") {
-        this.#rings.learn(to.region, reply.answer.meta?.ring);
-        if (!context.isRepeat && wasTooSlow(reply.answer)) {
-          discard(reply.answer.body);
+      if (reply.kind === "response") {
+        this.#rings.learn(to.region, reply.response.meta?.ring);
+        if (!context.isRepeat && wasTooSlow(reply.response)) {
+          discard(reply.response.body);
           return { kind: "lost", unsent: true };
         }
-        const handover = reply.answer.meta?.handover;
-        if (handover !== undefined) return { kind: "answer", answer: { ...NO_FREE_CONNECTION, handover } };
-        return { ...reply, onTheWay: request.upload === undefined ? timeOnTheWay(reply.answer) : undefined };
+        const handover = reply.response.meta?.handover;
+        if (handover !== undefined) return { kind: "response", response: { ...NO_FREE_CONNECTION, handover } };
+        return { ...reply, onTheWay: request.upload === undefined ? timeOnTheWay(reply.response) : undefined };
       }
       if (reply.kind !== "behind") return reply;
       // An upload has been read in part, so it cannot be sent again.
@@ -178,7 +178,7 @@ export class ShieldClient {
       if (applied === "overloaded") return { kind: applied };
       if (applied === "failed") return { kind: "lost", unsent: true };
     }
-    return { kind: "answer", answer: SHIELD_FAILURES.behind };
+    return { kind: "response", response: SHIELD_FAILURES.behind };
   }
 }
 

@@ -7,7 +7,7 @@ import { fieldsOf, isRead, Load, type LoggedSite } from "./logged-site.ts";
 /** Every request reaches the origin as it is. */
 export function withoutCdn(site: LoggedSite): Load {
   const load = new Load();
-  for (const request of site.requests) load.count(site.answer(request, fieldsOf(request)));
+  for (const request of site.requests) load.count(site.respond(request, fieldsOf(request)));
   return load;
 }
 
@@ -24,7 +24,7 @@ export function behindNginx(site: LoggedSite): Load {
     const old = isRead(request) ? stored.get(target) : undefined;
     if (old !== undefined && second <= old.lastSecond) continue;
     const method = isRead(request) ? "GET" : request.method;
-    const { headers } = load.count(site.answer({ method, target }, old?.etag ? { "if-none-match": old.etag } : {}));
+    const { headers } = load.count(site.respond({ method, target }, old?.etag ? { "if-none-match": old.etag } : {}));
     const lifetime = site.lifetimeOf(request);
     if (lifetime !== undefined) stored.set(target, { lastSecond: second + lifetime, etag: headers.etag });
   }

@@ -90,7 +90,7 @@ test.each([
 
 test("another URL's response of the same size counts as wrong", async () => {
   const site = new LoggedSite((await read(line(0) + line(1, "GET /b"))).requests, 10);
-  expect(site.requests.map((one) => site.isRight(site.requests[0] as Logged, site.answer(one, {})))).toEqual([
+  expect(site.requests.map((one) => site.isRight(site.requests[0] as Logged, site.respond(one, {})))).toEqual([
     true,
     false,
   ]);

@@ -87,7 +87,7 @@ function describedBy(requests: readonly Logged[]): Resource {
   };
 }
 
-export interface Answer {
+export interface SiteResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -98,10 +98,10 @@ export class Load {
   requests = 0;
   bytes = 0;
 
-  count(answer: Answer): Answer {
+  count(response: SiteResponse): SiteResponse {
     this.requests += 1;
-    this.bytes += answer.body.length;
-    return answer;
+    this.bytes += response.body.length;
+    return response;
   }
 }
 
@@ -136,7 +136,7 @@ export class LoggedSite {
   }
 
   /** The origin's response. Its body repeats its URL, so that a response for another one is noticed. */
-  answer(request: RequestLine, fields: BrowserFields): Answer {
+  respond(request: RequestLine, fields: BrowserFields): SiteResponse {
     const name = resourceOf(request);
     const { status, bytes, hasValidators } = this.#resources.get(name) ?? MISSING;
     const kind = status === 200 ? kindOf(request.target) : "page";
@@ -161,8 +161,8 @@ export class LoggedSite {
   /**
    * Whether a visitor got what the origin sends. A cache may send the whole response to a conditional or range request.
    */
-  isRight(request: Logged, { status, body }: Omit<Answer, "headers">): boolean {
-    const allowed = [fieldsOf(request), {}].map((fields) => this.answer(request, fields));
+  isRight(request: Logged, { status, body }: Omit<SiteResponse, "headers">): boolean {
+    const allowed = [fieldsOf(request), {}].map((fields) => this.respond(request, fields));
     return allowed.some((one) => one.status === status && one.body === body);
   }
 }

@@ -26,18 +26,18 @@ export interface Figures {
 export function figuresOf(row: Row, steps: readonly Step[], waits: Waits, direct: Waits): Figures | undefined {
   const counted = steps.filter(({ isCounted }) => isCounted);
   const without = timesOf(row, counted, direct);
-  const answered = timesOf(row, counted, waits).flatMap((millis, index) =>
+  const completed = timesOf(row, counted, waits).flatMap((millis, index) =>
     millis === undefined ? [] : [{ millis, isSlower: millis > (without[index] ?? millis) + NOTICED_MILLIS }],
   );
-  const count = answered.length;
+  const count = completed.length;
   if (count === 0) return undefined;
-  const sorted = answered.map(({ millis }) => millis).sort((one, other) => one - other);
+  const sorted = completed.map(({ millis }) => millis).sort((one, other) => one - other);
   return {
     count,
     median: quantile(sorted, 0.5),
     p95: quantile(sorted, 0.95),
     mean: sorted.reduce((sum, millis) => sum + millis) / count,
-    slowerShare: answered.filter(({ isSlower }) => isSlower).length / count,
+    slowerShare: completed.filter(({ isSlower }) => isSlower).length / count,
   };
 }
 

@@ -16,8 +16,8 @@ import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { START } from "../../cost/isolate.node.ts";
 import type { BrowserFields } from "../../fixtures/browser-fields.ts";
-import { type Answer, LoggedSite, type RequestLine } from "../log/logged-site.ts";
-import { answerOf, type SiteKind } from "./site-kinds.ts";
+import { LoggedSite, type RequestLine, type SiteResponse } from "../log/logged-site.ts";
+import { responseOf, type SiteKind } from "./site-kinds.ts";
 
 /** The site that `init` looks at, and its flags. */
 export interface InitRun {
@@ -45,7 +45,7 @@ export async function afterInit(run: InitRun): Promise<Configured> {
 
 async function printedByInit({ kind, flags }: InitRun): Promise<string> {
   const server = createServer(({ method = "GET", url = "/" }, response) => {
-    const { status, headers, body } = answerOf(kind, { method, target: url });
+    const { status, headers, body } = responseOf(kind, { method, target: url });
     response.writeHead(status, headers).end(body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -70,8 +70,8 @@ class ConfiguredSite extends LoggedSite {
     this.#config = config;
   }
 
-  override answer(request: RequestLine, fields: BrowserFields): Answer {
-    return answerOf(this.#kind, request, fields["if-none-match"]);
+  override respond(request: RequestLine, fields: BrowserFields): SiteResponse {
+    return responseOf(this.#kind, request, fields["if-none-match"]);
   }
 
   override lifetimeOf(request: RequestLine): number | undefined {
@@ -85,7 +85,7 @@ class ConfiguredSite extends LoggedSite {
   #lifetime(request: RequestLine): Lifetime {
     const url = `https://site.test${request.target}`;
     const policy = policyOf(routeOf(this.#config.routes, url) as Route, this.#config.maxRetentionSeconds);
-    const { status, headers } = this.answer(request, {});
+    const { status, headers } = this.respond(request, {});
     const fields = Fields.from(Object.entries(headers));
     const head = { status, fields, bornAt: epochMillis(START) };
     return lifetimeOf(head, selectDirectives(fields, policy.targets), policy, url);

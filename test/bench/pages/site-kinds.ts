@@ -1,14 +1,14 @@
 // Three common kinds of site, with the headers of nginx's defaults and of WordPress. None of them gives a TTL, so all
 // lifetimes come from the configuration. Every file is two years old, and nothing changes.
 
-import { type Answer, isPage, type RequestLine } from "../log/logged-site.ts";
+import { isPage, type RequestLine, type SiteResponse } from "../log/logged-site.ts";
 import { type Layout, listOf, PAGES } from "./generated-site.ts";
 
 /** A site's URLs, and what its pages are like. */
 export interface SiteKind extends Layout {
   readonly description: string;
   readonly pageMillis: number;
-  readonly pageHeaders: Answer["headers"];
+  readonly pageHeaders: SiteResponse["headers"];
 }
 
 const ON_DISK = { etag: '"65920080-2a"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT", "accept-ranges": "bytes" };
@@ -61,7 +61,7 @@ function pageAt({ sharedFiles, filesOf, isSinglePage }: SiteKind, target: string
 }
 
 /** The origin's response to a request whose `If-None-Match` is `condition`. */
-export function answerOf(kind: SiteKind, request: RequestLine, condition = ""): Answer {
+export function responseOf(kind: SiteKind, request: RequestLine, condition = ""): SiteResponse {
   const body = isPage(request) ? pageAt(kind, request.target) : request.target;
   const type = { "content-type": TYPES[endingOf(request.target)] ?? "text/html" };
   if (body === undefined) return { status: 404, headers: type, body: "" };

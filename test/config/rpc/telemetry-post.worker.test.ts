@@ -11,21 +11,21 @@ afterEach(() => {
 });
 
 /** Posts to a collector that sends these responses in turn, the last one repeatedly. */
-async function postTo(...answers: (() => Response)[]) {
+async function postTo(...responses: (() => Response)[]) {
   const received: unknown[] = [];
   vi.stubGlobal("fetch", async (to: string, init: RequestInit) => {
     expect(init.redirect).toBe("manual");
     expect(new Headers(init.headers).get("user-agent")).toBe("Meridian");
     const plain = new Response(init.body).body?.pipeThrough(new DecompressionStream("gzip"));
     received.push([to, new Headers(init.headers).get("x-key"), await new Response(plain).text()]);
-    return answers[Math.min(received.length, answers.length) - 1]?.();
+    return responses[Math.min(received.length, responses.length) - 1]?.();
   });
   const receiver = { to: "https://otel.example/", secretHeader: { name: "X-Key", secret: "TOKEN" } };
   const env = { TOKEN: "secret" } as unknown as Environment;
   return { delivery: await post(receiver, "lines", {}, { env, protocol: OTLP, after }), received };
 }
 
-const answer = (status: number, headers?: Record<string, string>) => () => new Response(null, { status, headers });
+const replyWith = (status: number, headers?: Record<string, string>) => () => new Response(null, { status, headers });
 
 test.each<[number, Delivery["kind"]]>([
   [200, "sent"],
@@ -34,13 +34,13 @@ test.each<[number, Delivery["kind"]]>([
   [500, "dropped"],
   ...[429, 503, 520, 521, 522, 523, 524, 525, 526, 530].map((status): [number, "failed"] => [status, "failed"]),
 ])("a receiver that returns %d gets the secret and a compressed text, which is then %s", async (status, kind) => {
-  const { delivery, received } = await postTo(answer(status, { location: "https://login.example/" }));
+  const { delivery, received } = await postTo(replyWith(status, { location: "https://login.example/" }));
   expect(delivery.kind).toBe(kind);
   expect(received).toEqual([["https://otel.example/", "secret", "lines"]]);
 });
 
 test("a failure says how long the receiver asks to wait", async () => {
-  const { delivery } = await postTo(answer(429, { "retry-after": "120" }));
+  const { delivery } = await postTo(replyWith(429, { "retry-after": "120" }));
   expect(delivery).toMatchObject({ kind: "failed", retryAfterMillis: 120_000 });
 });
 
@@ -71,8 +71,8 @@ test.each<[string, (controller: ReadableStreamDefaultController) => void]>([
 });
 
 test("a batch follows redirects that keep it, and the secret stays with the receiver's origin", async () => {
-  const redirects = [answer(308, { location: "/v1" }), answer(307, { location: "https://other.example/" })];
-  const { delivery, received } = await postTo(...redirects, answer(200));
+  const redirects = [replyWith(308, { location: "/v1" }), replyWith(307, { location: "https://other.example/" })];
+  const { delivery, received } = await postTo(...redirects, replyWith(200));
   expect(delivery.kind).toBe("sent");
   expect(received.slice(1)).toEqual([
     ["https://otel.example/v1", "secret", "lines"],
@@ -81,5 +81,5 @@ test("a batch follows redirects that keep it, and the secret stays with the rece
 });
 
 test("a receiver that redirects for ever refuses the batch", async () => {
-  expect((await postTo(answer(307, { location: "/" }))).delivery).toEqual({ kind: "dropped", status: 307 });
+  expect((await postTo(replyWith(307, { location: "/" }))).delivery).toEqual({ kind: "dropped", status: 307 });
 });

@@ -96,12 +96,12 @@ const PAIRS = RULES.flatMap((own) =>
 );
 
 test("a route's redirects and the site's behave like one list", () => {
-  const answers = ({ routes: [route] }: Config) =>
+  const redirectsOf = ({ routes: [route] }: Config) =>
     ["/", "/de", "/de/a", "/de/b", "/en/a"].map((path) => {
       const rules = actionsOf(route as Route)?.redirect as RedirectRules;
       return redirectOf(rules, { url: `https://a.example${path}`, method: "GET", secure: "yes" });
     });
-  for (const { apart, joined } of PAIRS) expect(answers(apart)).toEqual(answers(joined));
+  for (const { apart, joined } of PAIRS) expect(redirectsOf(apart)).toEqual(redirectsOf(joined));
 });
 
 test("a route's redirects and the site's need a deployment when one list would", () => {

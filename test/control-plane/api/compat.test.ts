@@ -21,14 +21,14 @@ async function cloudflare(
   world: Deployment,
   body: unknown,
   { as = "purge", fields = {}, call = "purge_cache" }: { as?: As; fields?: Record<string, string>; call?: string } = {},
-): Promise<{ readonly status: number; readonly answer: Envelope; readonly response: Response }> {
+): Promise<{ readonly status: number; readonly payload: Envelope; readonly response: Response }> {
   const response = await world.request(`/client/v4/zones/023e105f4ecef8ad9ca31a8372d0c353/${call}`, {
     as,
     method: "POST",
     headers: { "content-type": "application/json", ...fields },
     body: typeof body === "string" ? body : JSON.stringify(body),
   });
-  return { status: response.status, answer: (await response.json()) as Envelope, response };
+  return { status: response.status, payload: (await response.json()) as Envelope, response };
 }
 
 async function fastly(
@@ -42,13 +42,13 @@ async function fastly(
   }: Partial<Record<"token" | "method" | "body", string>> & {
     fields?: Record<string, string>;
   } = {},
-): Promise<{ readonly status: number; readonly answer: Record<string, string>; readonly response: Response }> {
+): Promise<{ readonly status: number; readonly payload: Record<string, string>; readonly response: Response }> {
   const response = await world.request(path, {
     method,
     headers: { ...(token === "" ? {} : { "fastly-key": token }), ...fields },
     ...(body === undefined ? {} : { body }),
   });
-  return { status: response.status, answer: (await response.json()) as Record<string, string>, response };
+  return { status: response.status, payload: (await response.json()) as Record<string, string>, response };
 }
 
 const sentPurge = (world: Deployment): { scopes: readonly Scope[]; severity: string } | undefined => {
@@ -96,8 +96,8 @@ describe("Cloudflare's purge_cache", () => {
   ])("accepts %s", async (_what, body, scopes) => {
     const world = await Deployment.start();
     world.meter("weur").ledger.noteTags();
-    const { status, answer, response } = await cloudflare(world, body);
-    expect([status, answer]).toEqual([
+    const { status, payload, response } = await cloudflare(world, body);
+    expect([status, payload]).toEqual([
       200,
       { success: true, errors: [], messages: [], result: { id: "weur.abcd12.1", state: "accepted" } },
     ]);
@@ -108,9 +108,9 @@ describe("Cloudflare's purge_cache", () => {
 
   test("has a receipt that the control API shows too", async () => {
     const world = await Deployment.start();
-    const { answer } = await cloudflare(world, { tags: ["a"] });
-    const receipt = await world.request(`/v1/purges/${answer.result?.id}`, { as: "read" });
-    expect(await receipt.json()).toMatchObject({ id: answer.result?.id, by: "purge", scopes: { tags: ["a"] } });
+    const { payload } = await cloudflare(world, { tags: ["a"] });
+    const receipt = await world.request(`/v1/purges/${payload.result?.id}`, { as: "read" });
+    expect(await receipt.json()).toMatchObject({ id: payload.result?.id, by: "purge", scopes: { tags: ["a"] } });
   });
 
   test("is soft as invalidate_cache", async () => {
@@ -140,8 +140,8 @@ describe("Cloudflare's purge_cache", () => {
   ])("refuses %s in its envelope, and purges nothing", async (_what, body, status, code, source) => {
     const world = await Deployment.start();
     const got = await cloudflare(world, body);
-    expect([got.status, got.answer.success, got.answer.result]).toEqual([status, false, null]);
-    const [first] = got.answer.errors;
+    expect([got.status, got.payload.success, got.payload.result]).toEqual([status, false, null]);
+    const [first] = got.payload.errors;
     expect(first?.code).toBe(code);
     expect(first?.message).not.toBe("");
     if (code !== 1012) expect(first?.source).toEqual(source);
@@ -164,42 +164,42 @@ describe("Cloudflare's purge_cache", () => {
       headers: { "content-type": "application/json", ...fields },
       body: JSON.stringify({ files: ["https://other.example/"] }),
     });
-    const answer = (await response.json()) as Envelope;
-    expect([response.status, answer.success, answer.errors[0]?.code]).toEqual([status, false, code]);
-    expect(answer.errors[0]?.message).toMatch(message);
+    const payload = (await response.json()) as Envelope;
+    expect([response.status, payload.success, payload.errors[0]?.code]).toEqual([status, false, code]);
+    expect(payload.errors[0]?.message).toMatch(message);
     expect(noPurgeSent(world)).toBe(true);
   });
 
   test("refuses a body beyond the control API's limit", async () => {
     const world = await Deployment.start();
     const got = await cloudflare(world, { tags: ["a".repeat(API_BODY_BYTES)] });
-    expect([got.status, got.answer.success]).toEqual([413, false]);
+    expect([got.status, got.payload.success]).toEqual([413, false]);
   });
 
   test("shares the control API's rate limit, and returns Retry-After", async () => {
     const world = await Deployment.start();
     for (let index = 0; index < API_REQUEST_BURST; index++) await world.request("/v1/purges", { as: "purge" });
-    const { status, answer, response } = await cloudflare(world, { tags: ["a"] });
-    expect([status, answer.errors[0]?.code, response.headers.get("retry-after")]).toEqual([429, 1134, "1"]);
+    const { status, payload, response } = await cloudflare(world, { tags: ["a"] });
+    expect([status, payload.errors[0]?.code, response.headers.get("retry-after")]).toEqual([429, 1134, "1"]);
   });
 
   test("is not a success if no hub accepts it", async () => {
     const world = await Deployment.start();
     for (const hub of world.hubs.values()) hub.mood = "down";
-    const { status, answer } = await cloudflare(world, { tags: ["a"] });
-    expect([status, answer.success, answer.result]).toEqual([503, false, null]);
+    const { status, payload } = await cloudflare(world, { tags: ["a"] });
+    expect([status, payload.success, payload.result]).toEqual([503, false, null]);
   });
 
   test("waits only on request, and reports if the state is not reached", async () => {
     const world = await Deployment.start();
     const waiting = await cloudflare(world, { tags: ["a"] }, { fields: { "meridian-wait": "applied" } });
     expect(world.hub("weur").commands[0]?.wait).toBe("applied");
-    expect([waiting.status, waiting.answer.result?.state]).toEqual([202, "accepted"]);
-    expect(waiting.answer.messages[0]?.message).toContain("/v1/purges/weur.abcd12.1");
+    expect([waiting.status, waiting.payload.result?.state]).toEqual([202, "accepted"]);
+    expect(waiting.payload.messages[0]?.message).toContain("/v1/purges/weur.abcd12.1");
     world.hub("weur").state = "applied";
     world.meter("weur").ledger.noteTags();
     const reached = await cloudflare(world, { tags: ["a"] }, { fields: { "meridian-wait": "Applied" } });
-    expect([reached.status, reached.answer.result?.state, reached.answer.messages]).toEqual([200, "applied", []]);
+    expect([reached.status, reached.payload.result?.state, reached.payload.messages]).toEqual([200, "applied", []]);
   });
 
   test("responds to other calls and methods in its envelope", async () => {
@@ -210,8 +210,8 @@ describe("Cloudflare's purge_cache", () => {
       ["PUT", "/client/v4/zones/z/purge_cache", 405, 7001],
     ] as const) {
       const response = await world.request(path, { method, as: "admin" });
-      const answer = (await response.json()) as Envelope;
-      expect([path, response.status, answer.success, answer.errors[0]?.code]).toEqual([path, status, false, code]);
+      const payload = (await response.json()) as Envelope;
+      expect([path, response.status, payload.success, payload.errors[0]?.code]).toEqual([path, status, false, code]);
     }
   });
 });
@@ -256,10 +256,10 @@ describe("Fastly's calls", () => {
       [{ kind: "url", url: "//shop.example/a%20b" }],
       { status: "ok", id: "weur.abcd12.1" },
     ],
-  ])("%s %o", async (path, options, scopes, answer) => {
+  ])("%s %o", async (path, options, scopes, expectedPayload) => {
     const world = await Deployment.start();
     const got = await fastly(world, path, options);
-    expect([got.status, got.answer]).toEqual([200, answer]);
+    expect([got.status, got.payload]).toEqual([200, expectedPayload]);
     expect(got.response.headers.get("location")).toBe("/v1/purges/weur.abcd12.1");
     expect(sentPurge(world)).toEqual({ scopes, severity: "hard" });
   });
@@ -321,9 +321,9 @@ describe("Fastly's calls", () => {
   ])("%s are refused in its format, and purge nothing", async (_what, path, options, status, code, detail) => {
     const world = await Deployment.start();
     const got = await fastly(world, path, options);
-    expect([got.status, got.answer.code]).toEqual([status, code]);
-    expect(got.answer.msg).not.toBe("");
-    expect(got.answer.detail).toMatch(detail);
+    expect([got.status, got.payload.code]).toEqual([status, code]);
+    expect(got.payload.msg).not.toBe("");
+    expect(got.payload.detail).toMatch(detail);
     expect(noPurgeSent(world)).toBe(true);
   });
 
@@ -331,17 +331,17 @@ describe("Fastly's calls", () => {
     const world = await Deployment.start();
     const fields = { "meridian-wait": "applied" };
     const waiting = await fastly(world, "/service/s/purge_all", { fields });
-    expect([waiting.status, waiting.answer.status]).toEqual([202, "accepted"]);
+    expect([waiting.status, waiting.payload.status]).toEqual([202, "accepted"]);
     world.hub("weur").state = "applied";
     const reached = await fastly(world, "/service/s/purge_all", { fields });
-    expect([reached.status, reached.answer.status]).toEqual([200, "ok"]);
+    expect([reached.status, reached.payload.status]).toEqual([200, "ok"]);
   });
 
   test("are not ok if no hub accepts them", async () => {
     const world = await Deployment.start();
     for (const hub of world.hubs.values()) hub.mood = "down";
-    const { status, answer } = await fastly(world, "/service/s/purge/a");
-    expect([status, answer.code, answer.status]).toEqual([503, "hub-unreachable", undefined]);
+    const { status, payload } = await fastly(world, "/service/s/purge/a");
+    expect([status, payload.code, payload.status]).toEqual([503, "hub-unreachable", undefined]);
   });
 });
 
@@ -349,7 +349,7 @@ describe("the calls of a WordPress plugin, in its order:", () => {
   test("Fastly's client requests the service's name, and then sends keys in a header with an empty form", async () => {
     const world = await Deployment.start();
     const service = await fastly(world, "/service/s1", { method: "GET" });
-    expect([service.status, service.answer]).toEqual([200, { id: "s1", name: "Meridian" }]);
+    expect([service.status, service.payload]).toEqual([200, { id: "s1", name: "Meridian" }]);
     const fields = {
       "surrogate-key": "p-1",
       "fastly-soft-purge": "1",

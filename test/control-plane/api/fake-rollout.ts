@@ -16,7 +16,7 @@ export class FakeRollout {
   passed: string | undefined;
 
   /** The response to a hub's request; undefined if it is about something else. */
-  answer(path: string, command: unknown, region: RegionId): Response | Promise<Response> | undefined {
+  respond(path: string, command: unknown, region: RegionId): Response | Promise<Response> | undefined {
     const rollout = this.#of(region);
     if (path === "/rollout") return Response.json(rollout.state());
     if (path === "/versions") {

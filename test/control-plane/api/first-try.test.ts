@@ -5,9 +5,9 @@ import { Deployment } from "./deployment.ts";
 
 test("POST /purge names /v1/purges", async () => {
   const world = await Deployment.start();
-  const answer = await world.request("/purge", { as: "purge", method: "POST", body: '{"tags":["a"]}' });
-  expect(answer.status).toBe(400);
-  expect(await answer.text()).toContain("POST /v1/purges");
+  const response = await world.request("/purge", { as: "purge", method: "POST", body: '{"tags":["a"]}' });
+  expect(response.status).toBe(400);
+  expect(await response.text()).toContain("POST /v1/purges");
 });
 
 test.each([
@@ -24,7 +24,7 @@ test.each([
   [{ urls: ["http://127.0.0.1:8787/a"] }, false],
 ])("a purge of %j is warned of the origin's address: %s", async (body, isWarned) => {
   const world = await Deployment.start();
-  const answer = await world.purge(body);
-  expect(answer.status).toBe(200);
-  expect((await answer.text()).includes("origin-url")).toBe(isWarned);
+  const response = await world.purge(body);
+  expect(response.status).toBe(200);
+  expect((await response.text()).includes("origin-url")).toBe(isWarned);
 });

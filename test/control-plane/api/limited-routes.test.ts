@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
-import type { TrafficAnswer } from "../../../control-plane/api/observe/traffic.ts";
+import type { TrafficResponse } from "../../../control-plane/api/observe/traffic.ts";
 import { HISTORY_NAMES } from "../../../control-plane/meter/history.ts";
 import { Deployment, TOKENS } from "./deployment.ts";
 
@@ -116,9 +116,9 @@ describe.each([HOST, FOLDER, { tags: ["shop-*"] }])("a token limited to %j", (li
   test("learns nothing about another site from any route", async () => {
     const world = await shared(limits);
     for (const [route, [gets, sent]] of Object.entries(TABLE)) {
-      const answer = await call(world, "shop", route, sent);
-      expect.soft(answer.status, route).toBe(typeof gets === "number" ? gets : 200);
-      expect.soft(await answer.text(), route).not.toMatch(/bank/);
+      const response = await call(world, "shop", route, sent);
+      expect.soft(response.status, route).toBe(typeof gets === "number" ? gets : 200);
+      expect.soft(await response.text(), route).not.toMatch(/bank/);
       if (gets !== "filtered" && gets !== 404) continue;
       const owners = await call(world, "admin", route, sent);
       expect.soft(owners.status, route).toBe(200);
@@ -130,7 +130,7 @@ describe.each([HOST, FOLDER, { tags: ["shop-*"] }])("a token limited to %j", (li
 test.each([HOST, FOLDER])("the traffic of %j is its own, also beside a busy site that fails", async (limits) => {
   const world = await shared(limits);
   const traffic = async (as: "shop" | "admin") =>
-    (await (await call(world, as, "GET /v1/traffic")).json()) as TrafficAnswer;
+    (await (await call(world, as, "GET /v1/traffic")).json()) as TrafficResponse;
   const own = await traffic("shop");
   expect(own).toMatchObject({ total: { requests: 11, hits: 10, errors: 0 }, series: [], purges: [] });
   expect([own.fault, own.countries]).toEqual([undefined, undefined]);

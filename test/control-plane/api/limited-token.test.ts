@@ -33,8 +33,8 @@ test("a token limited to hosts sees its own purges and those of its hosts, and n
   const deployment = await Deployment.start();
   const hidden: string[] = [];
   for (const body of OTHERS) {
-    const answer = await deployment.purge(body);
-    hidden.push(((await answer.json()) as { id: string }).id);
+    const response = await deployment.purge(body);
+    hidden.push(((await response.json()) as { id: string }).id);
   }
   const ofItsHost = (
     (await (await deployment.purge({ urls: ["https://www.shop.example/b"] })).json()) as { id: string }
@@ -47,8 +47,8 @@ test("a token limited to hosts sees its own purges and those of its hosts, and n
   for (const as of ["purge", "read"] as const) expect((await list(as)).purges).toHaveLength(OTHERS.length + 2);
 
   for (const id of hidden) {
-    const answer = await deployment.request(`/v1/purges/${id}`, { as: "shop" });
-    expect([answer.status, await answer.json()]).toMatchObject([404, { code: "no-such-purge" }]);
+    const response = await deployment.request(`/v1/purges/${id}`, { as: "shop" });
+    expect([response.status, await response.json()]).toMatchObject([404, { code: "no-such-purge" }]);
   }
   for (const id of [own, ofItsHost]) {
     expect((await deployment.request(`/v1/purges/${id}`, { as: "shop" })).status).toBe(200);

@@ -7,17 +7,17 @@ import type { RegionView } from "../../../control-plane/api/observe/region-view.
 
 const at = (second: number): string => new Date(Date.UTC(2026, 10, 20, 10, 15, second)).toISOString();
 
-type Members = Partial<Record<RegionId, { heard?: number; unanswered?: number }>>;
+type Members = Partial<Record<RegionId, { heard?: number; silent?: number }>>;
 
 /** A region whose hub sends this response. Without members, the hub does not respond. */
 function region(id: RegionId, members?: Members): RegionView {
   const view: RegionView = { id, ...REGIONS[id], shards: 4, status: members ? "up" : "unreachable", drained: false };
   if (!members) return view;
-  const list = Object.entries(members).map(([other, { heard, unanswered }]) => ({
+  const list = Object.entries(members).map(([other, { heard, silent }]) => ({
     region: other as RegionId,
     hub: `${other}.aaaa`,
     ...(heard !== undefined && { heardAt: at(heard) }),
-    ...(unanswered !== undefined && { unansweredSince: at(unanswered) }),
+    ...(silent !== undefined && { unansweredSince: at(silent) }),
   }));
   return {
     ...view,
@@ -39,7 +39,7 @@ describe("links and regions", () => {
 
   it("are distinguished: a link can be cut one way although its region responds", () => {
     const all = [
-      region("weur", { enam: {}, apac: { heard: 20, unanswered: 9 } }),
+      region("weur", { enam: {}, apac: { heard: 20, silent: 9 } }),
       region("enam", { weur: {}, apac: { heard: 8 } }),
       region("apac", { weur: { heard: 20 }, enam: {} }),
     ];
@@ -48,7 +48,7 @@ describe("links and regions", () => {
 
   it("show a cut link if the API cannot reach the region, but another hub heard it since", () => {
     const all = (heard: number) => [
-      region("weur", { apac: { unanswered: 9 } }),
+      region("weur", { apac: { silent: 9 } }),
       region("enam", { apac: { heard } }),
       region("apac"),
     ];
@@ -58,29 +58,29 @@ describe("links and regions", () => {
 
   it("show a region as lost once no hub reaches it, with the hub that heard it last, and without cut links", () => {
     const all = [
-      region("weur", { enam: {}, apac: { heard: 3, unanswered: 9 } }),
-      region("enam", { weur: {}, apac: { heard: 5, unanswered: 10 } }),
+      region("weur", { enam: {}, apac: { heard: 3, silent: 9 } }),
+      region("enam", { weur: {}, apac: { heard: 5, silent: 10 } }),
       region("apac"),
     ];
     expect(linksOf(all)).toEqual({ lostRegions: [{ region: "apac", heardAt: at(5), heardBy: "enam" }], cutLinks: [] });
   });
 
   it("do not report a silent region as lost until every hub has noticed", () => {
-    const all = [region("weur", { apac: { unanswered: 9 } }), region("enam", { apac: { heard: 5 } }), region("apac")];
+    const all = [region("weur", { apac: { silent: 9 } }), region("enam", { apac: { heard: 5 } }), region("apac")];
     expect(linksOf(all)).toEqual(NOTHING);
   });
 
   it("do not report regions as lost from a minority, which may be cut off itself", () => {
-    const alone = region("weur", { enam: { unanswered: 9 }, apac: { unanswered: 9 } });
+    const alone = region("weur", { enam: { silent: 9 }, apac: { silent: 9 } });
     expect(linksOf([alone, region("enam"), region("apac")])).toEqual(NOTHING);
-    expect(linksOf([region("weur", { enam: { unanswered: 9 } }), region("enam")])).toEqual(NOTHING);
+    expect(linksOf([region("weur", { enam: { silent: 9 } }), region("enam")])).toEqual(NOTHING);
   });
 
   it("are both cut in a partition of two regions that both respond to the API", () => {
     const all = [
-      region("weur", { apac: { unanswered: 9 } }),
+      region("weur", { apac: { silent: 9 } }),
       region("enam", { weur: {}, apac: {} }),
-      region("apac", { weur: { unanswered: 7 } }),
+      region("apac", { weur: { silent: 7 } }),
     ];
     expect(linksOf(all).cutLinks).toEqual([
       { from: "apac", to: "weur", since: at(7) },

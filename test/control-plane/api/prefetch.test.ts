@@ -42,12 +42,12 @@ test.each<[string, (text: string) => Buffer]>([
 ])("a sitemap in %s is read", async (_what, encode) => {
   const world = await Deployment.start();
   const sitemap = "<urlset><url><loc>https://shop.example/b</loc></url></urlset>";
-  const answered = world.warming;
+  const usual = world.warming;
   world.warming = (query) => {
-    const answer = answered(query);
-    return query.keep === undefined || answer.kind !== "answered"
-      ? answer
-      : { ...answer, content: byteByByte(encode(sitemap)) };
+    const warmed = usual(query);
+    return query.keep === undefined || warmed.kind !== "answered"
+      ? warmed
+      : { ...warmed, content: byteByByte(encode(sitemap)) };
   };
   const lines = await linesOf(
     await postPrefetch(world, { sitemap: "https://shop.example/sitemap.xml.gz", regions: ["weur"] }),
@@ -63,8 +63,8 @@ test.each<[string, Uint8Array]>([
   ["what is packed but not whole", gzipSync("https://shop.example/b").subarray(0, -9)],
 ])("%s is reported as no sitemap, and the prefetch continues", async (_what, content) => {
   const world = await Deployment.start();
-  const answered = world.warming;
-  world.warming = (query) => ({ ...answered(query), content: byteByByte(content) }) as ReturnType<typeof answered>;
+  const usual = world.warming;
+  world.warming = (query) => ({ ...usual(query), content: byteByByte(content) }) as ReturnType<typeof usual>;
   const lines = await linesOf(
     await postPrefetch(world, { sitemap: "https://shop.example/s.xml", urls: ["https://shop.example/"] }),
   );
@@ -77,10 +77,10 @@ test.each([
   [51, { kind: "no-sitemap", detail: expect.stringContaining("more than 52428800 bytes") }],
 ])("a sitemap that unpacks to %i MiB gives %j", async (size, line) => {
   const world = await Deployment.start();
-  const answered = world.warming;
+  const usual = world.warming;
   const comments = `<!--${" ".repeat(1_017)}-->`.repeat(size * 1_024);
   const packed = gzipSync(`<urlset>${comments}<url><loc>https://shop.example/b</loc></url></urlset>`, { level: 1 });
-  world.warming = (query) => ({ ...answered(query), content: new Blob([packed]).stream() });
+  world.warming = (query) => ({ ...usual(query), content: new Blob([packed]).stream() });
   expect((await linesOf(await postPrefetch(world, { sitemap: "https://shop.example/s.xml.gz" })))[0]).toMatchObject(
     line,
   );

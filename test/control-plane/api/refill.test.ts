@@ -93,11 +93,11 @@ const withToken = async (world: Deployment, rights: object, body: object) => {
   const wanted = JSON.stringify({ name: "editor", scopes: ["purge"], ...rights });
   const created = await world.request("/v1/tokens", { ...post, as: "admin", body: wanted });
   const { secret: bearer } = (await created.json()) as { secret: string };
-  const answer = await world.request("/v1/purges", { ...post, bearer, body: JSON.stringify(body) });
-  return receiptSchema.parse(await answer.json()).refill;
+  const response = await world.request("/v1/purges", { ...post, bearer, body: JSON.stringify(body) });
+  return receiptSchema.parse(await response.json()).refill;
 };
 
-function answering(world: Deployment, change: (query: WarmQuery) => Partial<Warmed>): void {
+function stubWarming(world: Deployment, change: (query: WarmQuery) => Partial<Warmed>): void {
   const usual = world.warming;
   world.warming = (query) => ({ ...usual(query), ...change(query) }) as Warmed;
 }
@@ -119,7 +119,7 @@ test.each<[Partial<Warmed>, string]>([
   const world = await Deployment.start();
   const offer = page("/offer", 5, { country: "DE", route: "german", variant: "accept-encoding:\n" });
   world.requested("weur", [offer, page("/", 1)]);
-  answering(world, ({ url }) => (url === offer.url ? change : {}));
+  stubWarming(world, ({ url }) => (url === offer.url ? change : {}));
   const refill = async () => (await purged(world, { everything: true, refill: 9 })).refill;
   const skipped = [{ url: offer.url, region: "weur", reason }];
   expect(await refill()).toMatchObject({ warm: 1, passedOver: 1, failed: 0, failures: [], skipped });
@@ -132,7 +132,7 @@ describe("a URL with several variants", () => {
   const variants = async (change: (query: WarmQuery) => Partial<Warmed>) => {
     const world = await Deployment.start();
     world.requested("weur", [page("/", 1, { variant: "rare" }), page("/", 5, { variant: "usual" }), page("/b", 1)]);
-    answering(world, change);
+    stubWarming(world, change);
     return { world, refill: (await purged(world, { everything: true, refill: 9 })).refill };
   };
 
@@ -179,7 +179,7 @@ describe("popular URLs are visitors' data", () => {
     const shown = async (scopes: string[]): Promise<string> => {
       const world = await Deployment.start();
       world.requested("weur", [page("/album?share=secret", 1)]);
-      answering(world, () => change);
+      stubWarming(world, () => change);
       return JSON.stringify(await withToken(world, { scopes }, { everything: true, refill: 1 }));
     };
     const hidden = await shown(["purge"]);

@@ -31,7 +31,7 @@ export class SharedRegistry {
   }
 
   /** A hub's response on one of the registry's paths; undefined on others. */
-  async answer(path: string, command: unknown): Promise<Response | undefined> {
+  async respond(path: string, command: unknown): Promise<Response | undefined> {
     if (path === "/tokens")
       return respond(await (command ? this.#tokens.create(messages.tokens.parse(command)) : this.#tokens.list()));
     if (path === "/revocations") return respond(await this.#tokens.revoke(messages.revocations.parse(command)));

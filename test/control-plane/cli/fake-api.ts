@@ -30,20 +30,20 @@ export interface Reply {
   readonly fields?: Readonly<Record<string, string>>;
 }
 /** The response. `hang up` closes the connection without one. */
-export type Answering = (request: ApiRequest, count: number) => Reply | "hang up";
+export type Responder = (request: ApiRequest, count: number) => Reply | "hang up";
 
 export class FakeApi {
   readonly requests: ApiRequest[] = [];
   /** The `User-Agent` of each request. */
   readonly agents: (string | undefined)[] = [];
   #server: Server | undefined;
-  #answering: Answering = () => ({ status: 500, body: {} });
+  #respond: Responder = () => ({ status: 500, body: {} });
 
   /** Starts it and returns its address. */
-  async start(answering: Answering): Promise<string> {
-    this.#answering = answering;
+  async start(respond: Responder): Promise<string> {
+    this.#respond = respond;
     this.#server = createServer((request, response) => {
-      void this.#answer(request).then((reply) => {
+      void this.#handle(request).then((reply) => {
         if (reply === "hang up") return request.socket.destroy();
         response.writeHead(reply.status, { "content-type": "application/json", ...reply.fields });
         response.end(typeof reply.body === "string" ? reply.body : JSON.stringify(reply.body));
@@ -58,7 +58,7 @@ export class FakeApi {
     this.#server?.close();
   }
 
-  async #answer(request: IncomingMessage): Promise<Reply | "hang up"> {
+  async #handle(request: IncomingMessage): Promise<Reply | "hang up"> {
     const body = await text(request);
     const { "cf-access-client-id": id, "cf-access-client-secret": secret } = request.headers;
     const received: ApiRequest = {
@@ -70,7 +70,7 @@ export class FakeApi {
     };
     this.requests.push(received);
     this.agents.push(request.headers["user-agent"]);
-    return this.#answering(received, this.requests.length);
+    return this.#respond(received, this.requests.length);
   }
 }
 

@@ -7,7 +7,7 @@ import { COMMAND_GUESSES, OPTION_GUESSES } from "../../../control-plane/cli/gues
 import { buildProgram } from "../../../control-plane/cli/program.node.ts";
 import { hintForWord } from "../../../control-plane/cli/purge-scopes.ts";
 import { pasteProblems } from "../../manual/paste-rules.ts";
-import { type Answering, FakeApi, problemReply } from "./fake-api.ts";
+import { FakeApi, problemReply, type Responder } from "./fake-api.ts";
 import { type CommandRun, runCommand } from "./run-command.ts";
 
 /** Parses the words with the whole program, and runs no action. Returns the usage error, or "" if there is none. */
@@ -24,10 +24,10 @@ async function usageError(words: readonly string[]): Promise<string> {
   return printed;
 }
 
-async function run(words: readonly string[], answering: Answering): Promise<CommandRun & { readonly calls: number }> {
+async function run(words: readonly string[], respond: Responder): Promise<CommandRun & { readonly calls: number }> {
   const api = new FakeApi();
   const { register } = await import(`../../../control-plane/cli/commands/${words[0]}.node.ts`);
-  const shown = await runCommand(register, [...words, "--api", await api.start(answering), "--token", "secret"]);
+  const shown = await runCommand(register, [...words, "--api", await api.start(respond), "--token", "secret"]);
   api.stop();
   return { ...shown, calls: api.requests.length };
 }

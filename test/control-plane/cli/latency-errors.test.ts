@@ -25,7 +25,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 const page: RequestListener = (_request, response) => response.end("a page");
-const answering = (status: number, headers: Record<string, string> = {}): Promise<number> =>
+const listenWithStatus = (status: number, headers: Record<string, string> = {}): Promise<number> =>
   listen(http.createServer((_request, response) => response.writeHead(status, headers).end()));
 const secure = (cert: string): Promise<number> => listen(https.createServer({ key: TEST_KEY, cert }, page));
 const latency = (url: string) => runCommand(register, ["latency", "--samples", "1", "--json", "--url", url]);
@@ -37,7 +37,7 @@ it.each<[string, string, number, string, () => Promise<string>]>([
     5,
     "nothing listens there. Is Meridian running?",
     async () => {
-      const port = await answering(200);
+      const port = await listenWithStatus(200);
       await new Promise((resolve) => servers.pop()?.close(resolve));
       return `http://127.0.0.1:${port}`;
     },
@@ -54,7 +54,7 @@ it.each<[string, string, number, string, () => Promise<string>]>([
     "tls",
     6,
     "write http:// instead of https://",
-    async () => `https://127.0.0.1:${await answering(200)}`,
+    async () => `https://127.0.0.1:${await listenWithStatus(200)}`,
   ],
   [
     "the certificate has expired",
@@ -78,14 +78,14 @@ it.each<[string, string, number, string, () => Promise<string>]>([
     "redirects",
     8,
     "Measure its target: --url https://www.example/de/",
-    async () => `http://127.0.0.1:${await answering(301, { location: "https://www.example/de/" })}`,
+    async () => `http://127.0.0.1:${await listenWithStatus(301, { location: "https://www.example/de/" })}`,
   ],
   [
     "it redirects to itself",
     "redirects",
     8,
     "redirects to itself (302)",
-    async () => `http://127.0.0.1:${await answering(302, { location: "/" })}`,
+    async () => `http://127.0.0.1:${await listenWithStatus(302, { location: "/" })}`,
   ],
   [
     "another protocol answers",
@@ -99,14 +99,14 @@ it.each<[string, string, number, string, () => Promise<string>]>([
     "status",
     1,
     "answers with status 404, so there is nothing to measure. Measure a page that exists",
-    async () => `http://127.0.0.1:${await answering(404)}`,
+    async () => `http://127.0.0.1:${await listenWithStatus(404)}`,
   ],
   [
     "it is down behind a proxy",
     "status",
     1,
     "answers with status 503",
-    async () => `http://127.0.0.1:${await answering(503)}`,
+    async () => `http://127.0.0.1:${await listenWithStatus(503)}`,
   ],
 ])("if %s, the code is %s and the exit code %i", async (_name, code, exit, words, start) => {
   const run = await latency(await start());

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { API_BODY_BYTES } from "../../../control-plane/api/body.worker.ts";
 import { REASON_CHARACTERS } from "../../../control-plane/api/purges/purge-body.ts";
 import { register } from "../../../control-plane/cli/commands/purge.node.ts";
-import { type Answering, type ApiRequest, FakeApi, problemReply, RECEIPT } from "./fake-api.ts";
+import { type ApiRequest, FakeApi, problemReply, RECEIPT, type Responder } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
 let api: FakeApi;
@@ -17,8 +17,8 @@ const urlsUpTo = (length: number, name = "page"): string[] =>
   Array.from({ length }, (_, index) => `https://h/${name}-${index}`);
 const URLS = urlsUpTo(6_000);
 
-async function purge(answering: Answering, input: string | Uint8Array, ...args: string[]) {
-  const words = ["purge", "--file", "-", ...args, "--api", await api.start(answering), "--token", "secret"];
+async function purge(respond: Responder, input: string | Uint8Array, ...args: string[]) {
+  const words = ["purge", "--file", "-", ...args, "--api", await api.start(respond), "--token", "secret"];
   return runCommand(register, words, { input });
 }
 
@@ -84,8 +84,8 @@ test("a refused batch ends the command with its line, and with how to send the r
 
 test("a batch that misses its state makes the summary say so, and the others do not wait", async () => {
   const behind = { state: "partial", missing: ["apac"], detail: "timed out" };
-  const answering: Answering = (request, count) => (count === 2 ? receipt(request, behind, 202) : receipt(request));
-  const run = await purge(answering, URLS.join("\n"), "--json");
+  const respond: Responder = (request, count) => (count === 2 ? receipt(request, behind, 202) : receipt(request));
+  const run = await purge(respond, URLS.join("\n"), "--json");
   expect(api.requests.map(({ body }) => body?.timeoutSeconds)).toEqual([30, 30, 0]);
   expect([run.exit, JSON.parse(run.out)]).toMatchObject([
     3,
@@ -101,7 +101,7 @@ test("a warning that the purge was widened is shown once", async () => {
 
 test("a dry run adds up its batches", async () => {
   const counts = { entries: 2, bytes: 10 };
-  const counted: Answering = (request) => {
+  const counted: Responder = (request) => {
     const { scopes } = receipt(request).body;
     const regions = [{ region: "weur", ...counts }];
     return { status: 200, body: { dryRun: true, soft: false, scopes, ...counts, regions, missing: [] } };

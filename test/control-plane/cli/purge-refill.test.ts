@@ -3,7 +3,7 @@
 
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { register } from "../../../control-plane/cli/commands/purge.node.ts";
-import { type Answering, FakeApi, problemReply, RECEIPT } from "./fake-api.ts";
+import { FakeApi, problemReply, RECEIPT, type Responder } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
 let api: FakeApi;
@@ -17,7 +17,7 @@ const result = (changes: object) => ({ status: 200, body: { ...NONE, omitted: 0,
 const gone = { url: "https://h/a", region: "weur", reason: "gone", detail: "it is gone (status 404)" };
 const broken = { url: "https://h/a", detail: "weur answered with status 500" };
 
-async function purge(refilled: ReturnType<Answering>, ...args: string[]) {
+async function purge(refilled: ReturnType<Responder>, ...args: string[]) {
   const address = await api.start(() => (api.requests.length === 1 ? { status: 200, body: RECEIPT } : refilled));
   return runCommand(register, ["purge", "--everything", ...args, "--api", address, "--token", "secret"]);
 }

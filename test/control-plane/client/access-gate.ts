@@ -2,7 +2,7 @@
 // tokens": a request with the token's two headers passes, and others get a redirect to the login page, or 401 or 403.
 // The page names no header of a refusal. Users report `Cf-Access-Domain`, so there are refusals with and without it.
 
-import type { Answering, Reply } from "../cli/fake-api.ts";
+import type { Reply, Responder } from "../cli/fake-api.ts";
 
 export const SERVICE_TOKEN = { clientId: "ci.access", clientSecret: "cfast_secret" } as const;
 
@@ -12,6 +12,6 @@ export const FORBIDDEN: Reply = { status: 403, body: "<html>", fields: { "cf-acc
 
 /** Lets requests with `SERVICE_TOKEN` through to `api`, and gives all others the `refusal`. */
 export const behindAccess =
-  (api: Answering, refusal: Reply = LOGIN): Answering =>
+  (api: Responder, refusal: Reply = LOGIN): Responder =>
   (request, count) =>
     request.serviceToken === `${SERVICE_TOKEN.clientId} ${SERVICE_TOKEN.clientSecret}` ? api(request, count) : refusal;

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../../tidy/source-tree.ts";
-import { type Answering, FakeApi, problemReply, RECEIPT } from "../cli/fake-api.ts";
+import { FakeApi, problemReply, RECEIPT, type Responder } from "../cli/fake-api.ts";
 import { behindAccess, SERVICE_TOKEN } from "./access-gate.ts";
 
 const ACTION = "control-plane/client/action";
@@ -39,10 +39,10 @@ beforeEach(() => {
 });
 afterEach(() => api.stop());
 
-async function deploy(answering: Answering, inputs: Record<string, string>, npm = "exit 1") {
+async function deploy(respond: Responder, inputs: Record<string, string>, npm = "exit 1") {
   const unknown = Object.keys(inputs).filter((name) => !DEFAULTS.has(name));
   if (unknown.length > 0) throw new Error(`the action has no input ${unknown.join()}`);
-  const given = { ...Object.fromEntries(DEFAULTS), api: await api.start(answering), token: "secret", ...inputs };
+  const given = { ...Object.fromEntries(DEFAULTS), api: await api.start(respond), token: "secret", ...inputs };
   const outputs = join(folder, "outputs");
   writeFileSync(outputs, "");
   // The runner's npm is this script, so no test reaches a registry.
@@ -73,9 +73,8 @@ test.each([
   ["60", 1, 1],
 ])("a purge that waits for long leases, with the timeout %j, exits with %i", async (timeout, exit, requests) => {
   const waiting = { status: 202, body: { ...RECEIPT, state: "accepted", edgeLeasesUntil: "2026-11-20T10:16:12.000Z" } };
-  const answering = () =>
-    api.requests.length > 1 ? { status: 200, body: { ...RECEIPT, state: "complete" } } : waiting;
-  expect((await deploy(answering, { tags: "blog", "timeout-seconds": timeout })).exit).toBe(exit);
+  const respond = () => (api.requests.length > 1 ? { status: 200, body: { ...RECEIPT, state: "complete" } } : waiting);
+  expect((await deploy(respond, { tags: "blog", "timeout-seconds": timeout })).exit).toBe(exit);
   expect(api.requests.map(({ body }) => body)).toEqual(Array(requests).fill(api.requests[0]?.body));
 });
 
@@ -166,19 +165,19 @@ test("a refused purge fails the step with the API's reason", async () => {
 });
 
 test("behind Cloudflare Access, the step passes with a service token, and else names its inputs", async () => {
-  const answering = behindAccess(() => ({ status: 200, body: { ...RECEIPT, state: "complete" } }));
-  const refused = await deploy(answering, { tags: "blog" });
+  const respond = behindAccess(() => ({ status: 200, body: { ...RECEIPT, state: "complete" } }));
+  const refused = await deploy(respond, { tags: "blog" });
   expect(refused).toMatchObject({ exit: 1, outputs: "" });
   expect(refused.said).toMatch(/^::error::Cloudflare Access .* access-client-id and access-client-secret\.\n$/);
   api.stop();
   const access = { "access-client-id": SERVICE_TOKEN.clientId, "access-client-secret": SERVICE_TOKEN.clientSecret };
-  expect(await deploy(answering, { tags: "blog", ...access })).toMatchObject({ exit: 0, stderr: "" });
+  expect(await deploy(respond, { tags: "blog", ...access })).toMatchObject({ exit: 0, stderr: "" });
 });
 
 test("a refill follows the purge, and its failures are warnings", async () => {
   const result = { urls: 2, warm: 4, failures: [{ url: "https://h/b", detail: "weur answered with status 404" }] };
-  const answering = () => ({ status: 200, body: api.requests.length > 1 ? result : RECEIPT });
-  const { said, exit, outputs } = await deploy(answering, { prefixes: "https://h/", refill: "200" });
+  const respond = () => ({ status: 200, body: api.requests.length > 1 ? result : RECEIPT });
+  const { said, exit, outputs } = await deploy(respond, { prefixes: "https://h/", refill: "200" });
   expect(api.requests[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });
   expect(said).toContain("::warning::The purge holds, but the refill is incomplete: https://h/b");
   expect([exit, outputs]).toEqual([0, expect.stringContaining("warm=4\n")]);

@@ -42,7 +42,7 @@ async function outcomeOf<Value>(
   return settled;
 }
 
-const noAnswer = () => Promise.reject(new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED") }));
+const noResponse = () => Promise.reject(new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED") }));
 
 describe("a purge", () => {
   test("that waits until it is complete returns the receipt", async () => {
@@ -74,13 +74,13 @@ describe("a purge", () => {
   test("that waits for long leases is not reported as failed if the API stops responding", async () => {
     const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
     const waiting = () => Response.json({ ...value, edgeLeasesUntil: "2026-11-20T10:16:12.000Z" }, { status: 202 });
-    faults = [waiting, noAnswer, noAnswer, noAnswer, noAnswer];
+    faults = [waiting, noResponse, noResponse, noResponse, noResponse];
     const { error } = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete" }));
     expect(error).toMatchObject({ code: "not-reached", receipt: { id: value?.id } });
   });
 
   test("without a response is repeated with the same key, and so is one purge", async () => {
-    faults = [noAnswer, () => new Response("", { status: 502 })];
+    faults = [noResponse, () => new Response("", { status: 502 })];
     const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
     expect(value?.id).toBe("weur.abcd12.1");
     const keys = bodies.map(({ idempotencyKey }) => idempotencyKey);
@@ -150,7 +150,7 @@ describe("an error", () => {
   });
 
   test("after the last attempt has the reason for which there was no response", async () => {
-    faults = new Array(CLIENT_LIMITS.clientAttempts).fill(noAnswer);
+    faults = new Array(CLIENT_LIMITS.clientAttempts).fill(noResponse);
     const { error } = await outcomeOf(clientAs("read").status());
     expect(error).toMatchObject({
       code: "unreachable",

@@ -117,8 +117,8 @@ test.each([
   ["https://notcloudflareaccess.com/?cloudflareaccess.com", "not-the-api"],
   ["http://[", undefined],
 ])("a redirect to %s is %s", (location, code) => {
-  const answer = { api: "https://control.example", status: 302, field: () => location, body: "" };
-  expect(diversionOf(answer, undefined, { clientId: "id", clientSecret: "secret" })?.code).toBe(code);
+  const response = { api: "https://control.example", status: 302, field: () => location, body: "" };
+  expect(diversionOf(response, undefined, { clientId: "id", clientSecret: "secret" })?.code).toBe(code);
 });
 
 test.each<[string, Caller]>([

@@ -8,7 +8,7 @@ import { type NextHandlerOptions, nextCacheHandler } from "../../../control-plan
 
 const site = "https://www.example.com";
 let calls: unknown[];
-let answer: () => Promise<unknown>;
+let respond: () => Promise<unknown>;
 
 const page = () => ({ kind: "APP_PAGE", headers: { "x-next-cache-tags": "posts" } });
 
@@ -31,7 +31,7 @@ class NextCache {
 const cdn: NextHandlerOptions["cdn"] = {
   purge(request) {
     calls.push(request);
-    return answer();
+    return respond();
   },
 };
 const handler = (_requestHeaders = {}) =>
@@ -39,7 +39,7 @@ const handler = (_requestHeaders = {}) =>
 const down = () => Promise.reject(new MeridianError("unreachable", "no answer"));
 
 beforeEach(() => {
-  [calls, answer] = [[], async () => ({})];
+  [calls, respond] = [[], async () => ({})];
   vi.useFakeTimers();
   vi.stubGlobal(Symbol.for("meridian-client.sites"), undefined);
   vi.spyOn(console, "error").mockReturnValue();
@@ -94,7 +94,7 @@ test("a rendered page is purged only if its request has the build's secret", asy
 });
 
 test("a silent control API delays a revalidation only for a bounded time", async () => {
-  answer = () => Promise.withResolvers().promise;
+  respond = () => Promise.withResolvers().promise;
   const returned = vi.fn();
   void handler().revalidateTag("posts").then(returned);
   await vi.advanceTimersByTimeAsync(CLIENT_LIMITS.sitePurgeWaitMillis - 1);
@@ -104,29 +104,29 @@ test("a silent control API delays a revalidation only for a bounded time", async
 });
 
 test("failed purges become one purge of the site when the control API is back", async () => {
-  answer = down;
+  respond = down;
   for (const tag of ["a", "b", "c"]) await handler().revalidateTag(tag);
   await vi.advanceTimersByTimeAsync(10 * CLIENT_LIMITS.sitePurgeRetryMillis);
   expect(console.error).toHaveBeenCalledWith(expect.stringContaining("no answer"));
-  [calls, answer] = [[], async () => ({})];
+  [calls, respond] = [[], async () => ({})];
   await vi.runAllTimersAsync();
   expect(calls).toMatchObject([{ prefixes: [site] }]);
 });
 
 test("a purge that fails during a purge of the site causes another one", async () => {
   const first = Promise.withResolvers();
-  answer = () => first.promise;
+  respond = () => first.promise;
   nextCacheHandler(NextCache, { cdn, site });
-  answer = down;
+  respond = down;
   await handler().revalidateTag("posts");
-  [calls, answer] = [[], async () => ({})];
+  [calls, respond] = [[], async () => ({})];
   first.resolve({});
   await vi.runAllTimersAsync();
   expect(calls).toMatchObject([{ prefixes: [site] }]);
 });
 
 test("a purge that is accepted but not yet complete is no failure", async () => {
-  answer = () => Promise.reject(new MeridianError("not-reached", "it continues"));
+  respond = () => Promise.reject(new MeridianError("not-reached", "it continues"));
   await handler().revalidateTag("posts");
   expect(calls).toMatchObject([["posts"], { wait: "complete" }]);
 });

@@ -5,15 +5,15 @@ import { describe, expect, it } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { trafficSchema } from "../../../control-plane/api/observe/traffic.ts";
 import { dryRunSchema, receiptPageSchema, regionListSchema, statsSchema } from "../../../control-plane/api/schemas.ts";
-import type { AnswerName } from "../../../control-plane/dashboard/answers.ts";
-import { answerShapes } from "../../../control-plane/dashboard/build.node.ts";
+import { responseShapes } from "../../../control-plane/dashboard/build.node.ts";
 import { errorIn, type Shapes } from "../../../control-plane/dashboard/check.ts";
 import { healthOf, problemOf, type RegionList, reportOf, scopesOf } from "../../../control-plane/dashboard/model.ts";
+import type { ResponseName } from "../../../control-plane/dashboard/responses.ts";
 import { FakeCluster } from "../../fixtures/fake-cluster.ts";
 import { fakeTraffic } from "../../fixtures/fake-traffic.ts";
 
-const shapes = answerShapes();
-const check = (value: unknown, name: AnswerName) => errorIn(value, name, shapes);
+const shapes = responseShapes();
+const check = (value: unknown, name: ResponseName) => errorIn(value, name, shapes);
 
 const cluster = new FakeCluster();
 cluster.advance(25);
@@ -51,7 +51,7 @@ describe("responses that fit the API's schemas", () => {
     ["purges", EXAMPLES.receiptPage],
     ["receipt", EXAMPLES.receipt],
     ["dryRun", EXAMPLES.dryRun],
-  ] as const)("are accepted as %s", (name, answer) => expect(check(answer, name)).toBeUndefined());
+  ] as const)("are accepted as %s", (name, response) => expect(check(response, name)).toBeUndefined());
 
   it("are accepted with fields of a later version", () => {
     const [first, ...others] = list.regions;
@@ -88,8 +88,8 @@ describe("responses that do not fit", () => {
       changed(list, ["regions", 0, "hub", "vector", "weur.k3f9x2"], 1.5),
       "vector.weur.k3f9x2 is not of type integer",
     ],
-  ] as const)("as %s are an error that names its place: %#", (name, answer, error) => {
-    expect(check(answer, name)).toContain(error);
+  ] as const)("as %s are an error that names its place: %#", (name, response, error) => {
+    expect(check(response, name)).toContain(error);
   });
 
   it("are exactly those that the schemas reject, whichever member is missing or null", () => {
@@ -102,13 +102,13 @@ describe("responses that do not fit", () => {
     for (const [name, schema, example] of pairs) {
       for (const path of pathsIn(example)) {
         for (const member of [undefined, null, {}, [], "text", -1]) {
-          const answer = changed(example, path, member);
-          const isFine = check(answer, name) === undefined;
+          const response = changed(example, path, member);
+          const isFine = check(response, name) === undefined;
           // The API checks exact forms, lengths and upper bounds. The page only checks what it relies on.
           if (!isFine)
-            expect(schema.safeParse(answer).success, `${path.join(".")} = ${JSON.stringify(member)}`).toBe(false);
+            expect(schema.safeParse(response).success, `${path.join(".")} = ${JSON.stringify(member)}`).toBe(false);
           else if (member !== "text" && member !== undefined)
-            expect(schema.safeParse(answer).success, `${path.join(".")} = ${JSON.stringify(member)}`).toBe(true);
+            expect(schema.safeParse(response).success, `${path.join(".")} = ${JSON.stringify(member)}`).toBe(true);
         }
       }
     }
@@ -168,7 +168,7 @@ describe("problems", () => {
 });
 
 it("accepts each of several types", () => {
-  const shapes = { $defs: {}, answers: { config: { type: ["number", "null"] } } } as unknown as Shapes;
+  const shapes = { $defs: {}, responses: { config: { type: ["number", "null"] } } } as unknown as Shapes;
   expect([0.5, null, "x"].map((value) => errorIn(value, "config", shapes))).toEqual([
     undefined,
     undefined,

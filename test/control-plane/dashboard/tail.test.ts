@@ -29,11 +29,11 @@ it("shows the latest requests first, and drops the oldest", () => {
 it("names the regions that do not respond, until they do", () => {
   const listening = withEvents(EMPTY_TAIL, [{ kind: "listening", regions: ["weur"], silent: ["apac"] }]);
   expect(listening).toMatchObject({ stream: { kind: "listening" }, silent: ["apac"] });
-  const answers = withEvents(listening, [
+  const updated = withEvents(listening, [
     { kind: "region", region: "apac", state: "answers" },
     { kind: "region", region: "weur", state: "silent" },
   ]);
-  expect(answers.silent).toEqual(["weur"]);
+  expect(updated.silent).toEqual(["weur"]);
 });
 
 it("counts the requests that were too many to show", () => {

@@ -36,8 +36,8 @@ it("says how many regions serve clients, and which do not by command", () => {
 it("says that the site responds only if it has done so lately", () => {
   const after = (minutes: number, clientErrors: number) => {
     const series = [{ at: new Date(0).toISOString(), requests: 5, errors: 0, clientErrors }];
-    const answers = { traffic: { kind: "value", value: { spanSeconds: 60, series } } } as PageState["answers"];
-    return verdictOf(state([region("weur")], { answers, sample: sampleOf(minutes * 60_000, {}) }), "");
+    const responses = { traffic: { kind: "value", value: { spanSeconds: 60, series } } } as PageState["responses"];
+    return verdictOf(state([region("weur")], { responses, sample: sampleOf(minutes * 60_000, {}) }), "");
   };
   expect(after(15, 4)).toMatchObject({ tone: "good", sentence: "Your site is up" });
   for (const idle of [after(16, 4), after(1, 5)]) expect(idle.sentence).toBe("Your site is waiting for visitors");

@@ -18,10 +18,10 @@ export async function servedAccount(): Promise<{
   const cloud = new StandInAccount();
   const server = createServer(async (request, response) => {
     const init = { method: request.method, headers: { authorization: `${request.headers.authorization}` } };
-    const answer = await cloud.answer(
+    const cloudResponse = await cloud.respond(
       new Request(`http://api${request.url}`, { ...init, body: (await text(request)) || null }),
     );
-    response.writeHead(answer.status).end(await answer.text());
+    response.writeHead(cloudResponse.status).end(await cloudResponse.text());
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());

@@ -96,7 +96,7 @@ describe("the checks of a configuration", () => {
 
 describe("the check of an origin", () => {
   const check = (...fields: Readonly<Record<string, string>>[]) =>
-    checkOrigin({ name: "shop", url: "https://o.example", answers: { fields } });
+    checkOrigin({ name: "shop", url: "https://o.example", responses: { fields } });
 
   test("passes one that responds by itself", () => {
     const own = { "cf-cache-status": "DYNAMIC", "x-cache": "MISS from a", age: "0", "cache-status": "a; fwd=miss" };
@@ -122,13 +122,13 @@ describe("the check of an origin", () => {
     ["CERT_HAS_EXPIRED", /Renew/],
     ["ECONNREFUSED", /Start it/],
   ])("has advice for %s", (code, advice) => {
-    const answers = { error: code, advice: connectionError(code, "").advice };
-    expect(checkOrigin({ name: "shop", url: "https://o.example", answers }).advice).toMatch(advice);
+    const responses = { error: code, advice: connectionError(code, "").advice };
+    expect(checkOrigin({ name: "shop", url: "https://o.example", responses }).advice).toMatch(advice);
   });
 
   test("reports one that cannot be reached", () => {
-    const answers = { error: "nothing listens there" };
-    expect(problemsOf([checkOrigin({ name: "shop", url: "https://o.example", answers })])).toEqual([
+    const responses = { error: "nothing listens there" };
+    expect(problemsOf([checkOrigin({ name: "shop", url: "https://o.example", responses })])).toEqual([
       "problem origin shop: https://o.example cannot be reached: nothing listens there",
     ]);
   });

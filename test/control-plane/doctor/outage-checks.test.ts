@@ -89,7 +89,7 @@ test.each([
   ["Bearer a=1, ntlm =2", false],
 ])("the challenge %s is one for a Windows login: %s", (challenge, isWindows) => {
   const fields = { "www-authenticate": challenge };
-  const ofOrigin = checkOrigins([{ name: "site", url: "https://origin.test", answers: { fields: [fields] } }]);
+  const ofOrigin = checkOrigins([{ name: "site", url: "https://origin.test", responses: { fields: [fields] } }]);
   for (const results of [ofOrigin, checkSite(siteWith(fields, {}, 401))]) {
     expect(JSON.stringify(results).includes("Kerberos")).toBe(isWindows);
     expect(JSON.stringify(results)).not.toContain("Check url and host");

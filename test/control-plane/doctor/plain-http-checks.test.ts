@@ -5,15 +5,15 @@ import { checkPlainHttp } from "../../../control-plane/doctor/plain-http-checks.
 import { connectionError } from "../../../control-plane/site/connection-errors.ts";
 import type { NoResponse, SeenResponse } from "../../../control-plane/site/response.ts";
 
-const answer = (status: number, fields: SeenResponse["fields"] = {}): SeenResponse => ({
+const responseWith = (status: number, fields: SeenResponse["fields"] = {}): SeenResponse => ({
   status,
   fields: { "meridian-request-id": "1", ...fields },
   setCookies: [],
   body: "",
   isWhole: true,
 });
-const REDIRECT = answer(301, { location: "https://www.example.com/" });
-const NO_TOKEN = answer(404, { "cache-status": "meridian-edge;fwd=bypass;fwd-status=404;detail=plain-http" });
+const REDIRECT = responseWith(301, { location: "https://www.example.com/" });
+const NO_TOKEN = responseWith(404, { "cache-status": "meridian-edge;fwd=bypass;fwd-status=404;detail=plain-http" });
 
 async function said(
   page: SeenResponse | NoResponse,
@@ -29,18 +29,18 @@ async function said(
 
 test.each<[RegExp, SeenResponse | NoResponse]>([
   [/^ok: .* redirects to https[^\n]*$/, REDIRECT],
-  [/^warning: .* answers 200 .*unencrypted.*https: true/, answer(200)],
-  [/^warning: .* redirects to http:\/\/www.example.com\/en /, answer(302, { location: "/en" })],
-  [/^warning: could not be settled.*Bot Fight Mode/, answer(403, { "cf-mitigated": "challenge" })],
+  [/^warning: .* answers 200 .*unencrypted.*https: true/, responseWith(200)],
+  [/^warning: .* redirects to http:\/\/www.example.com\/en /, responseWith(302, { location: "/en" })],
+  [/^warning: could not be settled.*Bot Fight Mode/, responseWith(403, { "cf-mitigated": "challenge" })],
   [/^warning: could not be settled.*cannot ask/, { ...connectionError("ETIMEDOUT", ""), code: "ETIMEDOUT" }],
 ])("the first page gives %s", async (expected, page) => {
   expect(await said(page)).toMatch(expected);
 });
 
 test("a certificate's challenge that a route's action refuses is a warning", async () => {
-  expect(await said(REDIRECT, answer(401))).toMatch(/\nwarning: .*401, so the server cannot renew/);
+  expect(await said(REDIRECT, responseWith(401))).toMatch(/\nwarning: .*401, so the server cannot renew/);
 });
 
 test.each(["http://localhost:8787/", "https://www.example.com:8443/"])("%s has no port 80 to contact", async (url) => {
-  expect(await said(answer(200), NO_TOKEN, url)).toBe("");
+  expect(await said(responseWith(200), NO_TOKEN, url)).toBe("");
 });

@@ -71,7 +71,7 @@ describe("the times from the regions", () => {
   const steady = (region: RegionId, time: number) => from(region, time, time, time, time);
   const lost = (region: RegionId): RegionTimes => ({ region, fault: "no response in time" });
   const verdictOf = (regions: RegionTimes[], decidedBy: "place" | "shield" = "place"): string =>
-    checkShields({ kind: "answer", value: { origins: [{ origin: "site", shield: "wnam", decidedBy, regions }] } })
+    checkShields({ kind: "response", value: { origins: [{ origin: "site", shield: "wnam", decidedBy, regions }] } })
       .map(({ severity, detail, advice }) => `${severity}: ${detail} -> ${advice}`)
       .join();
   const UNSETTLED = /^warning: could not be settled/;

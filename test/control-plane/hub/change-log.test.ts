@@ -12,9 +12,9 @@ import { type Network, SETTLING } from "./network.ts";
 /** Reports a change. Returns how long the hub takes to respond, and when the change applies, from the report. */
 async function change(network: Network, scopes?: readonly number[]): Promise<{ took: number; appliesAfter: number }> {
   const reportedAt = network.now;
-  const answered = network.hub("weur").changeLog.record({ v: 1, scopes });
+  const pending = network.hub("weur").changeLog.record({ v: 1, scopes });
   return network.finish(
-    answered.then(({ appliesIn }) => ({
+    pending.then(({ appliesIn }) => ({
       took: network.now - reportedAt,
       appliesAfter: network.now - reportedAt + appliesIn,
     })),
@@ -97,7 +97,7 @@ describe("a change applies", () => {
 
   test("after the lease of a holder that does not respond, which delays the hub's response only briefly", async () => {
     const network = await leased();
-    shard(network, "weur", 0).answering = false;
+    shard(network, "weur", 0).isResponding = false;
     await network.run(100);
     const expected = { took: TELL_CHANGES_MILLIS, appliesAfter: LEASES_EXPIRE_AFTER - 100 };
     expect(await change(network, [7])).toEqual(expected);

@@ -42,16 +42,16 @@ describe("a purge", () => {
       network.faults.loss = 0.4;
       network.faults.repetition = 0.2;
       const acknowledged: { readonly seen: number }[] = [];
-      let answered = 0;
+      let responseCount = 0;
       for (const region of [...THREE, ...THREE]) {
         void network.startPurge(region).then((outcome) => {
-          answered++;
+          responseCount++;
           // Checked in the same step in which the hub responds.
           if (outcome.kind === "receipt") acknowledged.push({ seen: holders(network, dotOf(outcome.receipt)).length });
         });
       }
       await network.run(20_000);
-      expect(answered, `seed ${seed}`).toBe(6);
+      expect(responseCount, `seed ${seed}`).toBe(6);
       for (const { seen } of acknowledged) expect(seen, `seed ${seed}`).toBeGreaterThanOrEqual(2);
     }
   });

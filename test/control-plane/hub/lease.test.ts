@@ -10,8 +10,8 @@ import { type Network, SETTLING } from "./network.ts";
 /** The lease that a region's hub now grants to its first shard. */
 async function lease(network: Network, region: RegionId): Promise<number | undefined> {
   const vector = {};
-  const answer = await network.finish(network.hub(region).sync({ v: 1, shard: 0, isolate: "a", vector }));
-  return answer.leaseMillis;
+  const response = await network.finish(network.hub(region).sync({ v: 1, shard: 0, isolate: "a", vector }));
+  return response.leaseMillis;
 }
 
 /** Requests leases every second, as a shard with traffic does. Returns how many were granted. */
@@ -87,9 +87,9 @@ describe("a lease", () => {
       const network = await met(THREE, seed);
       network.cut.add("weur>apac");
       const done = receiptOf(await network.purge("weur", { wait: "complete", timeoutSeconds: 60 }));
-      const answer = await network.finish(network.hub("apac").sync({ v: 1, shard: 0, isolate: "a", vector: {} }));
-      if (done.state === "complete" && answer.leaseMillis !== undefined) {
-        expect(answer.vector[dotOf(done).hub], `seed ${seed}`).toBeGreaterThanOrEqual(dotOf(done).counter);
+      const response = await network.finish(network.hub("apac").sync({ v: 1, shard: 0, isolate: "a", vector: {} }));
+      if (done.state === "complete" && response.leaseMillis !== undefined) {
+        expect(response.vector[dotOf(done).hub], `seed ${seed}`).toBeGreaterThanOrEqual(dotOf(done).counter);
       }
     }
   });

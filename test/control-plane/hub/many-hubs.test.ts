@@ -26,14 +26,14 @@ test("with many hubs, a hub reports which others are up to date, and accepts suc
   const network = new Network(regions);
   const { vector } = network.hub(own).state();
   expect(exchange(network, first, {}).holders).toEqual({});
-  const answer = exchange(network, second, vector, { [third]: `${third}.aaaaaa`, [own]: "h0.bbbbbb" });
-  expect(answer.held).toBeUndefined();
-  expect(answer.holders).toEqual({ [second]: `${second}.aaaaaa`, [third]: `${third}.aaaaaa` });
+  const response = exchange(network, second, vector, { [third]: `${third}.aaaaaa`, [own]: "h0.bbbbbb" });
+  expect(response.held).toBeUndefined();
+  expect(response.holders).toEqual({ [second]: `${second}.aaaaaa`, [third]: `${third}.aaaaaa` });
   expect(exchange(network, first, vector).holders).toHaveProperty(first);
 });
 
 test("with few hubs, a hub reports vectors", () => {
   const network = new Network(regions.slice(0, GOSSIP_DIRECT + 1));
-  const answer = exchange(network, first, {});
-  expect([answer.holders, answer.held?.[first]?.hub]).toEqual([undefined, `${first}.aaaaaa`]);
+  const response = exchange(network, first, {});
+  expect([response.holders, response.held?.[first]?.hub]).toEqual([undefined, `${first}.aaaaaa`]);
 });

@@ -10,7 +10,7 @@ import { GOSSIP_REPAIR_MAX_MILLIS } from "../../../control-plane/hub/gossip/fan-
 import { HubCore, type PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
-import { answers, messages } from "../../../control-plane/hub/messages.ts";
+import { messages, responseSchemas } from "../../../control-plane/hub/messages.ts";
 import type { HubMemory, HubNote, HubPorts, HubSetup, Timer } from "../../../control-plane/hub/ports.ts";
 import type { CountsByRegion } from "../../../control-plane/hub/rollout/canary.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
@@ -52,7 +52,7 @@ export class FakeShard {
   changes: RegionChanges | undefined;
   /** How long its edges may still serve responses without the changes that the shard receives. */
   appliesIn: Millis | undefined;
-  answering = true;
+  isResponding = true;
 
   constructor(isolate: string) {
     this.isolate = isolate;
@@ -245,17 +245,17 @@ export class Network {
         exchange: async (to, request) => {
           const dropped = this.withoutClaims.has(to) || this.withoutClaims.has(region) ? { claims: undefined } : {};
           const message = messages.exchange.parse(copy({ ...request, ...dropped }));
-          const answer = await this.#call(region, to, "exchange", lives, HUB_LIMITS.peerTimeoutMillis, async (hub) =>
+          const response = await this.#call(region, to, "exchange", lives, HUB_LIMITS.peerTimeoutMillis, async (hub) =>
             hub.exchange(message),
           );
-          this.carried += request.events.length + answer.events.length;
-          return answers.exchange.parse(copy({ ...answer, ...dropped }));
+          this.carried += request.events.length + response.events.length;
+          return responseSchemas.exchange.parse(copy({ ...response, ...dropped }));
         },
         await: async (to, request) => {
           const message = messages.await.parse(copy(request));
           const within = HUB_LIMITS.peerTimeoutMillis + request.timeoutMillis;
-          const answer = await this.#call(region, to, "await", lives, within, (hub) => hub.await(message));
-          return answers.await.parse(copy(answer));
+          const response = await this.#call(region, to, "await", lives, within, (hub) => hub.await(message));
+          return responseSchemas.await.parse(copy(response));
         },
       },
       shards: {
@@ -263,7 +263,7 @@ export class Network {
         apply: (index, request) =>
           new Promise((resolve, reject) => {
             const shard = site.shards.get(index) as FakeShard;
-            if (!shard.answering)
+            if (!shard.isResponding)
               this.at(HUB_LIMITS.applyTimeoutMillis, () => lives() && reject(new Error("no answer")));
             else {
               this.at(1, () => {
@@ -271,8 +271,8 @@ export class Network {
                 if (request.drained !== undefined) shard.drained = request.drained;
                 shard.changes = request.changes ?? shard.changes;
                 const { isolate, purges, appliesIn } = shard;
-                const answer = { v: 1, isolate, vector: purges.vector, appliesIn } as const;
-                this.at(1, () => lives() && resolve(answer));
+                const response = { v: 1, isolate, vector: purges.vector, appliesIn } as const;
+                this.at(1, () => lives() && resolve(response));
               });
             }
           }),
@@ -307,8 +307,8 @@ export class Network {
         this.delivered.set(path, (this.delivered.get(path) ?? 0) + 1);
         const { life } = target;
         void act(target.hub).then(
-          (answer) => {
-            if (target.life === life) this.#deliver(to, from, () => lives() && resolve(answer));
+          (response) => {
+            if (target.life === life) this.#deliver(to, from, () => lives() && resolve(response));
           },
           // If a hub throws, for example because it cannot write its log, the platform responds with an error.
           (cause: unknown) => this.#deliver(to, from, () => lives() && reject(cause)),

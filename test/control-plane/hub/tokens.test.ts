@@ -14,14 +14,14 @@ import type { Network } from "./network.ts";
 const YEAR = 366 * 86_400_000;
 const ALL = { scopes: ["admin"] } as const;
 
-async function change<Answer extends object>(network: Network, pending: Promise<Answer>): Promise<TokenChange> {
-  const answer = await network.finish(pending);
-  if ("refusal" in answer) throw new Error(JSON.stringify(answer.refusal));
-  return answer as unknown as TokenChange;
+async function change<Result extends object>(network: Network, pending: Promise<Result>): Promise<TokenChange> {
+  const result = await network.finish(pending);
+  if ("refusal" in result) throw new Error(JSON.stringify(result.refusal));
+  return result as unknown as TokenChange;
 }
-const refusalOf = async <Answer extends object>(network: Network, pending: Promise<Answer>): Promise<string> => {
-  const answer = await network.finish(pending);
-  return "refusal" in answer ? (answer.refusal as { readonly code: string }).code : "none";
+const refusalOf = async <Result extends object>(network: Network, pending: Promise<Result>): Promise<string> => {
+  const result = await network.finish(pending);
+  return "refusal" in result ? (result.refusal as { readonly code: string }).code : "none";
 };
 const create = (network: Network, region: RegionId, name: string, more: Partial<TokenCommand> = {}) =>
   network.hub(region).tokens.create({
@@ -36,9 +36,9 @@ const create = (network: Network, region: RegionId, name: string, more: Partial<
 const revoke = (network: Network, region: RegionId, ids: readonly string[]) =>
   network.hub(region).tokens.revoke({ v: 1, by: "admin", rights: ALL, name: "ci", ids });
 const namesAt = async (network: Network, region: RegionId): Promise<readonly string[] | string> => {
-  const answer = await network.finish<TokenList | object>(network.hub(region).tokens.list());
-  if ("tokens" in answer) return answer.tokens.map(({ name }) => name);
-  return (answer as { readonly refusal: { readonly code: string } }).refusal.code;
+  const result = await network.finish<TokenList | object>(network.hub(region).tokens.list());
+  if ("tokens" in result) return result.tokens.map(({ name }) => name);
+  return (result as { readonly refusal: { readonly code: string } }).refusal.code;
 };
 
 test("a token is known to every hub once it is created, and to none once it is revoked", async () => {
@@ -97,8 +97,8 @@ test("a token that is not durable is revoked, since nobody gets its secret, and 
   expect(await refusalOf(network, create(network, "weur", "ci", { replaces: ids }))).toBe("not-durable");
   network.isolate("weur", false);
   await network.run(60_000);
-  const answer = await network.finish<object>(network.hub("enam").tokens.list());
-  expect(answer).toMatchObject({ tokens: [{ name: "ci", id: ids[0], replaced: false }] });
+  const result = await network.finish<object>(network.hub("enam").tokens.list());
+  expect(result).toMatchObject({ tokens: [{ name: "ci", id: ids[0], replaced: false }] });
 });
 
 test("a replaced secret remains valid until the overlap ends", async () => {

@@ -20,10 +20,10 @@ test("a URL stays until the shields have its latest change", async () => {
 test("a lease holder that does not respond keeps the list from being in force, but not from being emptied", async () => {
   const network = await met(THREE);
   await network.sync("weur", 1);
-  shard(network, "weur", 1).answering = false;
-  const answer = await add(network, 1);
-  expect(answer.isInForce).toBe(false);
-  expect([await remove(network, answer), await listed(network)]).toEqual([true, []]);
+  shard(network, "weur", 1).isResponding = false;
+  const response = await add(network, 1);
+  expect(response.isInForce).toBe(false);
+  expect([await remove(network, response), await listed(network)]).toEqual([true, []]);
 });
 
 test("a full list refuses further URLs, until the shields can have no older responses", async () => {
@@ -38,8 +38,8 @@ test("a full list refuses further URLs, until the shields can have no older resp
 
 test("a hub says if it has lost the list", async () => {
   const network = await met(THREE);
-  const answer = await add(network, 1);
+  const response = await add(network, 1);
   network.site("weur").log.wipe();
   network.start("weur");
-  expect(await remove(network, answer)).toBe(false);
+  expect(await remove(network, response)).toBe(false);
 });

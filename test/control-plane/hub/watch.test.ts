@@ -10,7 +10,7 @@ import type { Network } from "./network.ts";
 const POLL = 2_000;
 
 /** A region's hub reports to monitoring for how long another hub has not responded. */
-async function unanswered(network: Network, region: RegionId, of: RegionId): Promise<number | undefined> {
+async function silenceReportedBy(network: Network, region: RegionId, of: RegionId): Promise<number | undefined> {
   const { members } = await network.finish(network.hub(region).watch());
   return members.find((member) => member.region === of)?.unansweredSince;
 }
@@ -19,7 +19,7 @@ async function unanswered(network: Network, region: RegionId, of: RegionId): Pro
 async function look(network: Network, times: number): Promise<(number | undefined)[]> {
   const seen: (number | undefined)[] = [];
   for (let time = 0; time < times; time++) {
-    seen.push(await unanswered(network, "weur", "apac"));
+    seen.push(await silenceReportedBy(network, "weur", "apac"));
     await network.run(POLL);
   }
   return seen;
@@ -31,9 +31,9 @@ test("a cut link is reported at the first query of its ends, consistently, and n
   const cutAt = network.now;
   network.cut.add("weur>apac");
   expect(new Set(await look(network, 10))).toEqual(new Set([cutAt]));
-  for (const end of ["weur", "apac"] as const) expect(await unanswered(network, "enam", end)).toBeUndefined();
+  for (const end of ["weur", "apac"] as const) expect(await silenceReportedBy(network, "enam", end)).toBeUndefined();
   network.cut.delete("weur>apac");
-  expect(await unanswered(network, "weur", "apac")).toBeUndefined();
+  expect(await silenceReportedBy(network, "weur", "apac")).toBeUndefined();
 });
 
 test("a failure from before an idle period is not reported", async () => {
@@ -42,7 +42,7 @@ test("a failure from before an idle period is not reported", async () => {
   await look(network, 5);
   await network.run(2 * LIMITS.hearingMillis);
   const { members } = network.hub("weur").state();
-  expect(members.filter(({ unansweredSince }) => unansweredSince !== undefined)).toEqual([]);
+  expect(members.filter(({ unansweredSince: silentSince }) => silentSince !== undefined)).toEqual([]);
 });
 
 test("monitoring waits for hubs that respond, and a bounded time for those that do not", async () => {

@@ -33,7 +33,7 @@ class VirtualClock implements LoadClock {
 }
 
 /** Responds in 10 ms, but not at all from second 10 to second 20. */
-const answerAt = (requestedAt: number): number =>
+const respondedAt = (requestedAt: number): number =>
   requestedAt + 10 > 10_000 && requestedAt < 20_000 ? 20_010 : requestedAt + 10;
 
 /**
@@ -51,7 +51,7 @@ async function measureStall() {
       dueTimes.push(dueAt);
       await pool.lend(async () => {
         const sentAt = clock.now();
-        await clock.until(millis(answerAt(sentAt)));
+        await clock.until(millis(respondedAt(sentAt)));
         fromSent.push(clock.now() - sentAt);
         fromDue.push(clock.now() - dueAt);
       });

@@ -203,7 +203,7 @@ it("a probe leaves a body that never ends, and still measures the head", async (
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const prober = new Prober(address, { ...LATENCY_LIMITS, probeBodyMillis: 10 });
-  expect(await prober.probe("/", {})).toMatchObject({ kind: "answered", observation: { status: 200 } });
+  expect(await prober.probe("/", {})).toMatchObject({ kind: "responded", observation: { status: 200 } });
   await prober.close();
   server.close();
 });
@@ -220,8 +220,8 @@ it("a probe cuts off a body beyond its limit, and still measures the head", asyn
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const prober = new Prober(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  expect(await prober.probe("/", {})).toMatchObject({ kind: "answered", observation: { status: 200 } });
-  expect(await prober.probe("/", {})).toMatchObject({ kind: "answered" });
+  expect(await prober.probe("/", {})).toMatchObject({ kind: "responded", observation: { status: 200 } });
+  expect(await prober.probe("/", {})).toMatchObject({ kind: "responded" });
   expect(sent).toBeLessThan(20 * LATENCY_LIMITS.probeBodyBytes);
   await prober.close();
   server.closeAllConnections();

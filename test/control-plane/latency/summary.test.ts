@@ -9,8 +9,8 @@ import type { LatencyReport } from "../../../control-plane/latency/report.ts";
 import { Collector, type ProbeResult } from "../../../control-plane/latency/summary.ts";
 
 const probe = (kind: ProbeKind, place = 0, round = 1) => ({ place, kind, round, sequence: 0 });
-const answered = (milliseconds: number, observation: Partial<Observation> = {}): ProbeResult => ({
-  kind: "answered",
+const resultOf = (milliseconds: number, observation: Partial<Observation> = {}): ProbeResult => ({
+  kind: "responded",
   timeToFirstByte: millis(milliseconds),
   observation: { status: 200, outcome: { kind: "unknown" }, timings: {}, ...observation },
 });
@@ -40,12 +40,12 @@ const reportOf = (results: [ProbeKind, ProbeResult][], changes: Partial<LatencyR
 
 describe("percentiles", () => {
   it("are those of the times, by nearest rank, and never beyond the extremes", () => {
-    const results = Array.from({ length: 100 }, (_, index): [ProbeKind, ProbeResult] => ["warm", answered(index + 1)]);
+    const results = Array.from({ length: 100 }, (_, index): [ProbeKind, ProbeResult] => ["warm", resultOf(index + 1)]);
     expect(collect(results)[0]?.series.warm).toMatchObject({
       count: 100,
       timeToFirstByte: { min: 1, p50: 50, p90: 90, p99: 99, max: 100, mean: 50.5 },
     });
-    expect(collect([["warm", answered(7)]])[0]?.series.warm?.timeToFirstByte).toMatchObject({ p50: 7, p99: 7 });
+    expect(collect([["warm", resultOf(7)]])[0]?.series.warm?.timeToFirstByte).toMatchObject({ p50: 7, p99: 7 });
   });
 
   it("are absent where there was no response", () => {
@@ -57,9 +57,9 @@ describe("percentiles", () => {
 describe("a place's report", () => {
   it("separates the kinds and counts no probe of round 0", () => {
     const collector = new Collector([{ name: "JP" }, { name: "DE" }]);
-    collector.add(probe("warm", 0, 0), answered(999));
-    collector.add(probe("warm", 0), answered(5));
-    collector.add(probe("direct", 1), answered(50));
+    collector.add(probe("warm", 0, 0), resultOf(999));
+    collector.add(probe("warm", 0), resultOf(5));
+    collector.add(probe("direct", 1), resultOf(50));
     const [first, second] = collector.reports();
     expect(first?.series.warm).toMatchObject({ count: 1, timeToFirstByte: { max: 5 } });
     expect(first?.series).not.toHaveProperty("direct");
@@ -68,12 +68,12 @@ describe("a place's report", () => {
 
   it("names the region that responded most often through the CDN, whatever the origin calls itself", () => {
     const results: [ProbeKind, ProbeResult][] = [
-      ["warm", answered(1, { region: "apac" })],
-      ["cold", answered(1, { region: "apac" })],
-      ["warm", answered(1, { region: "oc" })],
-      ["direct", answered(1, { region: "me" })],
-      ["direct", answered(1, { region: "me" })],
-      ["direct", answered(1, { region: "me" })],
+      ["warm", resultOf(1, { region: "apac" })],
+      ["cold", resultOf(1, { region: "apac" })],
+      ["warm", resultOf(1, { region: "oc" })],
+      ["direct", resultOf(1, { region: "me" })],
+      ["direct", resultOf(1, { region: "me" })],
+      ["direct", resultOf(1, { region: "me" })],
     ];
     expect(collect(results)[0]).toMatchObject({ region: "apac", series: { warm: { regions: { apac: 1, oc: 1 } } } });
   });
@@ -81,16 +81,16 @@ describe("a place's report", () => {
   it("gives the median of each tier's part", () => {
     const parts = [1, 2, 90].map((origin): [ProbeKind, ProbeResult] => [
       "cold",
-      answered(100, { timings: { origin } }),
+      resultOf(100, { timings: { origin } }),
     ]);
     expect(collect(parts)[0]?.series.cold?.serverTimingP50.origin).toBeCloseTo(2, 2);
   });
 
   it("gives the shard no time if the edge responded alone, and no part of the origin's own responses", () => {
     const [place] = collect([
-      ["warm", answered(5, { timings: { edge: 1 } })],
-      ["first", answered(9, { timings: { edge: 1, shard: 3 } })],
-      ["direct", answered(90, { timings: {} })],
+      ["warm", resultOf(5, { timings: { edge: 1 } })],
+      ["first", resultOf(9, { timings: { edge: 1, shard: 3 } })],
+      ["direct", resultOf(90, { timings: {} })],
     ]);
     const kinds = ["warm", "first", "direct"] as const;
     expect(kinds.map((kind) => place?.series[kind]?.serverTimingP50.shard)).toEqual([0, 3, undefined]);
@@ -102,25 +102,25 @@ describe("notes", () => {
     expect(
       notesOn(
         reportOf([
-          ["cold", answered(9, miss)],
-          ["warm", answered(1, hit)],
-          ["direct", answered(5)],
+          ["cold", resultOf(9, miss)],
+          ["warm", resultOf(1, hit)],
+          ["direct", resultOf(5)],
         ]),
       ),
     ).toEqual([]);
   });
 
   it.each<[string, [ProbeKind, ProbeResult][], Partial<LatencyReport>, string]>([
-    ["a cold probe that was a hit", [["cold", answered(1, hit)]], {}, "1 of 1 cold probes were answered from a cache"],
+    ["a cold probe that was a hit", [["cold", resultOf(1, hit)]], {}, "1 of 1 cold probes were answered from a cache"],
     [
       "a cold probe that was revalidated",
-      [["cold", answered(1, { outcome: { kind: "revalidated", tier: "shard" } })]],
+      [["cold", resultOf(1, { outcome: { kind: "revalidated", tier: "shard" } })]],
       {},
       "1 of 1 cold",
     ],
-    ["a warm probe that was a miss", [["warm", answered(1, miss)]], {}, "1 of 1 warm responses were not hits"],
-    ["a warm probe that bypassed", [["warm", answered(1, { outcome: { kind: "bypass" } })]], {}, "bypassed the cache"],
-    ["answers without Cache-Status", [["warm", answered(1)]], {}, "no Cache-Status"],
+    ["a warm probe that was a miss", [["warm", resultOf(1, miss)]], {}, "1 of 1 warm responses were not hits"],
+    ["a warm probe that bypassed", [["warm", resultOf(1, { outcome: { kind: "bypass" } })]], {}, "bypassed the cache"],
+    ["answers without Cache-Status", [["warm", resultOf(1)]], {}, "no Cache-Status"],
     ["failures, with the first reason", [["cold", failed]], {}, "1 of 1 cold probes failed (connection refused)"],
     [
       "an origin that is down",
@@ -137,11 +137,11 @@ describe("notes", () => {
 });
 
 it("distinguishes complete, partial and failed measurements", () => {
-  expect(completeness(collect([["cold", answered(1)]]))).toBe("all");
+  expect(completeness(collect([["cold", resultOf(1)]]))).toBe("all");
   expect(
     completeness(
       collect([
-        ["cold", answered(1)],
+        ["cold", resultOf(1)],
         ["warm", failed],
       ]),
     ),
@@ -152,10 +152,10 @@ it("distinguishes complete, partial and failed measurements", () => {
 it("counts stale hits as hits, and omits responses without Cache-Status", () => {
   const stale: Partial<Observation> = { outcome: { kind: "hit", tier: "edge", stale: true } };
   const series = collect([
-    ["warm", answered(1, hit)],
-    ["warm", answered(1, stale)],
-    ["warm", answered(1, miss)],
-    ["warm", answered(1)],
+    ["warm", resultOf(1, hit)],
+    ["warm", resultOf(1, stale)],
+    ["warm", resultOf(1, miss)],
+    ["warm", resultOf(1)],
   ])[0]?.series.warm;
   expect(series && hitShare(series)).toBeCloseTo(2 / 3);
 });

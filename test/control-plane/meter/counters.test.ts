@@ -196,26 +196,26 @@ test.each([
 
 test("sending retries the same push, drops one that is refused permanently, and does not throw", async () => {
   const counters = new Counters("isolate1", "weur");
-  const answers: (() => Response)[] = [];
+  const responses: (() => Response)[] = [];
   const seen: MeterPush[] = [];
   const meter = {
     async fetch(_url: string, init?: RequestInit): Promise<Response> {
       seen.push(JSON.parse(init?.body as string));
-      const answer = answers.shift();
-      if (answer === undefined) throw new Error("connection reset");
-      return answer();
+      const respond = responses.shift();
+      if (respond === undefined) throw new Error("connection reset");
+      return respond();
     },
   };
   expect(await pushCounters(counters, meter)).toBe("nothing");
   counters.count("meridian_requests_total", hit);
   expect(await pushCounters(counters, meter)).toBe("unreachable");
-  answers.push(() => new Response("busy", { status: 503 }));
+  responses.push(() => new Response("busy", { status: 503 }));
   expect(await pushCounters(counters, meter)).toBe("unreachable");
-  answers.push(() => Response.json({ v: 1, sequence: 1 }));
+  responses.push(() => Response.json({ v: 1, sequence: 1 }));
   expect(await pushCounters(counters, meter)).toBe("pushed");
   expect(seen.map(({ sequence }) => sequence)).toEqual([1, 1, 1]);
   counters.count("meridian_requests_total", hit);
-  answers.push(() => Response.json({ detail: "v" }, { status: 400 }));
+  responses.push(() => Response.json({ detail: "v" }, { status: 400 }));
   expect(await pushCounters(counters, meter)).toBe("refused");
   expect(counters.dirty).toBe(false);
 });

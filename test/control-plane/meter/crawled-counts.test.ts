@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../../control-plane/access/access.ts";
-import { trafficAnswer } from "../../../control-plane/api/observe/traffic.ts";
+import { trafficResponse } from "../../../control-plane/api/observe/traffic.ts";
 import { isOver, type Quarter, quarterToStore, sumTraffic } from "../../../control-plane/meter/history.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { RequestSums } from "../../../edge/observe/count.ts";
@@ -31,7 +31,7 @@ test.each([1, 2, 3])("the most requested pages are counted within a tenth, with 
   let now = epochMillis(START);
 
   const request = (path: string, status: number, took: number): void => {
-    const response = { ...given({}), status, answeredAt: epochMillis(now + took) };
+    const response = { ...given({}), status, respondedAt: epochMillis(now + took) };
     edges[Math.floor(chance.between(0, edges.length)) % edges.length]?.sums.add(
       recorded({ url: `https://shop.example${path}`, arrivedAt: now }, response),
     );
@@ -64,7 +64,7 @@ test.each([1, 2, 3])("the most requested pages are counted within a tenth, with 
     while (counters.dirty) send(counters, undefined, "meter");
 
   const traffic = sumTraffic([sumTraffic([...quarters, ledger.stored().quarter as Quarter], now)], now);
-  const { urls, total } = trafficAnswer(
+  const { urls, total } = trafficResponse(
     { traffic, regions: [], missing: [], purges: [], activations: [], sites: [] },
     READER,
     24,

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { statsAnswer } from "../../../control-plane/api/observe/stats.ts";
+import { statsResponse } from "../../../control-plane/api/observe/stats.ts";
 import { HELD_SPANS } from "../../../control-plane/meter/held-requests.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { countWait } from "../../../origin/count.ts";
@@ -25,7 +25,7 @@ function meter(seconds: number[], { requests = 5, wait = 4_000, isCrawler = fals
 
 function heldAt(second: number, ...meters: MeterLedger[]) {
   const regions = meters.map((one) => ({ region: "weur" as const, totals: one.totals(at(second)) }));
-  return statsAnswer(regions, at(second)).heldOrigins;
+  return statsResponse(regions, at(second)).heldOrigins;
 }
 
 test("the waits of all regions count together for a minute, and those of crawlers apart", () => {

@@ -26,8 +26,8 @@ const totals = () => ({ v: 1 as const, since: epochMillis(0), totals: emptyTotal
 
 test("while a collector is slow, the next messages are due later, never in the past", async () => {
   vi.useFakeTimers();
-  const { promise: answered, resolve } = Promise.withResolvers<Response>();
-  vi.stubGlobal("fetch", () => answered);
+  const { promise: pending, resolve } = Promise.withResolvers<Response>();
+  vi.stubGlobal("fetch", () => pending);
   const metrics = new MetricExport(env, after);
   const sending = metrics.send(await metrics.prepare("weur", totals));
   vi.setSystemTime(Date.now() + 6_000);

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { seriesKey } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { statsAnswer } from "../../../control-plane/api/observe/stats.ts";
+import { statsResponse } from "../../../control-plane/api/observe/stats.ts";
 import { checkImages } from "../../../control-plane/doctor/cdn-checks.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 
@@ -20,7 +20,7 @@ function meter(seconds: number[], ...outcomes: string[]): MeterLedger {
 
 function originalsAt(second: number, ...meters: MeterLedger[]) {
   const regions = meters.map((one) => ({ region: "weur" as const, totals: one.totals(at(second)) }));
-  return statsAnswer(regions, at(second)).originalImages;
+  return statsResponse(regions, at(second)).originalImages;
 }
 
 test("the attempts of all regions count together for ten minutes, the most frequent reason first", () => {

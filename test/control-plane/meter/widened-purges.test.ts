@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { seriesKey } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, instant } from "../../../config/runtime/units.ts";
-import { statsAnswer } from "../../../control-plane/api/observe/stats.ts";
+import { statsResponse } from "../../../control-plane/api/observe/stats.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 
 const at = (minute: number) => epochMillis(1_800_000_000_000 + minute * 60_000);
@@ -21,7 +21,7 @@ function meter(...folds: number[]): MeterLedger {
 
 function widenedAt(minute: number, ...meters: MeterLedger[]) {
   const regions = meters.map((one) => ({ region: "weur" as const, totals: one.totals(at(minute)) }));
-  return statsAnswer(regions, at(minute)).purgesWidenedAt;
+  return statsResponse(regions, at(minute)).purgesWidenedAt;
 }
 
 test("the latest widening in any region is reported for half an hour", () => {

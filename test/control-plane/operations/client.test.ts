@@ -33,17 +33,17 @@ beforeEach(() => {
 });
 afterEach(() => api.stop());
 
-const call = async (answering: Parameters<FakeApi["start"]>[0], token?: string) => {
-  const client = new ApiClient(await api.start(answering), token);
-  const answer = await client.call(route, {});
+const call = async (respond: Parameters<FakeApi["start"]>[0], token?: string) => {
+  const client = new ApiClient(await api.start(respond), token);
+  const result = await client.call(route, {});
   await client.close();
-  return answer;
+  return result;
 };
 
 describe("a response", () => {
   it("is returned as a validated value with its status", async () => {
     expect(await call(() => ({ status: 202, body: { n: 1 } }))).toEqual({
-      kind: "answer",
+      kind: "response",
       value: { n: 1 },
       status: 202,
     });
@@ -51,7 +51,7 @@ describe("a response", () => {
   it("may have fields of a later version, at any depth", async () => {
     const body = { n: 1, more: true, inner: { m: 2, more: [] } };
     expect(await call(() => ({ status: 200, body }))).toMatchObject({
-      kind: "answer",
+      kind: "response",
       value: { n: 1, inner: { m: 2 } },
     });
   });
@@ -128,11 +128,11 @@ describe("a failure gives advice", () => {
     const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
     await once(silent, "listening");
     const client = new ApiClient(`http://127.0.0.1:${(silent.address() as AddressInfo).port}`, undefined);
-    const answer = await client.call(route, {}, { timeoutMillis: 20 });
+    const result = await client.call(route, {}, { timeoutMillis: 20 });
     const broken = await client.follow(ROUTES.tail, { query: {} }, 20, () => "more");
     await client.close();
     silent.close();
-    expect(answer.kind === "failed" && told(answer.failure)).toContain("did not answer in time");
+    expect(result.kind === "failed" && told(result.failure)).toContain("did not answer in time");
     expect(broken && told(broken)).toContain("did not answer in time");
   });
 
@@ -148,9 +148,9 @@ describe("a failure gives advice", () => {
   });
 
   it("after 403, naming the scope", async () => {
-    const answer = await call(() => problemReply("scope-missing", "this needs the scope regions"));
-    if (answer.kind !== "failed") throw new Error("it should have failed");
-    expect(told(answer.failure)).toContain("the scope regions");
+    const result = await call(() => problemReply("scope-missing", "this needs the scope regions"));
+    if (result.kind !== "failed") throw new Error("it should have failed");
+    expect(told(result.failure)).toContain("the scope regions");
   });
 });
 

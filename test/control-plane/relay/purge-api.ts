@@ -15,7 +15,7 @@ export class PurgeApi {
   limits: Pick<TokenRecord, "hosts" | "prefixes" | "tags"> = {};
   readonly #quota = new PurgeQuota();
 
-  answer(body: unknown, now = Date.now()): Reply {
+  respond(body: unknown, now = Date.now()): Reply {
     const reply = this.#reply(body, now);
     this.statuses.push(reply.status);
     return reply;

@@ -33,8 +33,8 @@ import { runCommand } from "../cli/run-command.ts";
 import { PurgeApi } from "./purge-api.ts";
 
 const purgeOf = (path: string | number, host = "a.test"): string => `PURGE /${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`;
-const statusesIn = (answers: string): number[] =>
-  [...answers.matchAll(/^HTTP\/1\.1 (\d+)/gm)].map(([, status]) => Number(status));
+const statusesIn = (responses: string): number[] =>
+  [...responses.matchAll(/^HTTP\/1\.1 (\d+)/gm)].map(([, status]) => Number(status));
 /** Sends all requests at once, closes its side, and returns the statuses. */
 const send = async (port: number, ...requests: readonly string[]): Promise<number[]> =>
   statusesIn(await text(connect(port, "127.0.0.1").end(requests.join(""))));
@@ -43,7 +43,7 @@ const until = (check: () => void): Promise<void> => vi.waitFor(check, { timeout:
 async function surroundings() {
   const [purges, server] = [new PurgeApi(), new FakeApi()];
   const network = { isUp: true };
-  const api = await server.start(({ body }) => (network.isUp ? purges.answer(body) : "hang up"));
+  const api = await server.start(({ body }) => (network.isUp ? purges.respond(body) : "hang up"));
   const state = mkdtempSync(join(tmpdir(), "meridian-relay-"));
   onTestFinished(() => {
     server.stop();
@@ -58,12 +58,12 @@ async function surroundings() {
       ...more,
     });
   /** The options for an API that sends this response to every request. */
-  const answering = ({ status, body, fields }: Reply): Partial<RelayOptions> => {
+  const respondingWith = ({ status, body, fields }: Reply): Partial<RelayOptions> => {
     const content = typeof body === "string" ? body : JSON.stringify(body);
     return { endpoint: { api, token: "t", fetch: async () => new Response(content, { status, headers: fields }) } };
   };
   const journal = (): string => join(state, readdirSync(state)[0] as string);
-  return { purges, server, network, api, state, events, start, answering, journal };
+  return { purges, server, network, api, state, events, start, respondingWith, journal };
 }
 
 test("pipelined requests get their responses in order, and a refused one does not affect the others", async () => {
@@ -131,12 +131,12 @@ test("a whole-site purge at the end of a journal of release 0.7.0 is sent first,
 test.each(["token-missing", "token-unknown", "token-expired", "scope-missing"] as const)(
   "after %s the relay does not start, frees its address, and leaves its journal as it is",
   async (code) => {
-    const { start, answering, journal, purges } = await surroundings();
+    const { start, respondingWith, journal, purges } = await surroundings();
     const first = await start();
     await first.stop();
     const content = "hard url //a.test/1\nhard url //a.test/1\n";
     writeFileSync(journal(), content);
-    const refused = start(first.address.port, { ...answering(problemReply(code, "no")), sites: ["b.test"] });
+    const refused = start(first.address.port, { ...respondingWith(problemReply(code, "no")), sites: ["b.test"] });
     await expect(refused).rejects.toThrow(`the control API refuses the token (${code}): no. Give a valid token`);
     expect(readFileSync(journal(), "utf8")).toBe(content);
     await (await start(first.address.port)).stop();
@@ -178,8 +178,8 @@ test.each<[string, Reply]>([
   ["an API without hubs", problemReply("tokens-unverifiable", "no hub")],
   ["a rate limit", problemReply("too-many-requests", "wait")],
 ])("after %s the relay starts, and warns below its first line", async (_, reply) => {
-  const { start, answering, events } = await surroundings();
-  await (await start(0, answering(reply))).stop();
+  const { start, respondingWith, events } = await surroundings();
+  await (await start(0, respondingWith(reply))).stop();
   expect(events.map(({ kind }) => kind)).toEqual(["listening", "warning", "stopped"]);
   expect(events[1]?.text).toContain("The token could not be checked");
 });
@@ -341,7 +341,7 @@ test("killing the relay during 10,000 purges loses none that it has acknowledged
     port = readListen(JSON.parse(line).address).port;
     return child;
   };
-  const answered: string[] = [];
+  const acknowledged: string[] = [];
   /** Keeps up to 200 requests under way, and kills the relay when it has responded to this many in all. */
   const purgeUntilKilled = async (total: number, name: string): Promise<void> => {
     const child = await launch();
@@ -354,8 +354,8 @@ test("killing the relay during 10,000 purges loses none that it has acknowledged
       .on("error", () => undefined)
       .on("line", (line) => {
         if (!line.startsWith("Queued: ")) return;
-        if (answered.push(`url ${line.slice("Queued: ".length)}`) === total) child.kill("SIGKILL");
-        else if (answered.length < total) sendOne();
+        if (acknowledged.push(`url ${line.slice("Queued: ".length)}`) === total) child.kill("SIGKILL");
+        else if (acknowledged.length < total) sendOne();
       });
     await Promise.all([closed, once(child, "exit")]);
   };
@@ -366,9 +366,9 @@ test("killing the relay during 10,000 purges loses none that it has acknowledged
   network.isUp = true;
   await purgeUntilKilled(10_000, "third");
   await launch();
-  expect(answered.length).toBeGreaterThanOrEqual(10_000);
+  expect(acknowledged.length).toBeGreaterThanOrEqual(10_000);
   await until(() => {
     const purged = new Set(purges.purged);
-    expect(answered.filter((key) => !purged.has(key)).length).toBe(0);
+    expect(acknowledged.filter((key) => !purged.has(key)).length).toBe(0);
   });
 }, 120_000);

@@ -47,7 +47,7 @@ function world(purges: readonly Purge[], intercept: (body: Body, call: number) =
       fetch: async (_url, request) => {
         const body = JSON.parse(request.body ?? "");
         calls.push({ at: now, body });
-        const reply = intercept(body, calls.length) ?? api.answer(body, now);
+        const reply = intercept(body, calls.length) ?? api.respond(body, now);
         return new Response(JSON.stringify(reply.body), { status: reply.status, headers: reply.fields });
       },
     },

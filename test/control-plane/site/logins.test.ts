@@ -17,17 +17,17 @@ const LOGIN = '<title>Notes</title><input type="password">';
 const ROUTE = routeSchema.parse({ name: "all", origin: "site" });
 
 type Sent = Readonly<Record<string, string | undefined>>;
-interface Answer {
+interface Reply {
   readonly status: number;
   readonly fields: Record<string, string>;
   readonly body: string;
 }
 interface Program {
-  get(path: string, sent: Sent): Answer;
+  get(path: string, sent: Sent): Reply;
   accepts(sent: Sent): boolean;
 }
 
-const page = (text: string, fields = {}): Answer => ({
+const page = (text: string, fields = {}): Reply => ({
   status: 200,
   fields: { "content-type": "text/html", ...fields },
   body: text,
@@ -47,7 +47,7 @@ const ghost = (base: string): Program =>
 function betterAuth(base?: string, ...trusted: string[]): Program {
   const baseFor = ({ host }: Sent): string => base ?? `http://${host}`;
   const accepts = (sent: Sent): boolean => [baseFor(sent), ...trusted].includes(`${sent.origin}`);
-  const get = (path: string, sent: Sent): Answer => {
+  const get = (path: string, sent: Sent): Reply => {
     if (path === "/api/auth/ok") return page("", { "content-type": "application/json" });
     if (!path.startsWith("/api/auth/reset-password/")) return page("<title>Notes</title>");
     const target = new URL(`${new URL(path, SERVER).searchParams.get("callbackURL")}`, baseFor(sent));

@@ -27,15 +27,15 @@ export async function serveOrigins(origins: ReadonlyMap<number, Origin>): Promis
   const server = createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => {
     const origin = origins.get(seedIn(incoming.headers.host ?? ""));
     if (origin === undefined) outgoing.writeHead(421).end();
-    else void answer(origin, incoming, outgoing);
+    else void respond(origin, incoming, outgoing);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return { port: (server.address() as AddressInfo).port, stop: () => server.close().closeAllConnections() };
 }
 
-async function answer(origin: Origin, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+async function respond(origin: Origin, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
   const requestHeaders = fieldsOf(incoming);
-  const { status, fields, body } = origin.answer({
+  const { status, fields, body } = origin.respond({
     method: incoming.method ?? "",
     target: incoming.url ?? "",
     fields: requestHeaders,

@@ -3,8 +3,8 @@
 import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import type { Site } from "../sites/site.ts";
-import { differenceIn } from "./answers.ts";
 import { loadProblemsOf } from "./load.ts";
+import { differenceIn } from "./responses.ts";
 
 /** A text for each run that has a wrong response, a foreign value or a violation of the bounds on the origin's load. */
 export const failuresIn = (runs: readonly Run[], cacheName: string): string[] =>
@@ -50,13 +50,13 @@ function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site)
 }
 
 function linesOf(run: Run, exchange: Exchange): string[] {
-  const { step, period, edition, visitor, request, answer } = exchange;
+  const { step, period, edition, visitor, request, response } = exchange;
   const isEncoding = (name: string): boolean => run.site.isDownload === true && name === "accept-encoding";
   const special = Object.entries(request.fields)
     .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name) || isEncoding(name))
     .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 110)}]`);
   const who = `visitor ${visitor.number} (${visitor.client}, ${visitor.address}, ${visitor.country})`;
-  const result = `${answer.status} ${answer.status === 0 ? answer.body : (answer.fields["cache-status"] ?? "")}`;
+  const result = `${response.status} ${response.status === 0 ? response.body : (response.fields["cache-status"] ?? "")}`;
   const difference = differenceIn(run, exchange);
   return [
     `  step ${step}, period ${period}, edition ${edition}, ${who}: ${request.method} ${request.target}${special.join("")} -> ${result}`,

@@ -5,9 +5,9 @@
 import type { Run } from "../play.ts";
 import { NO_INPUT } from "../sites/input.ts";
 import type { Site } from "../sites/site.ts";
-import { type Difference, differenceIn } from "./answers.ts";
 import { isPlain } from "./hits.ts";
 import { isAssetByVisitor, type Limit, needsField } from "./limits.ts";
+import { type Difference, differenceIn } from "./responses.ts";
 
 interface Row {
   readonly title: string;

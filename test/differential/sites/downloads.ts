@@ -1,6 +1,6 @@
 // Generates sites whose visitors combine ranges, the five conditions and encodings, on public and private URLs. Each
 // URL begins cold and gets several requests, so they meet a scout, a fill, a pass and a hit. Validators and privacy
-// take turns, so that any `DOWNLOAD_CYCLE` seeds in a row have every combination. checks/answers.ts evaluates the
+// take turns, so that any `DOWNLOAD_CYCLE` seeds in a row have every combination. checks/responses.ts evaluates the
 // responses.
 
 import { fetchFields } from "../../fixtures/browser-fields.ts";

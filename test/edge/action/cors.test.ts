@@ -39,9 +39,9 @@ describe("a site may read", () => {
     ["null", false],
     ["", false],
   ])("%s: %s", (origin, expected) => {
-    const answer = new Fields();
-    addCorsFields(SOME, request(origin), answer);
-    expect(named(answer)).toEqual({
+    const response = new Fields();
+    addCorsFields(SOME, request(origin), response);
+    expect(named(response)).toEqual({
       vary: "Origin",
       ...(expected && {
         "access-control-allow-origin": origin,
@@ -52,26 +52,26 @@ describe("a site may read", () => {
   });
 
   test("any site, with one response for all that needs no Vary", () => {
-    const answer = new Fields();
-    addCorsFields(ANY, request("https://app.example"), answer);
-    expect(named(answer)).toEqual({ "access-control-allow-origin": "*" });
+    const response = new Fields();
+    addCorsFields(ANY, request("https://app.example"), response);
+    expect(named(response)).toEqual({ "access-control-allow-origin": "*" });
   });
 });
 
 test("with a list, the response to a request without Origin varies by it too", () => {
-  const answer = Fields.from([["vary", "Accept-Language"]]);
-  addCorsFields(SOME, request(), answer);
-  expect(named(answer)).toEqual({ vary: "Accept-Language, Origin" });
+  const response = Fields.from([["vary", "Accept-Language"]]);
+  addCorsFields(SOME, request(), response);
+  expect(named(response)).toEqual({ vary: "Accept-Language, Origin" });
 });
 
 test("the origin's own CORS headers for the request that filled the cache are removed", () => {
-  const answer = Fields.from([
+  const response = Fields.from([
     ["access-control-allow-origin", "https://other.example"],
     ["access-control-allow-credentials", "true"],
     ["content-type", "text/plain"],
   ]);
-  addCorsFields(SOME, request("https://evil.example"), answer);
-  expect(named(answer)).toEqual({ "content-type": "text/plain", vary: "Origin" });
+  addCorsFields(SOME, request("https://evil.example"), response);
+  expect(named(response)).toEqual({ "content-type": "text/plain", vary: "Origin" });
 });
 
 describe("preflights", () => {

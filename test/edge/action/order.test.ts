@@ -93,7 +93,7 @@ function world(actions: object, guardedBy?: readonly Route[], route = routeOf(ac
 
 function outcomeOf(before: Awaited<ReturnType<typeof actBefore>>): string {
   if (before.kind === "refused") return `${before.refusal.status} ${before.refusal.code}`;
-  return before.kind === "answered" ? `${before.status} ${before.what}` : "on";
+  return before.kind === "responded" ? `${before.status} ${before.what}` : "on";
 }
 
 function signed(path: string, { key = "k1", secret = "one", host = "h.example" } = {}): string {

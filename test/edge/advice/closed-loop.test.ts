@@ -64,9 +64,9 @@ class Browsers {
       ...fields,
     };
     const got = await this.cdn.get(target, sent, method, { address: `192.0.2.${id}` });
-    const [name, value] = got.answer.fields.get("set-cookie")?.split("=") ?? [];
+    const [name, value] = got.response.fields.get("set-cookie")?.split("=") ?? [];
     if (name !== undefined) this.#jars.set(id, { ...this.#jars.get(id), [name]: value });
-    if (got.answer.meta.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
+    if (got.response.meta.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
     return { ...got, sent: new Map(Object.entries(sent)), renewed: value };
   }
 

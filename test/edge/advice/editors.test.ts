@@ -16,12 +16,12 @@ const to = (location: string) => ({ status: 303, fields: { location } });
 
 /** Each write is a request's line, its headers, and the origin's response. */
 async function site(writes, routes = [ALL], page = HTML) {
-  let answer = {};
+  let writeResponse = {};
   const cdn = new TwoTiers(routes, ({ method, path }) =>
-    method !== "GET" ? answer : path.startsWith("/api") ? JSON_TYPE : page,
+    method !== "GET" ? writeResponse : path.startsWith("/api") ? JSON_TYPE : page,
   );
   for (const [line, fields, said] of writes) {
-    answer = said;
+    writeResponse = said;
     await cdn.get(line.split(" ")[1], fields, line.split(" ")[0]);
   }
   for (const _ of [1, 2, 3]) await cdn.get("/", { "user-agent": "Mozilla/5.0", accept: "text/html" });

@@ -31,7 +31,7 @@ async function filled() {
   memory.divide({ ...SHARES, entries: bytes(2 * MiB), flights: bytes(1 * MiB) }, () => store.evict());
   const world = new ShardWorld();
   const response = world.send("/a");
-  (await world.only()).answer(200, FRESH, "a".repeat(16 * KiB));
+  (await world.only()).respond(200, FRESH, "a".repeat(16 * KiB));
   await textOf(await response);
   const [entry] = world.entries.of("shard:weur:0");
   if (entry === undefined) throw new Error("nothing was stored");
@@ -74,7 +74,7 @@ describe("while flights hold all memory", () => {
   test("a request that would have to wait is refused, and a hit is served", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, FRESH, "a");
+    (await world.only()).respond(200, FRESH, "a");
     expect(await textOf(await first)).toBe("a");
     const waiting = world.send("/b");
     const origin = await world.only();
@@ -83,7 +83,7 @@ describe("while flights hold all memory", () => {
       // One that would begin a flight, and one that would join.
       expect([(await world.send("/c")).status, (await world.send("/b")).status]).toEqual([503, 503]);
     });
-    origin.answer(200, FRESH, "b");
+    origin.respond(200, FRESH, "b");
     expect(await textOf(await waiting)).toBe("b");
   });
 
@@ -128,14 +128,14 @@ describe("bodies that arrive at the same time", () => {
 
 describe("while memory is short", () => {
   /** A world with two requests for the same page, whose origin responds while this much memory is free. */
-  async function answeredWith(free: number, status: number) {
+  async function respondedWith(free: number, status: number) {
     const world = new ShardWorld();
     const responses = [world.send("/a"), world.send("/a")];
     const origin = await world.only();
     const page = "a".repeat(40 * KiB);
     const texts: string[] = [];
     await whileHeld(SHARES.flights + SHARES.entries - flightMemory.held - free, async () => {
-      origin.answer(status, status === 200 ? FRESH : {}, page);
+      origin.respond(status, status === 200 ? FRESH : {}, page);
       for (const response of responses) void response.then(textOf).then((text) => texts.push(text));
       await world.settle();
     });
@@ -143,13 +143,13 @@ describe("while memory is short", () => {
   }
 
   test.each([512 * KiB, 1])("waiting requests share one response, with %i bytes free", async (free) => {
-    const { texts, expected, laterRequests } = await answeredWith(free, 200);
+    const { texts, expected, laterRequests } = await respondedWith(free, 200);
     expect(laterRequests).toBe(0);
     expect(texts).toEqual(expected);
   });
 
   test.each([512 * KiB, 1])("the origin's error page still arrives, with %i bytes free", async (free) => {
-    const { texts, expected } = await answeredWith(free, 500);
+    const { texts, expected } = await respondedWith(free, 500);
     expect(texts).toEqual(expected);
   });
 });
@@ -172,7 +172,7 @@ test("a waiting upload counts with its beginning, which is held until the origin
   const waiting = world.send("/a", {}, {}, "POST");
   const origin = await world.only();
   expect(flightMemory.held - before).toBeGreaterThan(LIMITS.uploadHeadBytes);
-  origin.answer(200, {}, "");
+  origin.respond(200, {}, "");
   await textOf(await waiting);
   await world.settle();
   expect(flightMemory.held).toBe(before);
@@ -184,7 +184,7 @@ test("a waiting request counts until its response begins", async () => {
   const waiting = Array.from({ length: 10 }, () => world.send("/a"));
   const origin = await world.only();
   expect(flightMemory.held - before).toBeGreaterThanOrEqual(10 * 10 * KiB);
-  origin.answer(200, FRESH, "a");
+  origin.respond(200, FRESH, "a");
   for (const response of waiting) await textOf(await response);
   await world.settle();
   expect(flightMemory.held).toBe(before);

@@ -27,7 +27,7 @@ describe("a reload in another data centre", () => {
   async function reloaded(status: number, fields: Record<string, string>): Promise<EdgeWorld> {
     const world = await withCopy({ etag: '"1"' });
     const reloading = world.visit({ "cache-control": "no-cache" });
-    (await world.only()).answer(status, fields, status === 304 ? undefined : "new");
+    (await world.only()).respond(status, fields, status === 304 ? undefined : "new");
     await reloading;
     world.recall.resume();
     await elsewhere(world);
@@ -164,7 +164,7 @@ describe("a change by an unsafe method", () => {
   test("shares its message to the hub with all that arrive while another is under way", async () => {
     const world = await withCopy();
     const { promise, resolve } = Promise.withResolvers<void>();
-    world.hubAnswers = promise;
+    world.hubGate = promise;
     const changes = [world.change()];
     await world.settle();
     for (let count = 0; count < 100; count += 1) changes.push(world.change());

@@ -19,24 +19,24 @@ const EVERYWHERE = {
 /** Stores `path` with these headers. */
 async function store(world: ShardWorld, path: string, fields: Record<string, string>): Promise<void> {
   const first = world.send(path);
-  (await world.only()).answer(200, { ...FRESH, ...fields }, "body");
+  (await world.only()).respond(200, { ...FRESH, ...fields }, "body");
   await first;
   await world.settle();
 }
 
 /** Whether `path` is served from the store. */
 async function isHit(world: ShardWorld, path: string): Promise<boolean> {
-  const answer = world.send(path);
+  const response = world.send(path);
   await world.settle();
   const calls = world.requests.splice(0);
-  for (const one of calls) one.answer(200, FRESH, "new");
-  return statusOf(await answer).includes(";hit");
+  for (const one of calls) one.respond(200, FRESH, "new");
+  return statusOf(await response).includes(";hit");
 }
 
 async function post(world: ShardWorld, path: string, status: number, fields: Record<string, string>): Promise<string> {
-  const answer = world.send(path, {}, {}, "POST");
-  (await world.only()).answer(status, fields);
-  return statusOf(await answer);
+  const response = world.send(path, {}, {}, "POST");
+  (await world.only()).respond(status, fields);
+  return statusOf(await response);
 }
 
 describe("RFC 9875: a group", () => {
@@ -58,7 +58,7 @@ describe("RFC 9875: a group", () => {
     const world = new ShardWorld();
     const context = { url: "http://other.test/a" };
     const first = world.send("/a", {}, context);
-    (await world.only()).answer(200, { ...FRESH, "cache-groups": '"prices"' }, "body");
+    (await world.only()).respond(200, { ...FRESH, "cache-groups": '"prices"' }, "body");
     await first;
     await world.settle();
     await post(world, "/order", 200, { "cache-group-invalidation": '"prices"' });
@@ -78,7 +78,7 @@ describe("RFC 9875: a group", () => {
     const first = world.send("/a");
     const call = await world.only();
     await post(world, "/order", 200, { "cache-group-invalidation": '"prices"' });
-    call.answer(200, { ...FRESH, "cache-groups": '"prices"' }, "old");
+    call.respond(200, { ...FRESH, "cache-groups": '"prices"' }, "old");
     await first;
     await world.settle();
     expect(await isHit(world, "/a")).toBe(false);
@@ -95,9 +95,9 @@ describe("RFC 9111 section 4.4: a URL", () => {
       ],
     });
     await store(world, "/a?b=1", {});
-    const answer = world.send("/order", {}, { route: "forms" }, "POST");
-    (await world.only()).answer(303, { location: "/a?utm_source=mail&b=1" });
-    await answer;
+    const response = world.send("/order", {}, { route: "forms" }, "POST");
+    (await world.only()).respond(303, { location: "/a?utm_source=mail&b=1" });
+    await response;
     expect(await isHit(world, "/a?b=1")).toBe(false);
   });
 });
@@ -108,9 +108,9 @@ test("a URL for which nothing can be stored is not invalidated", async () => {
     ...EVERYWHERE,
     routes: [{ ...live, invalidation: "everywhere" }, ...EVERYWHERE.routes],
   });
-  const answer = world.send("/live/a", {}, { route: "live" }, "POST");
-  (await world.only()).answer(200, {});
-  await answer;
+  const response = world.send("/live/a", {}, { route: "live" }, "POST");
+  (await world.only()).respond(200, {});
+  await response;
   expect(world.told).toEqual([]);
 });
 
@@ -141,10 +141,10 @@ describe("everywhere", () => {
 
   test("only the tier that contacted the origin sends the purge", async () => {
     const world = new ShardWorld(EVERYWHERE);
-    const answer = world.send("/a", {}, {}, "POST");
+    const response = world.send("/a", {}, {}, "POST");
     const meta = { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {} } as const;
-    (await world.only()).answer(200, {}, "", { meta });
-    await answer;
+    (await world.only()).respond(200, {}, "", { meta });
+    await response;
     expect(world.told).toEqual([]);
   });
 
@@ -155,11 +155,11 @@ describe("everywhere", () => {
   });
 
   test("changes that arrive while a message to the hub is under way share the next, and none is dropped", async () => {
-    const sent: { readonly scopes: readonly Scope[]; readonly answer: (outcome: HandedOver) => void }[] = [];
+    const sent: { readonly scopes: readonly Scope[]; readonly resolve: (outcome: HandedOver) => void }[] = [];
     const changes = new Changes(
       {
         invalidate: async () => "done",
-        purgeEverywhere: ({ scopes }) => new Promise((answer) => sent.push({ scopes, answer })),
+        purgeEverywhere: ({ scopes }) => new Promise((resolve) => sent.push({ scopes, resolve })),
       },
       [],
     );
@@ -171,10 +171,10 @@ describe("everywhere", () => {
     const later = Array.from({ length: 50 }, (_, index) => apply(index + 1));
     await settle();
     expect(sent).toHaveLength(1);
-    sent[0]?.answer("accepted");
+    sent[0]?.resolve("accepted");
     await settle();
     expect(sent.map(({ scopes }) => scopes.length)).toEqual([1, 50]);
-    sent[1]?.answer("failed");
+    sent[1]?.resolve("failed");
     expect(await first).toBeUndefined();
     expect(new Set(await Promise.all(later))).toEqual(new Set(["invalidation-failed"]));
   });

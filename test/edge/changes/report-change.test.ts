@@ -45,7 +45,7 @@ class Edge {
   readonly #input: ConfigInput;
   #rest: Promise<unknown> = Promise.resolve();
   /** The reports that the client has waited for. */
-  #answered = 0;
+  #reportsBeforeResponse = 0;
   readonly #ports: ReportPorts = {
     sendReport: async ({ region }, report) => {
       await new Promise((resolve) => setImmediate(resolve));
@@ -93,12 +93,12 @@ class Edge {
       ...more,
     } as const;
     const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, meta };
-    const answer = { kind: "answer", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
+    const response = { kind: "response", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
     const { admitted, method, fields: sent } = this.#serving(path);
-    const fetchFromShard = async () => ({ kind: "answer", answer }) as const;
+    const fetchFromShard = async () => ({ kind: "response", response }) as const;
     const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, fetchFromShard, isAlive: async () => true });
     const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, fields: sent });
-    return this.#ended(reply.kind === "answer" ? reply.answer.meta?.cacheStatus : undefined);
+    return this.#ended(reply.kind === "response" ? reply.response.meta?.cacheStatus : undefined);
   }
 
   /** The reports of the last request; those after its response are behind a bar. */
@@ -107,7 +107,7 @@ class Edge {
       if (owed !== undefined) return `${region}(purge for ${owed.extent === "region" ? owed.missed.join() : "all"})`;
       return unshield ? `${region}(first)` : reshield ? `${region}(back)` : region;
     });
-    return names.toSpliced(this.#answered, 0, "|").join(" ");
+    return names.toSpliced(this.#reportsBeforeResponse, 0, "|").join(" ");
   }
 
   /** The regions that were notified of a path, in order. */
@@ -116,7 +116,7 @@ class Edge {
   }
 
   async #ended<Result>(result: Result): Promise<Result> {
-    this.#answered = this.reports.length;
+    this.#reportsBeforeResponse = this.reports.length;
     await this.#rest;
     return result;
   }
@@ -287,12 +287,12 @@ describe("a lost region", () => {
 
 test("a slow region is skipped during its pause, and writes do not prolong that", async () => {
   const edge = new Edge();
-  const answer = (onTheWay: number) =>
-    edge.health.answered("wnam", { sentAt: edge.now, at: edge.now, onTheWay: millis(onTheWay) });
-  answer(10);
-  answer(5_000);
+  const respond = (onTheWay: number) =>
+    edge.health.responded("wnam", { sentAt: edge.now, at: edge.now, onTheWay: millis(onTheWay) });
+  respond(10);
+  respond(5_000);
   edge.now = addMillis(edge.now, millis(VERY_SLOW_FOR_MILLIS));
-  answer(5_000);
+  respond(5_000);
   expect([await edge.post("/a"), edge.sent]).toEqual(["invalidation-delayed", "enam apac apac(purge for wnam) | oc"]);
   edge.now = addMillis(edge.now, millis(EDGE_LIMITS.regionAvoidedMillis));
   expect([await edge.post("/b"), await edge.post("/c")]).toEqual([undefined, undefined]);

@@ -9,9 +9,9 @@ const MARK = { hub: "weur.abcd", count: 1 };
 
 function shardWith({ hub = {}, forgotten = "done" } = {}) {
   const steps = [];
-  const noted = (step, answer) => async () => {
+  const noted = (step, result) => async () => {
     steps.push(step);
-    return answer;
+    return result;
   };
   const unshielding = new Unshielding({
     now: () => 0,

@@ -39,17 +39,17 @@ class Client {
     });
   }
 
-  get answer() {
-    return this.reply?.kind === "answer" ? this.reply.answer : expect.unreachable(this.reply?.code ?? "no answer");
+  get response() {
+    return this.reply?.kind === "response" ? this.reply.response : expect.unreachable(this.reply?.code ?? "no answer");
   }
 
   /** Its status and body, or why it has none. */
   async got(): Promise<string> {
-    if (this.reply?.kind !== "answer") return this.reply?.code ?? "waits";
-    const { answer } = this;
-    const meta = answer.meta ?? expect.unreachable();
-    const text = await textOf({ ...answer, meta });
-    return text === "referred" ? text : `${answer.status} ${text}`.trim();
+    if (this.reply?.kind !== "response") return this.reply?.code ?? "waits";
+    const { response } = this;
+    const meta = response.meta ?? expect.unreachable();
+    const text = await textOf({ ...response, meta });
+    return text === "referred" ? text : `${response.status} ${text}`.trim();
   }
 }
 
@@ -68,8 +68,8 @@ async function countOutcomes(clients: readonly Client[]): Promise<Record<string,
 }
 
 /** Responds to the only request to the origin, and runs what follows at once. */
-async function answer(world: EdgeWorld, body: string, fields: Fields = FRESH, status = 200): Promise<void> {
-  (await world.only()).answer(status, fields, body);
+async function respond(world: EdgeWorld, body: string, fields: Fields = FRESH, status = 200): Promise<void> {
+  (await world.only()).respond(status, fields, body);
   await world.settle();
   await world.settle();
 }
@@ -87,9 +87,9 @@ describe("a crowd on a cold page", () => {
     await world.pass(100);
     clients.push(...(await arrive(world, 99)));
     await world.pass(400);
-    await answer(world, "page");
+    await respond(world, "page");
     expect([world.came, await countOutcomes(clients)]).toEqual([1, { "200 page": 100 }]);
-    const [first, second] = clients.map(({ answer }) => answer);
+    const [first, second] = clients.map(({ response }) => response);
     expect(first?.meta?.answered.outcome).toBe("miss");
     expect(second?.meta?.answered).toEqual({ outcome: "collapsed", by: "origin" });
     expect(second?.meta?.cacheStatus.at(-1)).toBe("meridian-edge;fwd=uri-miss;collapsed");
@@ -100,8 +100,8 @@ describe("a crowd on a cold page", () => {
     const world = new EdgeWorld();
     const held = flightMemory.held;
     const clients = await arrive(world, 10_000, browser);
-    await answer(world, "scout's");
-    await answer(world, "page");
+    await respond(world, "scout's");
+    await respond(world, "page");
     await pass(world, 10_000 / CALLED_TOGETHER + 1, 1);
     expect([world.came, await countOutcomes(clients)]).toEqual([2, { "200 scout's": 1, "200 page": 9_999 }]);
     expect(flightMemory.held).toBe(held);
@@ -113,7 +113,7 @@ describe("a crowd on a cold page", () => {
       const world = new EdgeWorld(route);
       const clients = await arrive(world, 200);
       await world.pass(100);
-      await answer(world, "page");
+      await respond(world, "page");
       expect([world.came, await countOutcomes(clients)]).toEqual([EDGE_LIMITS.leadersOfHits, { "200 page": 200 }]);
     },
   );
@@ -125,9 +125,9 @@ describe("a crowd on a cold page", () => {
       ...browser(index),
       "accept-language": index % 2 ? "de" : "en",
     }));
-    await answer(world, "en", varies);
+    await respond(world, "en", varies);
     expect(world.requests).toHaveLength(2);
-    for (const call of world.requests.splice(0)) call.answer(200, varies, call.request.fields.get("accept-language"));
+    for (const call of world.requests.splice(0)) call.respond(200, varies, call.request.fields.get("accept-language"));
     await world.settle();
     expect([world.came, await countOutcomes(clients)]).toEqual([3, { "200 en": 21, "200 de": 20 }]);
   });
@@ -136,26 +136,26 @@ describe("a crowd on a cold page", () => {
     const world = new EdgeWorld();
     const kinds: Fields[] = [{}, { "if-none-match": '"1"' }, { "if-none-match": '"0"' }, { range: "bytes=1-2" }];
     const clients = await arrive(world, 40, (index) => kinds[index % 4] ?? {});
-    await answer(world, "page", { ...FRESH, etag: '"1"' });
+    await respond(world, "page", { ...FRESH, etag: '"1"' });
     expect([world.came, await countOutcomes(clients)]).toEqual([4, { "200 page": 20, "304": 10, "206 ag": 10 }]);
   });
 
   test("shares an error that the shard gives to all who wait", async () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, 50);
-    await answer(world, "down", {}, 502);
+    await respond(world, "down", {}, 502);
     const later = await arrive(world, 50);
     (await world.only()).fail();
     await world.settle();
     expect([world.came, await countOutcomes(clients)]).toEqual([2, { "502 down": 50 }]);
-    expect(new Set(later.map(({ answer }) => answer.meta?.answered.outcome))).toEqual(new Set(["error"]));
+    expect(new Set(later.map(({ response }) => response.meta?.answered.outcome))).toEqual(new Set(["error"]));
   });
 
   test("is not refused as excess load", async () => {
     const world = new EdgeWorld();
     world.isShedding = true;
     const clients = await arrive(world, 50);
-    await answer(world, "page");
+    await respond(world, "page");
     expect(await countOutcomes(clients)).toEqual({ "200 page": 50 });
   });
 
@@ -181,7 +181,7 @@ describe("a crowd on a cold page", () => {
     const releases = [first.resolve, first.resolve];
     world.slow = first.promise;
     const clients = await arrive(world, 20);
-    await answer(world, "page", { "cache-control": "max-age=600" });
+    await respond(world, "page", { "cache-control": "max-age=600" });
     await stall();
     await stall();
     expect(await countOutcomes(clients)).toEqual({ "200 page": 20 });
@@ -194,7 +194,7 @@ describe("a follower does not take", () => {
     const varies = { ...FRESH, vary: "X-Mode" };
     const clients = await arrive(world, 2, (index) => ({ "x-mode": `${index}` }));
     for (let round = 0; round < 3; round += 1) {
-      for (const call of world.requests.splice(0)) call.answer(200, varies, call.request.fields.get("x-mode"));
+      for (const call of world.requests.splice(0)) call.respond(200, varies, call.request.fields.get("x-mode"));
       await world.settle();
     }
     expect(await countOutcomes(clients)).toEqual({ "200 0": 1, "200 1": 1 });
@@ -211,11 +211,11 @@ describe("a follower does not take", () => {
     const world = new EdgeWorld();
     const guest = (index: number) => withCookie(browser(index), `guest=${index}`);
     await arrive(world, 1, guest);
-    await answer(world, "page");
+    await respond(world, "page");
     const [known] = await arrive(world, 1, guest);
     const [unknown] = await arrive(world, 1, (index) => withCookie(browser(index), "theme=dark"));
     await world.pass(100);
-    await answer(world, "page", { ...FRESH, "set-cookie": "guest=new" });
+    await respond(world, "page", { ...FRESH, "set-cookie": "guest=new" });
     expect([await known?.got(), await unknown?.got()]).toEqual(["200 page", "referred"]);
   });
 
@@ -223,11 +223,11 @@ describe("a follower does not take", () => {
     const world = new EdgeWorld({ key: { query: { except: ["utm_*"] } } });
     const away = { ...FRESH, location: "https://other.test/" };
     await arrive(world, 1, browser);
-    await answer(world, "for the scout", away, 302);
+    await respond(world, "for the scout", away, 302);
     const clients = [new Client(world, browser(1)), new Client(world, browser(2), `${PAGE}?utm_source=letter`)];
     await world.settle();
     await world.pass(100);
-    await answer(world, "for all", away, 302);
+    await respond(world, "for all", away, 302);
     expect(await countOutcomes(clients)).toEqual({ "302 for all": 1, referred: 1 });
   });
 
@@ -238,18 +238,18 @@ describe("a follower does not take", () => {
     const [[hub, counter] = []] = Object.entries(world.purge({ kind: "url", url: PAGE }, "soft"));
     const [second] = await arrive(world, 1, () => ({ "meridian-min-purge": `${hub}.${counter}` }));
     expect(world.came).toBe(2);
-    old.answer(200, FRESH, "old");
-    await answer(world, "new");
+    old.respond(200, FRESH, "old");
+    await respond(world, "new");
     expect([await first?.got(), await second?.got()]).toEqual(["200 old", "200 new"]);
   });
 
   test("a response whose lease has ended before its turn", async () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, CALLED_TOGETHER + 11);
-    await answer(world, "old");
+    await respond(world, "old");
     world.purge({ kind: "url", url: PAGE });
     await world.pass(LIMITS.leaseMillis + 1);
-    await answer(world, "new");
+    await respond(world, "new");
     expect(await countOutcomes(clients)).toEqual({ "200 old": CALLED_TOGETHER + 1, "200 new": 10 });
   });
 
@@ -264,8 +264,8 @@ describe("a follower does not take", () => {
     };
     const reply = world.reply({}, { invocation: { after } });
     await world.pass(100);
-    await answer(world, "page");
-    expect(await reply).toMatchObject({ answer: { meta: { answered: { outcome: "hit" } } } });
+    await respond(world, "page");
+    expect(await reply).toMatchObject({ response: { meta: { answered: { outcome: "hit" } } } });
     expect(world.came).toBe(2);
   });
 
@@ -275,11 +275,11 @@ describe("a follower does not take", () => {
     world.slow = way.promise;
     const [first] = await arrive(world, 1);
     await world.pass(200);
-    await answer(world, "old");
+    await respond(world, "old");
     await world.change();
     const [second] = await arrive(world, 1);
     way.resolve();
-    await answer(world, "new");
+    await respond(world, "new");
     expect([await first?.got(), await second?.got()]).toEqual(["200 old", "200 new"]);
   });
 });
@@ -288,7 +288,7 @@ describe("requests that gain nothing from waiting", () => {
   test("go to the shard together once their page is known to be private", async () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, 20, browser);
-    for (const body of ["mine", "yours"]) await answer(world, body, { "cache-control": "private" });
+    for (const body of ["mine", "yours"]) await respond(world, body, { "cache-control": "private" });
     expect(await countOutcomes(clients)).toEqual({ "200 mine": 1, "200 yours": 1, referred: 18 });
     world.slow = new Promise(() => undefined);
     await arrive(world, 20, browser);
@@ -367,7 +367,7 @@ describe("a body", () => {
     way.resolve();
     await world.settle();
     await pass(world, ARRIVING_BODY_MILLIS, 10);
-    expect(first?.answer.meta?.answered.outcome).toBe("miss");
+    expect(first?.response.meta?.answered.outcome).toBe("miss");
   });
 
   test("that breaks off fails for the leader's client, and reaches no follower", async () => {
@@ -377,7 +377,7 @@ describe("a body", () => {
     pipe.write("half");
     await world.settle();
     pipe.break();
-    await answer(world, "whole");
+    await respond(world, "whole");
     await expect(first?.got()).rejects.toThrow();
     expect(await second?.got()).toBe("200 whole");
   });
@@ -389,7 +389,7 @@ describe("requests that end", () => {
     const [leader, ...followers] = await arrive(world, 5);
     leader?.signal.abort();
     await pass(world, 5_000);
-    await answer(world, "page");
+    await respond(world, "page");
     expect([world.came, await countOutcomes(followers)]).toEqual([1, { "200 page": 4 }]);
   });
 
@@ -420,7 +420,7 @@ describe("requests that end", () => {
     world.slow = new Promise(() => undefined);
     const clients = await arrive(world, 10);
     for (const client of clients.slice(0, 8)) client.hasVanished = true;
-    await answer(world, "page");
+    await respond(world, "page");
     world.slow = undefined;
     await pass(world, SLOT_LAPSES_MILLIS + 2_000);
     expect(await countOutcomes(clients.slice(8))).toEqual({ "200 page": 2 });
@@ -430,7 +430,7 @@ describe("requests that end", () => {
     const world = new EdgeWorld();
     world.slow = new Promise(() => undefined);
     await arrive(world, 1);
-    await answer(world, "page");
+    await respond(world, "page");
     const held = flightMemory.held;
     const [waiting, vanished] = await arrive(world, 2);
     if (vanished !== undefined) vanished.hasVanished = true;
@@ -452,7 +452,7 @@ describe("the memory for followers", () => {
     taken = flightMemory.free - LEFT_BY_FOLLOWERS_BYTES - 10.5 * FOLLOWER_BYTES;
     flightMemory.hold(taken);
     const clients = await arrive(world, 21);
-    await answer(world, "page");
+    await respond(world, "page");
     expect(await countOutcomes(clients)).toEqual({ "200 page": 11, "too-many-waiting": 10 });
   });
 });
@@ -460,8 +460,8 @@ describe("the memory for followers", () => {
 test("if the route forwards everything, a 429 that one client may have caused is not given to its followers", async () => {
   const world = new EdgeWorld({ forward: "all" });
   const clients = await arrive(world, 5);
-  await answer(world, "too many", {}, 429);
-  await answer(world, "page");
+  await respond(world, "too many", {}, 429);
+  await respond(world, "page");
   expect(await countOutcomes(clients)).toEqual({ "429 too many": 1, "200 page": 4 });
 });
 
@@ -472,7 +472,7 @@ test("a follower that arrived after the origin was contacted does not take its l
     await world.pass(50);
     world.purge({ kind: "everything" });
     world.push();
-    await answer(world, body);
+    await respond(world, body);
     await world.pass(50);
   };
   await arrive(world, 1);
@@ -490,6 +490,6 @@ test("a follower that arrived after the origin was contacted does not take its l
   onItsWay.resolve();
   await world.settle();
   await overtake("third");
-  await answer(world, "fourth");
+  await respond(world, "fourth");
   expect([await countOutcomes(early), await countOutcomes(late)]).toEqual([{ "200 third": 1 }, { "200 fourth": 1 }]);
 });

@@ -184,7 +184,7 @@ describe("a new isolate", () => {
   test("serves a copy from the store that is older than hundreds of purges", async () => {
     const world = await afterPurges(RECENT_SCOPES);
     const reply = await world.reply();
-    expect(reply).toMatchObject({ answer: { meta: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
+    expect(reply).toMatchObject({ response: { meta: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
   });
 
   test.each([1, RECENT_SCOPES + 1])("does not serve one that the first of %i has purged", async (count) => {
@@ -232,7 +232,7 @@ test.each([
   const world = new EdgeWorld(route);
   world.upstream = (request) => {
     const pending = world.heldUpstream(request);
-    world.requests.pop()?.answer(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's");
+    world.requests.pop()?.respond(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's");
     return pending;
   };
   for (let count = 0; count < 2; count += 1) await world.visit(requestHeaders);

@@ -16,7 +16,7 @@ test.each([
   for (let index = 0; index < 20; index += 1) {
     const url = `http://site.test/${index}`;
     const visit = world.visit({}, { url });
-    (await world.only()).answer(200, { "cache-control": "max-age=60" }, "x".repeat(500 * KiB));
+    (await world.only()).respond(200, { "cache-control": "max-age=60" }, "x".repeat(500 * KiB));
     await visit;
     await world.visit({}, { url });
     await world.pass(pause);

@@ -101,7 +101,7 @@ test("a long lease that was on its way during a change of a group is void", asyn
   await world.pass(SHARD_LIMITS.sentValidMillis);
   world.slow = promise;
   const visit = world.reply({}, { url: "http://site.test/document" });
-  (await world.only()).answer(200, { "cache-control": "no-store" }, "document");
+  (await world.only()).respond(200, { "cache-control": "no-store" }, "document");
   await world.settle();
   const change = { urls: [], groups: ["news"] };
   await world.change(change);

@@ -7,7 +7,7 @@ import { describe, expect, it, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { cacheStatusMember, type Outcome } from "../../../edge/http/cache-status.ts";
 import { problem } from "../../../edge/http/problem.ts";
-import { serverTiming } from "../../../edge/serve/answer.ts";
+import { serverTiming } from "../../../edge/serve/response-headers.ts";
 
 describe("RFC 9211: Cache-Status", () => {
   test.each<[Outcome, string]>([

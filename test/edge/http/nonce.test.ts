@@ -27,9 +27,9 @@ test.each([
   const cdn = site({}, confirming);
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   await cdn.pass(61_000);
-  const { text, answer, cache } = await cdn.get("/", BROWSER);
+  const { text, response, cache } = await cdn.get("/", BROWSER);
   expect(cache).toContain("fwd-status=304");
-  expect(answer.fields.get(POLICY)).toBe(policyWith(text));
+  expect(response.fields.get(POLICY)).toBe(policyWith(text));
 });
 
 test.each([
@@ -38,8 +38,8 @@ test.each([
 ])("a browser's 304 from %s has no nonce", async (_, route) => {
   const cdn = site(route, policyWith);
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
-  const { status, answer } = await cdn.get("/", RELOAD);
-  expect([status, answer.fields.get(POLICY)]).toEqual([304, undefined]);
+  const { status, response } = await cdn.get("/", RELOAD);
+  expect([status, response.fields.get(POLICY)]).toEqual([304, undefined]);
 });
 
 test("a 304 still updates a policy without a nonce", async () => {
@@ -51,5 +51,5 @@ test("a 304 still updates a policy without a nonce", async () => {
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   policy = "script-src 'none'";
   await cdn.pass(61_000);
-  expect((await cdn.get("/", RELOAD)).answer.fields.get(POLICY)).toBe(policy);
+  expect((await cdn.get("/", RELOAD)).response.fields.get(POLICY)).toBe(policy);
 });

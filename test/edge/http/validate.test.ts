@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import {
-  answersFor,
+  appliesToStored,
   conditionsOf,
   evaluateConditions,
   mergeNotModified,
@@ -141,8 +141,8 @@ describe("RFC 9111 section 4.3.4: a 304 applies to the stored response", () => {
       true,
     ],
   ])("%s", (_name, stored, update, expected) => {
-    expect(answersFor(storedWith(stored), fieldsOf(update))).toBe(expected);
-    expect(answersFor(storedWith(stored), fieldsOf(update), "lenient")).toBe(true);
+    expect(appliesToStored(storedWith(stored), fieldsOf(update))).toBe(expected);
+    expect(appliesToStored(storedWith(stored), fieldsOf(update), "lenient")).toBe(true);
   });
 });
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { distant, type Wait } from "../../../edge/local/distant.worker.ts";
 
-function way(answer: () => Response) {
+function way(respond: () => Response) {
   const steps: string[] = [];
   const wait: Wait = async (time, signal) => {
     signal?.throwIfAborted();
@@ -12,7 +12,7 @@ function way(answer: () => Response) {
   };
   const fetch = async (): Promise<Response> => {
     steps.push("arrives");
-    return answer();
+    return respond();
   };
   return { steps, node: distant({ fetch }, millis(111.4), wait) };
 }

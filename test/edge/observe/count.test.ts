@@ -42,7 +42,7 @@ test.each([
   ["no long poll", 200, "bypass", "origin", "application/json", 20_000, undefined],
 ] as const)("the waits for an origin include %s", (_, status, outcome, by, accept, took, seconds) => {
   const counters = new Counters("test", "weur");
-  const response = { ...given({ answered: { outcome, by } }), status, answeredAt: epochMillis(took) };
+  const response = { ...given({ answered: { outcome, by } }), status, respondedAt: epochMillis(took) };
   new RequestSums(counters).add(recorded({ arrivedAt: 0, fields: { accept } }, response));
   expect(counters.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
@@ -53,7 +53,7 @@ test.each([
   ["no gateway's page for a long poll", 504, "text/html", undefined],
 ])("of clients that accept anything, they include %s", (_, status, type, seconds) => {
   const counters = new Counters("test", "weur");
-  const response = { ...given({}, { "content-type": type }), status, answeredAt: epochMillis(9_000) };
+  const response = { ...given({}, { "content-type": type }), status, respondedAt: epochMillis(9_000) };
   new RequestSums(counters).add(recorded({ arrivedAt: 0, fields: { accept: "*/*" } }, response));
   expect(counters.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });

@@ -23,7 +23,7 @@ const DELIVERIES = {
 type Delivery = keyof typeof DELIVERIES | "failed" | "ended";
 
 /** An exporter whose receiver sends these responses, then accepts everything except `poison`. */
-function makeExporter(...answers: Delivery[]) {
+function makeExporter(...deliveries: Delivery[]) {
   vi.useFakeTimers();
   // Every pause is as short as it can be.
   vi.spyOn(Math, "random").mockReturnValue(0);
@@ -34,12 +34,12 @@ function makeExporter(...answers: Delivery[]) {
     metric: "meridian_traces_total",
     deliver: async ({ lines }) => {
       await new Promise((resolve) => setTimeout(resolve, DELIVERY_MILLIS));
-      const answer = answers.shift() ?? (lines.includes("poison") ? "failed" : "sent");
-      received.push(`${lines.join("")} ${answer}`);
+      const delivery = deliveries.shift() ?? (lines.includes("poison") ? "failed" : "sent");
+      received.push(`${lines.join("")} ${delivery}`);
       // The platform has ended the request that delivers: nothing of it continues.
-      if (answer === "ended") return new Promise(() => undefined);
-      if (answer === "failed") throw new Error("the receiver answered 503");
-      return DELIVERIES[answer];
+      if (delivery === "ended") return new Promise(() => undefined);
+      if (delivery === "failed") throw new Error("the receiver answered 503");
+      return DELIVERIES[delivery];
     },
   });
   const waitUntil = (one: Promise<unknown>): void => void work.push(one);

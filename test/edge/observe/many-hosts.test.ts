@@ -5,7 +5,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { PATH_LISTS, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { SHOWN_TOPS, topsAnswer } from "../../../control-plane/api/observe/top.ts";
+import { SHOWN_TOPS, topsResponse } from "../../../control-plane/api/observe/top.ts";
 import { HISTORY_NAMES, sumTraffic } from "../../../control-plane/meter/history.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { POPULAR_URLS } from "../../../control-plane/meter/popularity.ts";
@@ -20,7 +20,7 @@ const NOW = epochMillis(1);
 const HIT = given({ answered: { outcome: "hit", by: "edge" } });
 const FAILED = { status: 503, code: "origin-unavailable" } as const;
 const hostsIn = (tops: Tops) =>
-  topsAnswer({ tops, missing: [], routes: [] }, { name: "owner", sha256: "", scopes: ["read"] }).hosts ?? [];
+  topsResponse({ tops, missing: [], routes: [] }, { name: "owner", sha256: "", scopes: ["read"] }).hosts ?? [];
 
 function expectBounded(tops: Tops, max: number, ofPaths: Readonly<Record<string, number>> = PATH_LISTS): void {
   for (const [list, names] of Object.entries(tops))

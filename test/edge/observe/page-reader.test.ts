@@ -20,7 +20,7 @@ const TOKEN = ['<input type="hid', 'den" name="_token" value="1">'];
 function setUp() {
   const reader = new PageReader((bytes) => new TextDecoder().decode(bytes));
   const verdicts: string[] = [];
-  const watch = (path, pieces: (string | Error)[] = ["Tea"], answeredAt = 0) => {
+  const watch = (path, pieces: (string | Error)[] = ["Tea"], respondedAt = 0) => {
     const left = [...pieces];
     const read = async () => {
       const piece = left.shift();
@@ -32,7 +32,7 @@ function setUp() {
         admitted: { url: `http://site.test/${path}`, route },
         received: { method: "GET", fields: new Fields() },
       },
-      response: { status: 200, answeredAt, given: { fields: Fields.from([["content-type", "text/html"]]) } },
+      response: { status: 200, respondedAt, given: { fields: Fields.from([["content-type", "text/html"]]) } },
       cause: () => "private",
     };
     return { body: reader.watch(record, unsized({ read, cancel: () => undefined }), (one) => verdicts.push(one)) };

@@ -57,7 +57,7 @@ test("a visitor in a waiting room is no failure", () => {
 test("one slow page and one failure are retained among more URLs than fit", () => {
   const crawl = (from: number) =>
     Array.from({ length: PATH_LISTS.paths }, (_, index) => recorded(at(`/${from + index}`), given({})));
-  const slow = recorded(at("/slow"), { ...given({}), answeredAt: epochMillis(900) });
+  const slow = recorded(at("/slow"), { ...given({}), respondedAt: epochMillis(900) });
   const failing = recorded(at("/api"), { ...given({}), status: 500 });
   const { paths = {}, failures = {} } = countersOf([...crawl(0), slow, failing, ...crawl(10_000)]).tops;
   expect(Object.keys(paths).length).toBeLessThanOrEqual(PATH_LISTS.paths);
@@ -91,7 +91,7 @@ test.each([
 
 test("no list has the secret of a link whose page has neither a hit nor a lifetime from the origin", () => {
   const [tops, sampler] = [{}, new Sampler()];
-  const answers = [
+  const responses = [
     ["detail=no-store", "no-store"],
     ["detail=private", "private, max-age=60"],
     ["detail=scout", "max-age=0"],
@@ -106,8 +106,8 @@ test("no list has the secret of a link whose page has neither a hit nor a lifeti
     for (const status of [200, 302, 403, 500])
       for (const path of [`/${TOKEN}`, `/reset/${TOKEN}`, `/a?key=${TOKEN}`, `/shop;jsessionid=${TOKEN}`]) {
         const fields = { referer: `https://shop.example${path}` };
-        for (const answer of answers)
-          countTop(tops, recorded({ ...at(path), method, fields }, { ...answer, status }), sampler);
+        for (const response of responses)
+          countTop(tops, recorded({ ...at(path), method, fields }, { ...response, status }), sampler);
       }
   expect(Object.keys(tops)).toEqual(
     expect.arrayContaining(["urls", "missed", "misses", "writes", "refusals", "refused"]),

@@ -36,7 +36,7 @@ test.each([
   const evidence = trafficEvidence(edgeCounters(region).tops, {
     routes: [],
     isPurged: false,
-    now: response.answeredAt,
+    now: response.respondedAt,
   });
   expect(evidence.requests).toBe(isAdvised ? 1 : 0);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
@@ -61,7 +61,7 @@ test("a flood of refusals neither hides visitors' misses from advice and `explai
     record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   const { push } = decodePush(JSON.stringify(edgeCounters(region).takeDeltas())) as { push: MeterPush };
-  const evidence = trafficEvidence(push.tops ?? {}, { routes: [], isPurged: false, now: miss.response.answeredAt });
+  const evidence = trafficEvidence(push.tops ?? {}, { routes: [], isPurged: false, now: miss.response.respondedAt });
   expect([evidence.requests, evidence.misses.length]).toEqual([1, 1]);
   expect(push.tops?.missed?.["https://shop.example/a"]?.causes).toEqual({ private: 1 });
 });

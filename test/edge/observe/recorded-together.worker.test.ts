@@ -44,7 +44,7 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-function answer(requestId: string, env = LOGGING): void {
+function recordResponse(requestId: string, env = LOGGING): void {
   const now = epochMillis(Date.now());
   const waitUntil = (): void => {
     timers += 1;
@@ -55,7 +55,7 @@ function answer(requestId: string, env = LOGGING): void {
   record(
     { requestId, arrivedAt: now, received, admitted },
     {
-      answeredAt: now,
+      respondedAt: now,
       route: "all",
       status: 404,
       answered,
@@ -68,7 +68,7 @@ function answer(requestId: string, env = LOGGING): void {
 }
 
 test("many requests share one timer, and each is logged once", async () => {
-  for (let request = 0; request < 100; request += 1) answer(`${request}`);
+  for (let request = 0; request < 100; request += 1) recordResponse(`${request}`);
   expect(timers).toBe(1);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS + EXPORT_GATHERED_MILLIS);
   const line = { host: "shop.example", bytes: 5 };
@@ -76,19 +76,19 @@ test("many requests share one timer, and each is logged once", async () => {
 });
 
 test("if the request with the timer is cancelled, the next ones record the others", async () => {
-  answer("cancelled");
+  recordResponse("cancelled");
   vi.clearAllTimers();
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS + TIMER_LATE_MILLIS);
-  answer("later");
+  recordResponse("later");
   expect(timers).toBe(2);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS + EXPORT_GATHERED_MILLIS);
   expect(logged).toMatchObject([{ requestId: "cancelled" }, { requestId: "later" }]);
 });
 
 test("however many requests come before the timer ends, few wait", async () => {
-  answer("first");
+  recordResponse("first");
   vi.clearAllTimers();
-  for (let request = 1; request < RECORDED_TOGETHER; request += 1) answer("next");
+  for (let request = 1; request < RECORDED_TOGETHER; request += 1) recordResponse("next");
   await vi.advanceTimersByTimeAsync(EXPORT_GATHERED_MILLIS);
   expect(logged).toHaveLength(RECORDED_TOGETHER);
 });
@@ -98,10 +98,10 @@ test("nothing is built for a request that is in no sample", async () => {
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS + TIMER_LATE_MILLIS);
   const line = vi.spyOn(RequestRecord.prototype, "line", "get");
   const env = envWith({ requestLog: { to: LOG, percent: 1 }, traces: { to: "https://otel.example/", percent: 1 } });
-  answer("f".repeat(32), env);
+  recordResponse("f".repeat(32), env);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(line).not.toHaveBeenCalled();
-  answer("1", env);
+  recordResponse("1", env);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(line).toHaveBeenCalled();
 });

@@ -43,7 +43,7 @@ export function recorded(request: SentRequest = {}, response: Partial<RecordedRe
   const cf = { connectingIp: address, country: "DE" };
   const place = { cf, assertedAddress: undefined, local: false, region: undefined, recordOf: () => undefined };
   const admitted = admit({ ...received, ...place, config: { ...CONFIG, tailClients } });
-  const usual = { answeredAt: epochMillis(arrivedAt + 2), region: "weur", route: "all", status: 200 } as const;
+  const usual = { respondedAt: epochMillis(arrivedAt + 2), region: "weur", route: "all", status: 200 } as const;
   return new RequestRecord(
     { requestId, arrivedAt: epochMillis(arrivedAt), received, admitted },
     { ...usual, answered: undefined, bytes: undefined, cacheStatus: undefined, ...response },

@@ -17,15 +17,15 @@ function ids(): () => string {
 }
 
 const { request: REQUEST, response: RESPONSE, line: LINE } = recorded();
-const answered = (requestId: string, at = 0): RequestRecord =>
-  new RequestRecord({ ...REQUEST, requestId }, { ...RESPONSE, answeredAt: epochMillis(at) });
+const recordOf = (requestId: string, at = 0): RequestRecord =>
+  new RequestRecord({ ...REQUEST, requestId }, { ...RESPONSE, respondedAt: epochMillis(at) });
 
 describe("the sample for top", () => {
   /** The sum of weights, and the number of counted requests, in one second. */
   function second(sampler: Sampler, number: number, requests: number, nextId = ids()) {
     let [sum, counted] = [0, 0];
     for (let request = 0; request < requests; request += 1) {
-      const weight = sampler.weigh(answered(nextId(), number * 1_000 + (request * 1_000) / requests));
+      const weight = sampler.weigh(recordOf(nextId(), number * 1_000 + (request * 1_000) / requests));
       sum += weight;
       counted += weight > 0 ? 1 : 0;
     }
@@ -52,7 +52,7 @@ describe("the sample for top", () => {
 
 test("the log has its percentage of requests, and among them every one that Meridian chose to trace", () => {
   const sampler = new Sampler();
-  const records = Array.from({ length: 10_000 }, ids()).map((requestId) => answered(requestId));
+  const records = Array.from({ length: 10_000 }, ids()).map((requestId) => recordOf(requestId));
   const logged = records.filter((record) => sampler.isLogged(record, 10));
   const traced = records.filter((record) => sampler.trace(record, 1, epochMillis(0)) !== undefined);
   // Five standard deviations are 150 and 50.
@@ -68,10 +68,10 @@ test("clients cannot have any number of requests traced, and do not displace Mer
   const ofClient = (flags: string) =>
     recorded({ requestId: "1", fields: { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}` } });
   expect(count(ofClient("01"), 0)).toBe(CLIENT_TRACES_BURST);
-  expect(count(answered("1"), 0)).toBe(1_000);
+  expect(count(recordOf("1"), 0)).toBe(1_000);
   expect(count(ofClient("00"), 1_000)).toBe(0);
   expect(count(ofClient("01"), 1_000)).toBe(CLIENT_TRACES_PER_SECOND);
-  expect(count(answered("f".repeat(32)), 1_000)).toBe(0);
+  expect(count(recordOf("f".repeat(32)), 1_000)).toBe(0);
 });
 
 describe("the sample for listeners", () => {

@@ -18,7 +18,7 @@ function traceOf(
 ): string {
   const request = { requestId: ID, arrivedAt: START, method, url: "https://shop.example:8787/products/7?who=ann" };
   const missed = {
-    answeredAt: epochMillis(START + 100),
+    respondedAt: epochMillis(START + 100),
     route: "pages",
     answered: { outcome: "miss", by: "origin" },
     cacheStatus: "meridian-shard;fwd=uri-miss",

@@ -14,10 +14,10 @@ const never = () => new Promise(() => undefined);
 /** The client's timers. Tests of timeouts replace them with vitest's, so none waits for real time. */
 const after = (delay, act) => clearTimeout.bind(undefined, setTimeout(act, delay));
 
-function behind(hook, answer = () => new Response("tea"), settings = {}) {
+function behind(hook, respond = () => new Response("tea"), settings = {}) {
   useOwnCode({ handlers: ["fetchOrigin"], aroundOrigin: (attempt) => throughHook(hook, attempt) });
   const sent = [];
-  const fetch = async (url, { headers, signal }) => sent.push({ url, headers, signal }) && answer(url, headers);
+  const fetch = async (url, { headers, signal }) => sent.push({ url, headers, signal }) && respond(url, headers);
   const origin = originSchema.parse({
     url: "https://origin.test",
     headerTimeoutSeconds: 5,
@@ -44,9 +44,9 @@ test.for([
     "closed",
   ],
   ["because the origin does", (request, next) => next(request), never, "http_response_timeout", "open"],
-])("a hook that hangs %s", async ([, hook, answer, error, breaker]) => {
+])("a hook that hangs %s", async ([, hook, respond, error, breaker]) => {
   vi.useFakeTimers();
-  const { client, get } = behind(hook, answer);
+  const { client, get } = behind(hook, respond);
   const outcomes = Promise.all(["/a/1", "/b/2", "/c/3", "/d/4"].map((path) => get(path)));
   await vi.advanceTimersByTimeAsync(5_001);
   expect((await outcomes).map((outcome) => outcome.error)).toEqual(Array(4).fill(error));
@@ -80,10 +80,10 @@ test("a changed path cannot list a bucket, and a visitor's cannot leave it", asy
 
 test("a response that the hook does not use is cancelled", async () => {
   const cancelled = [];
-  const answer = (url) => new Response(new ReadableStream({ type: "bytes", cancel: () => void cancelled.push(url) }));
+  const respond = (url) => new Response(new ReadableStream({ type: "bytes", cancel: () => void cancelled.push(url) }));
   const { get } = behind(
     async (request, next) => (await next(request)) && next(new Request(`${request.url}.html`)),
-    answer,
+    respond,
   );
   await get("/a");
   expect(cancelled).toEqual(["https://origin.test/a"]);
@@ -124,21 +124,21 @@ test("several ranges do not hide a page's media type from the hook", async () =>
 });
 
 test("what one 304 has changed still holds after the next", async () => {
-  const answers = [
+  const responses = [
     { headers: { etag: '"1"', "cache-control": "max-age=3600" } },
     { status: 304, headers: { "cache-control": "max-age=5" } },
     { status: 304 },
   ];
   const { client } = behind(
     (request, next) => next(request),
-    () => new Response(null, answers.shift()),
+    () => new Response(null, responses.shift()),
   );
   const revalidate = async (stored) =>
     Fields.from(
       (await client.request({ method: "GET", path: "/", fields: [["if-none-match", '"1"']], stored })).fields,
     );
   let stored = await revalidate();
-  while (answers.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await revalidate(stored) });
+  while (responses.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await revalidate(stored) });
   expect(stored.get("cache-control")).toBe("max-age=5");
 });
 

@@ -9,7 +9,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
 import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
-import type { CallResult, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { CallResult, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -62,13 +62,13 @@ describe("round trips in production", () => {
   ): Promise<RegionId | undefined> {
     let now = epochMillis(0);
     const edge = new EdgeIsolate(() => now);
-    const request = async (): Promise<CallResult<UpstreamAnswer>> => {
+    const request = async (): Promise<CallResult<UpstreamResponse>> => {
       const requestAt = now;
       now = epochMillis(now + took);
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(spent) } } as const;
-      const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, meta, timings: {}, requestAt, responseAt: now } };
+      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      return { kind: "response", response: { ...response, meta, timings: {}, requestAt, responseAt: now } };
     };
     const admitted = fromParis();
     for (let count = 0; count <= TRIP_MEASURED_MILLIS / 1_000; count += 1) {

@@ -42,8 +42,8 @@ class BusyIsolate {
       if (reached.kind !== "response") return { kind: "late" };
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(0) } } as const;
-      const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, meta, timings: {}, requestAt, responseAt: this.#now() } };
+      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      return { kind: "response", response: { ...response, meta, timings: {}, requestAt, responseAt: this.#now() } };
     },
   };
 

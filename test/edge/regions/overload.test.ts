@@ -32,8 +32,8 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
       queued.set(region, before + 1);
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
-      const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, meta, timings: {}, requestAt: now, responseAt: now } };
+      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      return { kind: "response", response: { ...response, meta, timings: {}, requestAt: now, responseAt: now } };
     },
   };
   const edges = REGIONS.map((region) => ({ region, isolate: new EdgeIsolate(() => now), sent: 0, refused: 0 }));

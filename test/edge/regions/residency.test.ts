@@ -17,7 +17,7 @@ import { RegionHealth } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
-import type { CallResult, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { CallResult, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 
 const STATES = ["live", "slow", "lost", "full-disk", "overloaded", "breaks-off", "other-release"] as const;
@@ -68,7 +68,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
           region,
         }: {
           readonly region: RegionId;
-        }): Promise<CallResult<UpstreamAnswer>> => {
+        }): Promise<CallResult<UpstreamResponse>> => {
           reached.add(region);
           const requestAt = now;
           now = epochMillis(now + (stateOf(region) === "slow" ? 2_000 : 20));
@@ -119,14 +119,17 @@ test("a request reaches no region outside its route's residency, and gets a 503 
   );
 });
 
-function replyOf(state: State, times: Pick<UpstreamAnswer, "requestAt" | "responseAt">): CallResult<UpstreamAnswer> {
+function replyOf(
+  state: State,
+  times: Pick<UpstreamResponse, "requestAt" | "responseAt">,
+): CallResult<UpstreamResponse> {
   switch (state) {
     case "live":
     case "slow": {
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
-      const answer = { kind: "answer", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
-      return { kind: "answer", answer: { ...answer, ...times, meta, timings: {} } };
+      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      return { kind: "response", response: { ...response, ...times, meta, timings: {} } };
     }
     case "lost":
       return { kind: "lost" };

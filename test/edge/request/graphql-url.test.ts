@@ -73,14 +73,14 @@ test.each([
 describe("a stored query", () => {
   /** Stores a response in the shard and at the edge. Returns a function that requests it again. */
   async function stored(world: EdgeWorld, path: string): Promise<() => Promise<string>> {
-    const answered = async (body: string): Promise<string> => {
+    const visitWithBody = async (body: string): Promise<string> => {
       const visit = world.visit({}, { url: SITE + path });
       await world.settle();
-      for (const call of world.requests.splice(0)) call.answer(200, FRESH, body);
+      for (const call of world.requests.splice(0)) call.respond(200, FRESH, body);
       return (await visit).split(" ").at(-1) ?? "";
     };
-    for (let count = 0; count < 3; count += 1) await answered("old");
-    return () => answered("new");
+    for (let count = 0; count < 3; count += 1) await visitWithBody("old");
+    return () => visitWithBody("new");
   }
 
   test.each([

@@ -21,7 +21,7 @@ const CROWD = Array.from({ length: 100 }, (_, client) => from(client));
 /** The handshakes that are sent if all arrive at once. Without a status, the origin never responds. */
 function arrive(table: Handshakes, handshakes: readonly Handshake[], status?: number): Handshake[] {
   const sent = handshakes.filter((handshake) => table.decide(handshake, NOW) === "send");
-  if (status !== undefined) for (const handshake of sent) table.answered(handshake, status, NOW);
+  if (status !== undefined) for (const handshake of sent) table.responded(handshake, status, NOW);
   return sent;
 }
 

@@ -12,7 +12,7 @@ import {
   withOwnKeyRules,
 } from "../../../edge/request/key-agreement.ts";
 import { markedExact } from "../../../edge/tier/earlier-releases.ts";
-import type { TierRequest, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { TierRequest, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import type { RequestContext, ResponseMeta } from "../../../edge/tier/wire.ts";
 
 const configWith = (rules: object) =>
@@ -30,8 +30,8 @@ function requestOf(rules: object, more: object = {}): TierRequest {
 }
 
 function taken(request: TierRequest, meta: ResponseMeta, status = 200) {
-  const reply = underOwnKeyRules(request, { status, meta, body: NO_BODY } as UpstreamAnswer);
-  return reply.kind === "answer" ? reply.answer.meta : reply.kind;
+  const reply = underOwnKeyRules(request, { status, meta, body: NO_BODY } as UpstreamResponse);
+  return reply.kind === "response" ? reply.response.meta : reply.kind;
 }
 
 describe("an edge", () => {

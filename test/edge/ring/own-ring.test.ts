@@ -56,9 +56,9 @@ describe("an edge", () => {
     const rings = new KnownRings();
     const shard = ringOfShard(0, { weights: [1, 1, 1, 1], shards: 4 });
     const before = rings.of(config, "weur").version;
-    const answered = shard.weightsUnless(before);
-    expect(answered).toEqual([1, 1, 1, 1]);
-    rings.learn("weur", answered);
+    const weights = shard.weightsUnless(before);
+    expect(weights).toEqual([1, 1, 1, 1]);
+    rings.learn("weur", weights);
     expect(shard.weightsUnless(rings.of(config, "weur").version)).toBeUndefined();
     rings.learn("weur", undefined);
     expect(rings.of(config, "weur").version).toBe(four.version);

@@ -18,19 +18,19 @@ function busiest(isSpread: boolean): number {
   const chance = new Chance(3);
   const edge = new SpreadKeys();
   const shards = Array.from({ length: SHARDS }, () => new HotKeys());
-  const answered = new Array<number>(SHARDS).fill(0);
+  const served = new Array<number>(SHARDS).fill(0);
   const [seconds, perSecond] = [40, 12_800];
   for (let request = 0; request < seconds * perSecond; request += 1) {
     const now = epochMillis((1_000 * request) / perSecond);
     const key = `/page/${Math.floor(100_000 ** chance.number())}`;
     const shard = edge.shardFor("weur", ring, key, `request ${request}`, now);
-    if (request > (seconds / 2) * perSecond) answered[shard] = (answered[shard] ?? 0) + 1;
+    if (request > (seconds / 2) * perSecond) served[shard] = (served[shard] ?? 0) + 1;
     if (!isSpread || shard !== ring.owner(key)) continue;
     const copies = shards[shard]?.count(key, now) ?? 0;
     if (copies > 0) edge.learn("weur", ring, key, copies, now);
   }
-  const mean = answered.reduce((sum, count) => sum + count, 0) / SHARDS;
-  return Math.max(...answered) / mean;
+  const mean = served.reduce((sum, count) => sum + count, 0) / SHARDS;
+  return Math.max(...served) / mean;
 }
 
 test("no shard has half as many requests again as the mean, where the busiest would have several times as many", () => {

@@ -10,7 +10,7 @@ import type { CallResult } from "../../../edge/tier/tier.ts";
 type Reply = CallResult<string>;
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
 const now = (): EpochMillis => epochMillis(1_000);
-const answer: Reply = { kind: "answer", answer: "hello" };
+const success: Reply = { kind: "response", response: "hello" };
 const lost: Reply = { kind: "lost" };
 const refused: Reply = { kind: "refused" };
 const late: Reply = { kind: "late" };
@@ -37,8 +37,8 @@ async function callRegions(replies: readonly Reply[], { once = false, dead = [] 
 
 describe("a request that may be repeated", () => {
   test.each([
-    ["the first region answers", [answer], { kind: "answer", answer: "hello", region: "weur" }, []],
-    ["a lost region is left for the next and avoided", [lost, answer], { kind: "answer", region: "enam" }, ["weur"]],
+    ["the first region answers", [success], { kind: "response", response: "hello", region: "weur" }, []],
+    ["a lost region is left for the next and avoided", [lost, success], { kind: "response", region: "enam" }, ["weur"]],
     ["a region that is late ends the request: its time is up", [late], { kind: "late" }, []],
     [
       "an overloaded region ends the request, and is not avoided",
@@ -48,7 +48,7 @@ describe("a request that may be repeated", () => {
     ],
     ["a region that cannot handle it yet ends the request", [{ kind: "other-release" }], { kind: "other-release" }, []],
     ["one that broke it off twice is the last", [{ kind: "refused", sent: 2 }], { kind: "broke-off" }, []],
-    ["what one region broke off, another may answer", [refused, answer], { kind: "answer", region: "enam" }, []],
+    ["what one region broke off, another may answer", [refused, success], { kind: "response", region: "enam" }, []],
     ["what two regions broke off goes to no third one", [refused, refused], { kind: "broke-off" }, []],
     ["lost regions do not count as breaking off", [lost, refused, lost], { kind: "broke-off" }, ["weur", "apac"]],
     ["all are lost", [lost, lost, lost], { kind: "lost", storage: false }, REGIONS],
@@ -66,7 +66,7 @@ describe("a request that may be repeated", () => {
   });
 
   test("is sent without probing the region first", async () => {
-    expect((await callRegions([answer], { dead: REGIONS })).called).toEqual(["weur"]);
+    expect((await callRegions([success], { dead: REGIONS })).called).toEqual(["weur"]);
   });
 });
 
@@ -81,13 +81,13 @@ describe("a request that must not arrive twice", () => {
   });
 
   test("goes to the next region if the request was never sent", async () => {
-    const { called } = await callRegions([{ kind: "lost", unsent: true }, answer], { once: true });
+    const { called } = await callRegions([{ kind: "lost", unsent: true }, success], { once: true });
     expect(called).toEqual(["weur", "enam"]);
   });
 
   test("is not sent to a region that fails its probe, which is then avoided", async () => {
-    const { outcome, called, avoided } = await callRegions([answer], { once: true, dead: ["weur"] });
-    expect(outcome).toMatchObject({ kind: "answer", region: "enam" });
+    const { outcome, called, avoided } = await callRegions([success], { once: true, dead: ["weur"] });
+    expect(outcome).toMatchObject({ kind: "response", region: "enam" });
     expect(called).toEqual(["enam"]);
     expect(avoided).toEqual(["weur"]);
   });

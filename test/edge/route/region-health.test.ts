@@ -73,7 +73,7 @@ describe("a failed region", () => {
     expect(health.unhealthy(at(FIRST)).size).toBe(0);
     health.requested("weur", at(FIRST));
     expect([...health.unhealthy(at(FIRST))]).toEqual(["weur"]);
-    health.answered("weur", heard(FIRST + 20, 20));
+    health.responded("weur", heard(FIRST + 20, 20));
     expect(health.unhealthy(at(FIRST + 20)).size).toBe(0);
   });
 
@@ -115,7 +115,7 @@ describe("a slow region", () => {
     let now = 0;
     for (const time of times) {
       now += time + 1;
-      health.answered("weur", heard(now, time));
+      health.responded("weur", heard(now, time));
     }
     return health.unhealthy(at(now)).size > 0 ? "avoided" : "trusted";
   };
@@ -148,16 +148,16 @@ describe("a slow region", () => {
 
   test("is not avoided because of responses that were on the way together", () => {
     const health = new RegionHealth();
-    health.answered("weur", heard(0, 20));
-    for (let request = 0; request < 50; request++) health.answered("weur", heard(1_000 + request, 900));
+    health.responded("weur", heard(0, 20));
+    for (let request = 0; request < 50; request++) health.responded("weur", heard(1_000 + request, 900));
     expect(health.unhealthy(at(1_100)).size).toBe(0);
   });
 
   test("gets no probe, unless it is lost too", async () => {
     const health = new RegionHealth();
-    health.answered("weur", heard(0, 20));
+    health.responded("weur", heard(0, 20));
     const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
-    for (const now of [2_000, avoidedAt]) health.answered("weur", heard(now, 1_500));
+    for (const now of [2_000, avoidedAt]) health.responded("weur", heard(now, 1_500));
     expect(await probe(health, avoidedAt + FIRST)).toBe(false);
     health.requested("weur", at(avoidedAt + FIRST));
     health.failed("weur", at(avoidedAt + FIRST + 2_000));
@@ -167,16 +167,16 @@ describe("a slow region", () => {
 
   test("is avoided further if the request that tries it gets a slow response, and trusted again if not", () => {
     const health = new RegionHealth();
-    health.answered("weur", heard(0, 20));
+    health.responded("weur", heard(0, 20));
     const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
-    for (const now of [2_000, 4_000, avoidedAt]) health.answered("weur", heard(now, 1_500));
+    for (const now of [2_000, 4_000, avoidedAt]) health.responded("weur", heard(now, 1_500));
     health.requested("weur", at(avoidedAt + FIRST));
     const triedAt = avoidedAt + FIRST + 1_500;
-    health.answered("weur", heard(triedAt, 1_500));
+    health.responded("weur", heard(triedAt, 1_500));
     // An upload's response does not show how fast the region is.
-    health.answered("weur", heard(triedAt));
+    health.responded("weur", heard(triedAt));
     expect(health.avoided("weur", at(triedAt))).toMatchObject({ since: at(avoidedAt), because: "slow" });
-    health.answered("weur", heard(triedAt + 100, 20));
+    health.responded("weur", heard(triedAt + 100, 20));
     expect(health.avoided("weur", at(triedAt + 100))).toBeUndefined();
   });
 });
@@ -185,7 +185,7 @@ test("regions are evaluated separately", async () => {
   const health = new RegionHealth();
   health.failed("weur", START);
   health.failed("oc", at(FIRST / 2));
-  health.answered("apac", heard(FIRST / 2, 10));
+  health.responded("apac", heard(FIRST / 2, 10));
   expect([...health.unhealthy(at(FIRST / 2))].sort()).toEqual(["oc", "weur"]);
   await probe(health, FIRST);
   expect([...health.unhealthy(at(FIRST))]).toEqual(["oc"]);

@@ -16,7 +16,7 @@ class Isolate {
   readonly trips = new RoundTrips();
   now = 0;
 
-  answers(region: RegionId, ...roundTrips: readonly number[]): void {
+  responds(region: RegionId, ...roundTrips: readonly number[]): void {
     for (const roundTrip of roundTrips) {
       this.now += 1000;
       this.trips.learn(LONDON, REGIONS, { region, roundTrip: millis(roundTrip), at: epochMillis(this.now) });
@@ -42,42 +42,42 @@ describe("the order of regions", () => {
 
   test("outlives a few slow responses, such as those of objects that were woken", () => {
     const isolate = new Isolate();
-    isolate.answers("weur", 900, 2000);
+    isolate.responds("weur", 900, 2000);
     expect(isolate.order()[0]).toBe("weur");
   });
 
   test("changes when a region stays slow, and does not change back for a response that is a little faster", () => {
     const isolate = new Isolate();
-    isolate.answers("weur", ...times(MINUTE, 120));
+    isolate.responds("weur", ...times(MINUTE, 120));
     expect(isolate.order()[0]).toBe("eeur");
     // Now clients are sent there, and the region turns out to be farther away than estimated.
-    isolate.answers("eeur", ...times(2 * MINUTE, 100));
-    isolate.answers("weur", ...times(2 * MINUTE, 90));
+    isolate.responds("eeur", ...times(2 * MINUTE, 100));
+    isolate.responds("weur", ...times(2 * MINUTE, 90));
     expect(isolate.order()[0]).toBe("eeur");
-    isolate.answers("weur", 30);
+    isolate.responds("weur", 30);
     expect(isolate.order()[0]).toBe("weur");
   });
 
   test("outlives an overload, in which nearly all responses wait in a queue", () => {
     const isolate = new Isolate();
-    for (let minute = 0; minute < 5; minute += 1) isolate.answers("weur", ...times(MINUTE - 1, 290), 15);
+    for (let minute = 0; minute < 5; minute += 1) isolate.responds("weur", ...times(MINUTE - 1, 290), 15);
     expect(isolate.order()[0]).toBe("weur");
   });
 
   test("forgets that a region was slow if it gets no more requests", () => {
     const isolate = new Isolate();
-    isolate.answers("weur", ...times(MINUTE, 120));
-    isolate.answers("eeur", 40);
+    isolate.responds("weur", ...times(MINUTE, 120));
+    isolate.responds("eeur", 40);
     expect(isolate.order()[0]).toBe("eeur");
     isolate.now += TRIP_RETENTION_MILLIS;
-    isolate.answers("eeur", 40);
+    isolate.responds("eeur", 40);
     expect(isolate.order()[0]).toBe("weur");
     expect(isolate.tripTo("weur").source).toBe("published");
   });
 
   test("holds for one data centre and not for another", () => {
     const isolate = new Isolate();
-    isolate.answers("weur", ...times(MINUTE, 120));
+    isolate.responds("weur", ...times(MINUTE, 120));
     const amsterdam = dataCentre("AMS") ?? expect.unreachable();
     expect(isolate.trips.from(amsterdam, REGIONS)[0]?.region).toBe("weur");
   });
@@ -90,11 +90,11 @@ describe("the order of regions", () => {
       },
     );
     fc.assert(
-      fc.property(noise, (answers) => {
+      fc.property(noise, (samples) => {
         const isolate = new Isolate();
-        isolate.answers("weur", ...times(40, 40));
+        isolate.responds("weur", ...times(40, 40));
         const before = isolate.order();
-        for (const [region, roundTrip] of answers) isolate.answers(region, roundTrip);
+        for (const [region, roundTrip] of samples) isolate.responds(region, roundTrip);
         expect(isolate.order()).toEqual(before);
       }),
     );
@@ -105,7 +105,7 @@ test("the measured round trip comes to what all responses take", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 400 }), (roundTrip) => {
       const isolate = new Isolate();
-      isolate.answers("weur", ...times(MINUTE, roundTrip));
+      isolate.responds("weur", ...times(MINUTE, roundTrip));
       expect(isolate.tripTo("weur")).toMatchObject({ source: "measured", roundTrip });
     }),
   );

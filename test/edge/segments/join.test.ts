@@ -23,16 +23,16 @@ function site(total = TOTAL) {
   const world = new EdgeWorld();
   const begin = async (range?: string, url?: string): Promise<TierResponse> => {
     const reply = await untilDone(world, origin, world.reply(range === undefined ? {} : { range }, url ? { url } : {}));
-    if (reply.kind !== "answer") throw new Error(reply.code);
-    return reply.answer as TierResponse;
+    if (reply.kind !== "response") throw new Error(reply.code);
+    return reply.response as TierResponse;
   };
   /** The `Cache-Status` of a download that has the origin's current bytes, without its lifetime. */
   const download = async (first = 0, last = total - 1, url?: string): Promise<string> => {
-    const answer = await begin(first === 0 && last === total - 1 ? undefined : `bytes=${first}-${last}`, url);
-    const { bytes, broke } = await untilDone(world, origin, taken(answer));
+    const response = await begin(first === 0 && last === total - 1 ? undefined : `bytes=${first}-${last}`, url);
+    const { bytes, broke } = await untilDone(world, origin, taken(response));
     await world.settle();
     expect([broke, Buffer.compare(bytes, bytesOf(origin.version, first, last))]).toEqual([false, 0]);
-    return statusOf(answer).replace(/;ttl=\d+/, "");
+    return statusOf(response).replace(/;ttl=\d+/, "");
   };
   const near = async (url?: string) => {
     for (let round = 0; round < 2; round += 1) await download(0, total - 1, url);
@@ -60,7 +60,7 @@ describe("a large object that a shard has served", () => {
     const { segment } = world.owners;
     vi.spyOn(world.owners, "segment").mockImplementation(async (request) => {
       const result = await segment(request);
-      return result.kind === "answer" && result.meta
+      return result.kind === "response" && result.meta
         ? { ...result, meta: { ...result.meta, hasSameKeyRules: false } }
         : result;
     });
@@ -161,10 +161,10 @@ describe("a large object that a shard has served", () => {
   test("continues from its owners after a client's long pause", async () => {
     const { world, origin, near, begin, download } = site();
     await near();
-    const answer = await begin();
+    const response = await begin();
     await world.pass(RESERVATION_MILLIS);
     await download();
-    const { bytes, broke } = await untilDone(world, origin, taken(answer));
+    const { bytes, broke } = await untilDone(world, origin, taken(response));
     expect([broke, Buffer.compare(bytes, bytesOf(1, 0, TOTAL - 1))]).toEqual([false, 0]);
   });
 });
@@ -180,13 +180,13 @@ test.each([
   const { segment } = world.owners;
   let sends = 0;
   vi.spyOn(world.owners, "segment").mockImplementation(async (request) => {
-    const answer = await segment(request);
+    const result = await segment(request);
     if (request.context.segment?.index === 0 && ++sends <= late) await world.pass(LIMITS.leaseMillis + 1);
-    return answer;
+    return result;
   });
-  const answer = await begin();
-  discard(answer.body);
-  expect(answer.status).toBe(status);
+  const response = await begin();
+  discard(response.body);
+  expect(response.status).toBe(status);
 });
 
 describe("clients that read nothing", () => {
@@ -217,8 +217,8 @@ describe("a download whose later segments belong to a shard with a full disk", (
     const invocation = { segmentOwners: () => ({ ...world.owners, segment }), fetchFromOrigin: world.heldUpstream };
     const begin = async (fields = {}) => {
       const reply = await untilDone(world, origin, world.reply(fields, { invocation }));
-      if (reply.kind !== "answer") throw new Error(reply.code);
-      return untilDone(world, origin, taken(reply.answer as TierResponse));
+      if (reply.kind !== "response") throw new Error(reply.code);
+      return untilDone(world, origin, taken(reply.response as TierResponse));
     };
     for (let round = 0; round < 3; round += 1) await begin({ range: "bytes=0-0" });
     Object.assign(origin, afterHead, { requests: [] });

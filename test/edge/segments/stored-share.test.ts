@@ -14,11 +14,11 @@ function large(total = 6 * SIZE) {
   const world = new ShardWorld();
   const get = async (range?: string) => {
     const before = { ...world.served };
-    const answer = await untilDone(world, origin, world.send("/a", range === undefined ? {} : { range }));
-    const { bytes, broke } = await untilDone(world, origin, taken(answer));
+    const response = await untilDone(world, origin, world.send("/a", range === undefined ? {} : { range }));
+    const { bytes, broke } = await untilDone(world, origin, taken(response));
     await world.settle();
     const served = { stored: world.served.stored - before.stored, fetched: world.served.fetched - before.fetched };
-    return { answer, bytes, broke, served, status: statusOf(answer), answered: answer.meta.answered };
+    return { response, bytes, broke, served, status: statusOf(response), answered: response.meta.answered };
   };
   return { origin, world, get };
 }
@@ -73,9 +73,9 @@ describe("a response from a large object", () => {
     const { get, world } = large();
     await get();
     const before = world.served.stored;
-    const answer = await world.send("/a");
-    if (answer.body.kind !== "stream") throw new Error("no stream");
-    const source = answer.body.open();
+    const response = await world.send("/a");
+    if (response.body.kind !== "stream") throw new Error("no stream");
+    const source = response.body.open();
     const chunk = await source.read();
     source.cancel();
     await world.settle();

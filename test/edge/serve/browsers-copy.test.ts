@@ -34,10 +34,10 @@ test.each([
   const fields = { "content-type": "text/css", "cache-control": "max-age=86400", age: "7200", date: DATE };
   const cdn = new TwoTiers({ ttl }, () => ({ fields }));
   for (const age of ages) {
-    const { answer } = await cdn.get("/a.css", BROWSER);
+    const { response } = await cdn.get("/a.css", BROWSER);
     const { request } = cdn.records.at(-1);
     const ports = { record: () => undefined };
-    const sent = deliver(request, request, { ...answer, kind: "response" }, cdn.newEdge(), ports).fields;
+    const sent = deliver(request, request, { ...response, kind: "response" }, cdn.newEdge(), ports).fields;
     expect([sent.get("age"), sent.get("date") === DATE]).toEqual([age, ttl.edgeSeconds === undefined]);
     await cdn.pass(7_000);
   }

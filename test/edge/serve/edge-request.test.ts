@@ -66,9 +66,9 @@ test("a request begins again under each new version, but only four times", async
 test("an open breaker's error that arrives after its lease does not send the request to the origin", async () => {
   const cacheStatus = ["meridian-shard;fwd=miss;detail=origin-breaker-open"];
   const meta = { v: 1, answered: { outcome: "error", by: "none" }, cacheStatus, validFor: 1_000, timings: {} };
-  const answer = { status: 503, fields: new Fields(), body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
-  const { served, calls } = await declined({}, { fetchFromShard: async () => ({ kind: "answer", answer }) });
-  expect([served, calls.origin]).toMatchObject([{ answer: { status: 503 } }, []]);
+  const response = { status: 503, fields: new Fields(), body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
+  const { served, calls } = await declined({}, { fetchFromShard: async () => ({ kind: "response", response }) });
+  expect([served, calls.origin]).toMatchObject([{ response: { status: 503 } }, []]);
 });
 
 test.each([
@@ -78,8 +78,8 @@ test.each([
   const cacheStatus = ["meridian-shard;fwd=uri-miss;fwd-status=403;detail=private"];
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
   const fields = Fields.from(Object.entries(sent));
-  const answer = { status: 403, fields, body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
-  const { calls } = await declined({}, { fetchFromShard: async () => ({ kind: "answer", answer }) });
+  const response = { status: 403, fields, body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
+  const { calls } = await declined({}, { fetchFromShard: async () => ({ kind: "response", response }) });
   expect(calls.origin).toHaveLength(requests);
 });
 

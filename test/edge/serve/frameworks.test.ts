@@ -8,15 +8,15 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { SITES, type Site, type Visit } from "../../fixtures/framework-sites.ts";
 import { type Got, TwoTiers } from "../../fixtures/two-tiers.ts";
 
-const bySite = ({ answer }: Site, { path, fields }: Visit): string | undefined =>
-  answer({ method: "GET", path, fields: Fields.from(Object.entries(fields)) }).body;
+const bySite = ({ respond }: Site, { path, fields }: Visit): string | undefined =>
+  respond({ method: "GET", path, fields: Fields.from(Object.entries(fields)) }).body;
 
 /** All ordered pairs of visits, then each visit once more. Returns the responses that differ from the site's own. */
 async function everyPair(site: Site, route: object): Promise<{ got: Got; wanted: string | undefined }[]> {
   const all: { got: Got; wanted: string | undefined }[] = [];
   for (const one of site.visits) {
     for (const other of site.visits) {
-      const world = new TwoTiers(route, site.answer);
+      const world = new TwoTiers(route, site.respond);
       for (const each of [one, other, one, other]) {
         all.push({ got: await world.get(each.path, each.fields), wanted: bySite(site, each) });
       }
@@ -37,7 +37,7 @@ describe.each(FRAMEWORK_NAMES)("a %s site", (framework) => {
 
   test("with its preset is served from the cache wherever that is correct", async () => {
     for (const { path, fields } of site.visits) {
-      const world = new TwoTiers({ framework }, site.answer);
+      const world = new TwoTiers({ framework }, site.respond);
       await world.get(path, fields);
       const { cache } = await world.get(path, fields);
       const passes = FRAMEWORKS[framework].bypassCookies.some((name) => fields.cookie?.includes(name.replace("*", "")));

@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import { COLLAPSED_AT_EDGE, VERSION_CHANGED_AT_EDGE } from "../../../edge/http/cache-status.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { resetAge } from "../../../edge/serve/answer.ts";
 import { deliver } from "../../../edge/serve/deliver.ts";
+import { resetAge } from "../../../edge/serve/response-headers.ts";
 import { type Said, TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
@@ -20,13 +20,13 @@ async function site(control: string, route: object = {}, { status = 200, fields:
 }
 
 async function visit(cdn: TwoTiers, requestHeaders = {}, edge = cdn.newEdge()) {
-  const { answer } = await cdn.get("/", { ...BROWSER, ...requestHeaders }, "GET", { edge });
+  const { response } = await cdn.get("/", { ...BROWSER, ...requestHeaders }, "GET", { edge });
   const { request } = cdn.records.at(-1);
-  const { status, fields } = deliver(request, request, { ...answer, kind: "response" }, edge, {
+  const { status, fields } = deliver(request, request, { ...response, kind: "response" }, edge, {
     record: () => undefined,
   });
   const ageByDate = (cdn.shard.now - Date.parse(fields.get("date"))) / 1_000;
-  return { status, age: fields.get("age"), ageByDate, by: answer.meta.answered.by };
+  return { status, age: fields.get("age"), ageByDate, by: response.meta.answered.by };
 }
 
 test.each([

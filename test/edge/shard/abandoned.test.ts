@@ -24,11 +24,11 @@ function send(world: ShardWorld, path: string, { method = "GET", cookie = "" } =
   } as const;
   const rest = { vector: {}, client, requestId: "0".repeat(32), budgetMillis: millis(10_000), visited: [] };
   const fields = Fields.from(cookie === "" ? [] : [["cookie", cookie]]);
-  const answer = world.shard.handle(
+  const response = world.shard.handle(
     { method, fields, context: { ...context, ...rest } },
     gone,
   ) as Promise<TierResponse>;
-  return { gone, answer };
+  return { gone, response };
 }
 
 describe("a fill without a response header yet", () => {
@@ -56,8 +56,8 @@ describe("a fill without a response header yet", () => {
     const again = send(world, "/slow");
     await world.pass(ABANDONED_AFTER_MILLIS);
     expect(call.request.signal?.aborted).toBe(false);
-    call.answer(200, FRESH, "late");
-    expect(await textOf(await again.answer)).toBe("late");
+    call.respond(200, FRESH, "late");
+    expect(await textOf(await again.response)).toBe("late");
   });
 
   test("is started again for a client that arrives after it was cancelled", async () => {
@@ -66,8 +66,8 @@ describe("a fill without a response header yet", () => {
     await world.only();
     await world.pass(ABANDONED_AFTER_MILLIS);
     const next = send(world, "/slow");
-    (await world.only()).answer(200, FRESH, "new");
-    expect(await textOf(await next.answer)).toBe("new");
+    (await world.only()).respond(200, FRESH, "new");
+    expect(await textOf(await next.response)).toBe("new");
   });
 
   test("is cancelled at once if no other request may join it", async () => {
@@ -119,13 +119,13 @@ test("a request that has already passed through here is refused if it would wait
   const outer = world.send("/a");
   const first = await world.only();
   expect((await world.send("/a", { "cdn-loop": "meridian" })).status).toBe(508);
-  first.answer(200, FRESH, "outer");
+  first.respond(200, FRESH, "outer");
   expect(await textOf(await outer)).toBe("outer");
 });
 
 test("a request that has already passed through here is served normally if no fill is in flight", async () => {
   const world = new ShardWorld();
   const stacked = world.send("/a", { "cdn-loop": "meridian" });
-  (await world.only()).answer(200, FRESH, "page");
+  (await world.only()).respond(200, FRESH, "page");
   expect(await textOf(await stacked)).toBe("page");
 });

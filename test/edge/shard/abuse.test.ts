@@ -18,7 +18,7 @@ describe("a shared fill", () => {
     const pipe = first.stream(200, { ...FRESH, vary: "x-tenant" });
     pipe.write(`for ${first.request.fields.get("x-tenant")}`);
     const second = await world.only();
-    second.answer(200, { ...FRESH, vary: "x-tenant" }, `for ${second.request.fields.get("x-tenant")}`);
+    second.respond(200, { ...FRESH, vary: "x-tenant" }, `for ${second.request.fields.get("x-tenant")}`);
     pipe.end();
     expect(await Promise.all((await Promise.all(all)).map(textOf))).toEqual(tenants.map((tenant) => `for ${tenant}`));
   });
@@ -26,10 +26,10 @@ describe("a shared fill", () => {
   test("an origin that limits its requests (429) does not cost the stored response", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, FRESH, "one");
+    (await world.only()).respond(200, FRESH, "one");
     await first;
     const reload = world.send("/a", { "cache-control": "no-cache" });
-    (await world.only()).answer(429, { "retry-after": "60" }, "slow down");
+    (await world.only()).respond(429, { "retry-after": "60" }, "slow down");
     expect(await textOf(await reload)).toBe("one");
     const next = world.send("/a");
     await world.settle();
@@ -41,7 +41,7 @@ describe("a shared fill", () => {
     const world = new ShardWorld();
     const before = flightMemory.held;
     const response = world.send("/a");
-    (await world.only()).answer(500, {}, "sorry");
+    (await world.only()).respond(500, {}, "sorry");
     expect(await textOf(await response)).toBe("sorry");
     await world.settle();
     expect(flightMemory.held).toBe(before);
@@ -55,7 +55,7 @@ describe("a shared fill", () => {
     world.push();
     const pipe = before.stream(200, { ...FRESH, "cache-tag": "shoes" });
     pipe.write("old");
-    (await world.only()).answer(200, { ...FRESH, "cache-tag": "shoes" }, "new");
+    (await world.only()).respond(200, { ...FRESH, "cache-tag": "shoes" }, "new");
     pipe.end();
     expect(await textOf(await request)).toBe("new");
   });
@@ -67,7 +67,7 @@ describe("a shared fill", () => {
     expect((await first).status).toBe(502);
     expect(world.shard.flights).toBe(0);
     const second = world.send("/a");
-    (await world.only()).answer(200, FRESH, "hello");
+    (await world.only()).respond(200, FRESH, "hello");
     expect(await textOf(await second)).toBe("hello");
   });
 
@@ -89,20 +89,20 @@ describe("a shared fill", () => {
     const world = new ShardWorld();
     const policy = { "cache-control": "max-age=1, stale-while-revalidate=10" };
     const first = world.send("/a");
-    (await world.only()).answer(200, policy, "old");
+    (await world.only()).respond(200, policy, "old");
     await first;
     await world.pass(5_000);
     for (let hit = 0; hit < 10_050; hit += 1) await world.send("/a");
     await world.pass(9_000);
     const waiting = world.send("/a");
-    (await world.only()).answer(200, policy, "new");
+    (await world.only()).respond(200, policy, "new");
     expect(await textOf(await waiting)).toBe("new");
   });
 
   test("a refresh without waiting requests cancels the body of a response that is not stored", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=1, stale-while-revalidate=60" }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=1, stale-while-revalidate=60" }, "old");
     await first;
     await world.pass(5_000);
     await world.send("/a");
@@ -120,9 +120,9 @@ describe("a shared fill", () => {
     void world.send("/a");
     const newer = await world.only();
     const post = world.send("/a", {}, {}, "POST");
-    (await world.only()).answer(204, {});
+    (await world.only()).respond(204, {});
     await post;
-    for (const call of [newer, older]) call.answer(200, FRESH, "from before the change");
+    for (const call of [newer, older]) call.respond(200, FRESH, "from before the change");
     await world.settle();
     expect(world.entries.held.items).toBe(0);
   });
@@ -134,15 +134,15 @@ describe("one client's own request", () => {
   test("a reload with a cookie does not remove the entry for other clients", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { ...FRESH, etag: '"1"' }, "ours");
+    (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "ours");
     await textOf(await first);
     await world.settle();
     const reload = world.send("/a", { ...COOKIE, "cache-control": "no-cache" });
-    (await world.only()).answer(304, { ...FRESH, etag: '"1"' });
+    (await world.only()).respond(304, { ...FRESH, etag: '"1"' });
     expect(await textOf(await reload)).toBe("ours");
     expect(statusOf(await world.send("/a"))).toContain("hit");
     const another = world.send("/a", { cookie: "session=1", "cache-control": "no-cache" });
-    (await world.only()).answer(200, { "cache-control": "private" }, "mine");
+    (await world.only()).respond(200, { "cache-control": "private" }, "mine");
     expect(await textOf(await another)).toBe("mine");
     expect(statusOf(await world.send("/a"))).toContain("hit");
   });
@@ -150,10 +150,10 @@ describe("one client's own request", () => {
   test("its personal response does not affect others: they still share one fill", async () => {
     const world = new ShardWorld();
     const personal = world.send("/a", COOKIE);
-    (await world.only()).answer(200, FRESH, "mine");
+    (await world.only()).respond(200, FRESH, "mine");
     await personal;
     const all = Array.from({ length: 100 }, () => world.send("/a"));
-    (await world.only()).answer(200, FRESH, "ours");
+    (await world.only()).respond(200, FRESH, "ours");
     expect(new Set(await Promise.all((await Promise.all(all)).map(textOf)))).toEqual(new Set(["ours"]));
   });
 
@@ -170,9 +170,9 @@ describe("one client's own request", () => {
       seen: {},
       timings: {},
     } as const;
-    first.answer(200, { ...FRESH, "cache-tag": "t" }, "purged", { meta });
+    first.respond(200, { ...FRESH, "cache-tag": "t" }, "purged", { meta });
     const next = await world.only();
-    next.answer(200, { ...FRESH, "cache-tag": "t" }, "new", { meta: { ...meta, seen: next.request.vector } });
+    next.respond(200, { ...FRESH, "cache-tag": "t" }, "new", { meta: { ...meta, seen: next.request.vector } });
     expect(await textOf(await response)).toBe("new");
   });
 });
@@ -181,7 +181,7 @@ describe("validators", () => {
   test("of a body that a purge has invalidated confirm nothing, although the next tier knows the purge and has the same tag", async () => {
     const world = new ShardWorld();
     const stored = world.send("/a");
-    (await world.only()).answer(200, { ...FRESH, etag: '"same"' }, "old");
+    (await world.only()).respond(200, { ...FRESH, etag: '"same"' }, "old");
     await textOf(await stored);
     await world.settle();
     await world.pass(61_000);
@@ -196,10 +196,10 @@ describe("validators", () => {
       seen: world.purgeState.vector,
       timings: {},
     } as const;
-    confirming.answer(304, { ...FRESH, etag: '"same"' }, "", { meta });
+    confirming.respond(304, { ...FRESH, etag: '"same"' }, "", { meta });
     const again = await world.only();
     expect(again.request.fields.has("if-none-match")).toBe(false);
-    again.answer(200, { ...FRESH, etag: '"same"' }, "new", { meta });
+    again.respond(200, { ...FRESH, etag: '"same"' }, "new", { meta });
     expect(await textOf(await response)).toBe("new");
   });
 });
@@ -208,7 +208,7 @@ describe("a purge", () => {
   test("also removes the marker of an uncacheable URL: its requests share one fill again", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "no-store" }, "x");
+    (await world.only()).respond(200, { "cache-control": "no-store" }, "x");
     await first;
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
@@ -225,14 +225,14 @@ describe("slow readers", () => {
     for (let index = 0; index < 6; index += 1) {
       const pending = world.send(`/large/${index}`);
       const pipe = (await world.only()).stream(200, FRESH);
-      const answer = await pending;
-      if (answer.body.kind === "stream") readers.push(answer.body.open());
+      const response = await pending;
+      if (response.body.kind === "stream") readers.push(response.body.open());
       for (let chunk = 0; chunk < 110; chunk += 1) pipe.write(new Uint8Array(64 * KiB));
       pipe.end();
       for (let round = 0; round < 20; round += 1) await world.settle();
     }
     const small = world.send("/small");
-    (await world.only()).answer(200, FRESH, "small");
+    (await world.only()).respond(200, FRESH, "small");
     await textOf(await small);
     await world.settle();
     expect(statusOf(await world.send("/small"))).toContain("hit");
@@ -244,9 +244,9 @@ describe("slow readers", () => {
     const world = new ShardWorld();
     const both = [world.send("/large"), world.send("/large")];
     const pipe = (await world.only()).stream(200, FRESH, 9 * 1024 * KiB);
-    const readers = (await Promise.all(both)).map((answer) => {
-      if (answer.body.kind !== "stream") throw new Error("a large body is streamed");
-      return answer.body.open();
+    const readers = (await Promise.all(both)).map((response) => {
+      if (response.body.kind !== "stream") throw new Error("a large body is streamed");
+      return response.body.open();
     });
     for (let chunk = 0; chunk < 144; chunk += 1) pipe.write(new Uint8Array(64 * KiB));
     pipe.end();

@@ -75,24 +75,24 @@ class TwoTiers {
   /** Stores a page in both tiers. */
   async store(fields: Record<string, string>, body: string): Promise<void> {
     const first = this.shard.send("/a");
-    (await this.origin()).answer(200, fields, body);
+    (await this.origin()).respond(200, fields, body);
     expect(await textOf(await first)).toBe(body);
     await this.settle();
   }
 
   /** The body that a client gets from the store. Fails the test if the origin gets a request. */
   async read(): Promise<string> {
-    const answer = await this.shard.send("/a");
+    const response = await this.shard.send("/a");
     expect(this.shield.requests).toHaveLength(0);
-    return textOf(answer);
+    return textOf(response);
   }
 
   async #fetchFromShield(request: UpstreamRequest): Promise<ShardReply> {
     const requestAt = this.shard.now;
-    const answer = await this.shield.shard.handle(request);
-    if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
-    const arrival = { requestAt, responseAt: this.shard.now, body: streamed(answer.body), timings: {} };
-    return { kind: "answer", answer: { kind: "answer", ...answer, ...arrival } };
+    const response = await this.shield.shard.handle(request);
+    if (!("status" in response)) return { kind: "behind", vector: response.vector };
+    const arrival = { requestAt, responseAt: this.shard.now, body: streamed(response.body), timings: {} };
+    return { kind: "response", response: { kind: "response", ...response, ...arrival } };
   }
 }
 
@@ -105,7 +105,7 @@ test("stale from a shield stored as fresh: a soft purge is a no-op for as long a
   expect(statusOf(stale)).toContain("detail=refreshing");
   expect(await textOf(stale)).toBe("old");
   // The refresh reaches the origin. The shield also has the old page, but does not respond with it.
-  (await tiers.origin()).answer(200, { ...FRESH, etag: '"2"' }, "new");
+  (await tiers.origin()).respond(200, { ...FRESH, etag: '"2"' }, "new");
   await tiers.settle();
   expect(await tiers.read()).toBe("new");
 });
@@ -115,7 +115,7 @@ test("purge reaching the edge before the shield: the edge fills itself with the 
   await tiers.store(FRESH, "old");
   tiers.purgeAtShard(TAG);
   const again = tiers.shard.send("/a");
-  (await tiers.origin()).answer(200, FRESH, "new");
+  (await tiers.origin()).respond(200, FRESH, "new");
   expect(await textOf(await again)).toBe("new");
   await tiers.settle();
   // The purge reaches the shield, which has already applied it: nothing is fetched again.
@@ -134,9 +134,9 @@ test("304 merging with a purged body: a date that two versions share brings the 
   expect(question.request.fields.has("if-modified-since")).toBe(true);
   tiers.purgeAtShard(TAG);
   tiers.tellShield();
-  question.answer(304, dated);
+  question.respond(304, dated);
   // The first fetch has the vector from the beginning of the request. The purge then causes a second one.
-  await answerAll(tiers, "new", { ...dated, "cache-control": "max-age=86400" });
+  await respondToAll(tiers, "new", { ...dated, "cache-control": "max-age=86400" });
   expect(await textOf(await again)).toBe("new");
   expect(await tiers.read()).toBe("new");
 });
@@ -147,8 +147,8 @@ test("late fill after purge: a page fetched during a purge is stored afterwards 
   const late = await tiers.origin();
   tiers.purgeAtShard(TAG);
   tiers.tellShield();
-  late.answer(200, FRESH, "old");
-  await answerAll(tiers, "new", FRESH);
+  late.respond(200, FRESH, "old");
+  await respondToAll(tiers, "new", FRESH);
   expect(await textOf(await waiting)).toBe("new");
   expect(await tiers.read()).toBe("new");
 });
@@ -166,17 +166,17 @@ test("three hundred unrelated purges during three hundred cold requests for one 
     tiers.purgeAtShard(scopes[count % 2] as (typeof scopes)[number]);
     if (count % 3 === 0) tiers.tellShield();
   }
-  (await tiers.origin()).answer(200, FRESH, "once");
-  for (const answer of await Promise.all(all)) expect(await textOf(answer)).toBe("once");
+  (await tiers.origin()).respond(200, FRESH, "once");
+  for (const response of await Promise.all(all)) expect(await textOf(response)).toBe("once");
   expect(tiers.shield.requests).toHaveLength(0);
 });
 
 /** Responds to all origin requests until there are no more. At least one is expected. */
-async function answerAll(tiers: TwoTiers, body: string, fields: Record<string, string>): Promise<void> {
+async function respondToAll(tiers: TwoTiers, body: string, fields: Record<string, string>): Promise<void> {
   await tiers.settle();
   expect(tiers.shield.requests).not.toHaveLength(0);
   for (let round = 0; round < 4 && tiers.shield.requests.length > 0; round += 1) {
-    for (const call of tiers.shield.requests.splice(0)) call.answer(200, fields, body);
+    for (const call of tiers.shield.requests.splice(0)) call.respond(200, fields, body);
     await tiers.settle();
   }
 }

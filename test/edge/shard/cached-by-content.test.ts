@@ -37,7 +37,7 @@ test("a fill and a refresh in the background send the content, and other content
   const [red, blue] = [post(world, "red"), post(world, "blue")];
   await world.settle();
   expect(world.requests.map(({ request }) => contentOf(request)).sort()).toEqual(["blue", "red"]);
-  for (const call of world.requests.splice(0)) call.answer(200, PAGE, contentOf(call.request));
+  for (const call of world.requests.splice(0)) call.respond(200, PAGE, contentOf(call.request));
   expect([await textOf(await red), await textOf(await blue)]).toEqual(["red", "blue"]);
   await world.pass(61_000);
   expect(await textOf(await post(world, "red"))).toBe("red");
@@ -54,7 +54,7 @@ test("the content is counted until its fill ends, even if no request waits for i
   client.abort();
   await sent;
   expect(flightMemory.held - before).toBe(50_000);
-  call.answer(200, PAGE, "result");
+  call.respond(200, PAGE, "result");
   await world.settle();
   expect(flightMemory.held).toBe(before);
 });
@@ -63,7 +63,7 @@ test("a large response is stored whole, because no part of it could be fetched w
   const world = new ShardWorld();
   const result = "r".repeat(3 * MiB);
   const first = post(world, "all");
-  (await world.only()).answer(200, PAGE, result);
+  (await world.only()).respond(200, PAGE, result);
   expect((await textOf(await first)).length).toBe(result.length);
   await world.settle();
   expect(world.entries.heldBy("shard:weur:0").entries).toBe(1);
@@ -82,7 +82,7 @@ test("an earlier owner of the key gets the content, too, because it may refresh 
   };
   const world = new ShardWorld(CONFIG, undefined, undefined, { ring, fetchFrom, tell: () => undefined });
   const sent = post(world, "red");
-  (await world.only()).answer(200, PAGE, "result");
+  (await world.only()).respond(200, PAGE, "result");
   await sent;
   expect(contents).toEqual(["red"]);
 });

@@ -12,7 +12,7 @@ const META = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [
 async function revalidating() {
   const world = new ShardWorld();
   const first = world.send("/page");
-  (await world.only()).answer(200, DATED, "old");
+  (await world.only()).respond(200, DATED, "old");
   expect(await textOf(await first)).toBe("old");
   // Stale, but the shard still considers its purges current.
   await world.pass(1_500);
@@ -25,10 +25,10 @@ async function revalidating() {
 test("a 304 does not confirm a body that a purge known only to the shield has invalidated", async () => {
   const { world, again, call } = await revalidating();
   const seen = world.purge({ kind: "everything" });
-  call.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
+  call.respond(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
   expect(fetched.request.fields.has("if-modified-since")).toBe(false);
-  fetched.answer(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
+  fetched.respond(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
   expect(await textOf(await again)).toBe("new");
   world.push();
   expect(await textOf(await world.send("/page"))).toBe("new");
@@ -38,19 +38,19 @@ test("if the shard cannot learn the shield's purges, it fetches the object again
   const { world, again, call } = await revalidating();
   const seen = world.purge({ kind: "everything" });
   world.hubReachable = false;
-  call.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
+  call.respond(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
   expect(fetched.request.fields.has("if-modified-since")).toBe(false);
-  fetched.answer(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
+  fetched.respond(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
   expect(await textOf(await again)).toBe("new");
 });
 
 test("a shield that knows more purges can still confirm if none of them matches", async () => {
   const { world, again, call } = await revalidating();
   const seen = world.purge({ kind: "tag", tag: "unrelated" });
-  call.answer(304, DATED, "", { meta: { ...META, seen, vector: seen } });
-  const answer = await again;
-  expect(await textOf(answer)).toBe("old");
-  expect(statusOf(answer)).toContain("fwd-status=304");
+  call.respond(304, DATED, "", { meta: { ...META, seen, vector: seen } });
+  const response = await again;
+  expect(await textOf(response)).toBe("old");
+  expect(statusOf(response)).toContain("fwd-status=304");
   expect(world.requests).toHaveLength(0);
 });

@@ -15,7 +15,7 @@ describe("the next tier", () => {
   test("is told what is left of a request's time after it has waited here", async () => {
     const world = new ShardWorld();
     const hub = Promise.withResolvers<void>();
-    world.hubAnswers = hub.promise;
+    world.hubGate = hub.promise;
     void world.send("/cart", {}, waiting(10_000), "POST");
     await world.pass(400);
     hub.resolve();
@@ -33,7 +33,7 @@ describe("the next tier", () => {
     expect((await shortWait).status).toBe(504);
     await world.pass(5_000);
     expect(call.request.signal?.aborted).toBe(false);
-    call.answer(200, FRESH, "late");
+    call.respond(200, FRESH, "late");
     expect(await textOf(await longWait)).toBe("late");
   });
 
@@ -46,8 +46,8 @@ describe("the next tier", () => {
     await world.pass(2_900);
     // The response turns out to be purged, and by the time that the hub has responded, the client has given up.
     const hub = Promise.withResolvers<void>();
-    world.hubAnswers = hub.promise;
-    first.answer(200, { ...FRESH, "cache-tag": "a" }, "purged");
+    world.hubGate = hub.promise;
+    first.respond(200, { ...FRESH, "cache-tag": "a" }, "purged");
     await world.pass(200);
     hub.resolve();
     expect((await client).status).toBe(504);
@@ -62,7 +62,7 @@ test("a client that joins a fill is told only the time that it has waited itself
   await world.pass(900);
   const joining = world.send("/slow");
   await world.pass(100);
-  call.answer(200, FRESH, "late", { timings: { origin: millis(990), shield: millis(10) } });
+  call.respond(200, FRESH, "late", { timings: { origin: millis(990), shield: millis(10) } });
   expect((await joining).meta.timings).toEqual({ origin: 100, shield: 0, shard: 0 });
 });
 

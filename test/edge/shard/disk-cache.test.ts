@@ -31,9 +31,9 @@ async function fetched(
   fields = {},
   requestHeaders = {},
 ): Promise<TierResponse> {
-  const answer = world.send(path, requestHeaders);
-  (await world.only()).answer(200, { ...FRESH, ...fields }, body);
-  return answer;
+  const response = world.send(path, requestHeaders);
+  (await world.only()).respond(200, { ...FRESH, ...fields }, body);
+  return response;
 }
 
 /** Fetches a page and requests it again, so that it is written. */
@@ -48,10 +48,10 @@ const restarted = (world: ShardWorld, config: ConfigInput = CONFIG): ShardWorld 
 
 /** The response without a fetch; "fetch" if the shard needs one. */
 async function stored(world: ShardWorld, path: string, requestHeaders = {}): Promise<string> {
-  const answer = world.send(path, requestHeaders);
+  const response = world.send(path, requestHeaders);
   await world.settle();
   if (world.requests.splice(0).length > 0) return "fetch";
-  return textOf(await answer);
+  return textOf(await response);
 }
 
 describe("after a restart", () => {
@@ -74,8 +74,8 @@ describe("after a restart", () => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one");
     const again = restarted(world);
-    const answer = await again.send("/a");
-    expect([await textOf(answer), answer.meta.cacheStatus.at(-1)]).toEqual([
+    const response = await again.send("/a");
+    expect([await textOf(response), response.meta.cacheStatus.at(-1)]).toEqual([
       "one",
       "meridian-shard;hit;ttl=599;detail=shelf",
     ]);
@@ -85,9 +85,9 @@ describe("after a restart", () => {
 
   test("a prefetched page is served, although no visitor had requested it", async () => {
     const world = await new ShardWorld().busy();
-    const answer = world.send("/a", {}, PREFETCH);
-    (await world.only()).answer(200, FRESH, "one");
-    await answer;
+    const response = world.send("/a", {}, PREFETCH);
+    (await world.only()).respond(200, FRESH, "one");
+    await response;
     await world.pass(1_000);
     expect(await stored(restarted(world), "/a")).toBe("one");
   });
@@ -100,9 +100,9 @@ describe("after a restart", () => {
     const fields = { "cache-control": "max-age=600, stale-while-revalidate=600", etag: '"1"' };
     await written(world, "/a", "one", fields);
     await world.pass(1_000);
-    const answer = world.send("/a", {}, { ...PREFETCH, vector: world.purge({ kind: "everything" }, "soft") });
-    (await world.only()).answer(status, fields, status === 200 ? text : undefined);
-    expect((await answer).meta.answered.outcome).not.toBe("stale");
+    const response = world.send("/a", {}, { ...PREFETCH, vector: world.purge({ kind: "everything" }, "soft") });
+    (await world.only()).respond(status, fields, status === 200 ? text : undefined);
+    expect((await response).meta.answered.outcome).not.toBe("stale");
     await world.pass(1_000);
     expect(await stored(restarted(world), "/a")).toBe(text);
   });
@@ -117,9 +117,9 @@ describe("after a restart", () => {
     const world = new ShardWorld();
     await written(world, "/a", "one", { etag: '"1"' });
     await world.pass(601_000);
-    const answer = world.send("/a");
-    (await world.only()).answer(304, { ...FRESH, etag: '"1"' });
-    await answer;
+    const response = world.send("/a");
+    (await world.only()).respond(304, { ...FRESH, etag: '"1"' });
+    await response;
     expect(await stored(restarted(world), "/a")).toBe("one");
   });
 
@@ -148,7 +148,7 @@ describe("after a restart", () => {
     await written(world, "/a", "one");
     await written(world, "/b", "two");
     const change = world.send("/a", {}, {}, "POST");
-    (await world.only()).answer(204, {});
+    (await world.only()).respond(204, {});
     await change;
     const again = restarted(world);
     expect([await stored(again, "/a"), await stored(again, "/b")]).toEqual(["fetch", "two"]);
@@ -261,7 +261,7 @@ describe("an older response does not return", () => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one", { etag: '"1"' });
     const reload = world.send("/a", RELOAD, {}, method);
-    (await world.only()).answer(status, fields, method === "HEAD" || status === 304 ? "" : "two");
+    (await world.only()).respond(status, fields, method === "HEAD" || status === 304 ? "" : "two");
     await reload;
     expect(await stored(restarted(world), "/a")).toBe("fetch");
   });
@@ -300,7 +300,7 @@ describe("an older response does not return", () => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one", { etag: '"1"' });
     const reload = world.send("/a", RELOAD);
-    (await world.only()).answer(304, { ...FRESH, etag: '"1"' });
+    (await world.only()).respond(304, { ...FRESH, etag: '"1"' });
     await reload;
     await world.pass(1_000);
     await world.send("/a");
@@ -317,13 +317,13 @@ describe("more than memory holds", () => {
     const round = async (): Promise<number> => {
       let fetches = 0;
       for (const path of paths) {
-        const answer = world.send(path);
+        const response = world.send(path);
         await world.pass(1_000);
         for (const call of world.requests.splice(0)) {
           fetches += 1;
-          call.answer(200, FRESH, path + page);
+          call.respond(200, FRESH, path + page);
         }
-        expect((await textOf(await answer)).slice(0, 2)).toBe(path);
+        expect((await textOf(await response)).slice(0, 2)).toBe(path);
       }
       return fetches;
     };
@@ -339,9 +339,9 @@ describe("limits", () => {
     const world = new ShardWorld({ ...CONFIG, shelfMiB: 1 });
     await fetched(world, "/fits", "x".repeat(0.9 * MiB));
     await world.pass(1_000);
-    const answer = world.send("/large", {}, PREFETCH);
-    (await world.only()).answer(200, FRESH, "x".repeat(1.1 * MiB));
-    await answer;
+    const response = world.send("/large", {}, PREFETCH);
+    (await world.only()).respond(200, FRESH, "x".repeat(1.1 * MiB));
+    await response;
     await world.pass(1_000);
     expect(world.diskCache.counts).toMatchObject({ written: 1, evicted: 0 });
   });
@@ -362,9 +362,9 @@ describe("limits", () => {
   test("a shield writes what was requested once at a slow rate, because most of it is never requested again", async () => {
     const world = new ShardWorld();
     for (let index = 0; index < 300; index += 1) {
-      const answer = world.send(`/${index}`, {}, { tier: "shield" });
-      (await world.only()).answer(200, FRESH, "page");
-      await answer;
+      const response = world.send(`/${index}`, {}, { tier: "shield" });
+      (await world.only()).respond(200, FRESH, "page");
+      await response;
       await world.pass(100);
     }
     expect(world.diskCache.counts.written).toBeGreaterThan(DISK_CACHE_FIRST_WRITE_BURST / 2);
@@ -378,10 +378,10 @@ describe("limits", () => {
     async (tier) => {
       const world = new ShardWorld();
       const get = async (path: string, requestId: string): Promise<void> => {
-        const answer = world.send(path, {}, { tier, requestId });
+        const response = world.send(path, {}, { tier, requestId });
         await world.settle();
-        for (const call of world.requests.splice(0)) call.answer(200, FRESH, "page");
-        await answer;
+        for (const call of world.requests.splice(0)) call.respond(200, FRESH, "page");
+        await response;
       };
       for (let index = 0; index < DISK_CACHE_FIRST_WRITE_BURST; index += 1) await get(`/${index}`, "earlier");
       await world.pass(1_000);

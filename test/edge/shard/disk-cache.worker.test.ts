@@ -80,7 +80,7 @@ class Disk {
 test("a shard writes only once the response before it has had time to arrive", async () => {
   const disk = new Disk();
   disk.offer("page");
-  disk.shell.answered();
+  disk.shell.responded();
   await disk.pass(DISK_CACHE_AFTER_MILLIS - 1);
   expect(disk.rows).toBe(0);
   await disk.pass(1);
@@ -100,7 +100,7 @@ test("a busy shard writes once a second, and the rest in its first pause", async
   const disk = new Disk();
   for (let request = 0; request < 250; request += 1) {
     disk.offer("page");
-    disk.shell.answered();
+    disk.shell.responded();
     await disk.pass(10);
   }
   expect(disk.transactions).toBe(3);

@@ -46,8 +46,8 @@ describe.each([
 
   test("that page keeps its age", async () => {
     const cdn = await visited(40);
-    const { answer, cache } = await cdn.get("/", BROWSER);
-    expect(cdn.shard.now - (answer.meta.bornAt ?? 0)).toBe(40 * MINUTE);
+    const { response, cache } = await cdn.get("/", BROWSER);
+    expect(cdn.shard.now - (response.meta.bornAt ?? 0)).toBe(40 * MINUTE);
     expect(cache).toContain("ttl=-2100");
   });
 

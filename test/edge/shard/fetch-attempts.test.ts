@@ -14,14 +14,14 @@ async function purgeFill(world: ShardWorld): Promise<void> {
   const fill = await world.only();
   world.purge({ kind: "everything" });
   world.push();
-  fill.answer(200, FRESH, "old");
+  fill.respond(200, FRESH, "old");
 }
 
 /** The body of the pending fill breaks off while its requests wait for a new lease. */
 async function breakFill(world: ShardWorld): Promise<void> {
   const fill = await world.only();
   const hub = Promise.withResolvers<void>();
-  world.hubAnswers = hub.promise;
+  world.hubGate = hub.promise;
   await world.pass(2_500);
   fill.stream(200, FRESH, 100).break();
   await world.settle();
@@ -33,8 +33,8 @@ test("after a broken body and a purge, a request that waited for a private respo
   const sent = [world.send("/a"), world.send("/a")];
   await breakFill(world);
   await purgeFill(world);
-  (await world.only()).answer(200, PRIVATE, "one");
-  (await world.only()).answer(200, PRIVATE, "two");
+  (await world.only()).respond(200, PRIVATE, "one");
+  (await world.only()).respond(200, PRIVATE, "two");
   const texts = await Promise.all((await Promise.all(sent)).map(textOf));
   expect(texts.toSorted()).toEqual(["one", "two"]);
 });
@@ -60,7 +60,7 @@ test("if a purge overtakes the repetition too, only a request from before it tak
   await world.pass(100);
   await purgeFill(world);
   expect([statusOf(await early), await textOf(await early)]).toEqual([expect.stringContaining("overtaken"), "old"]);
-  (await world.only()).answer(200, FRESH, "new");
+  (await world.only()).respond(200, FRESH, "new");
   expect(await textOf(await late)).toBe("new");
   expect([await textOf(await earlyAtEdge), await textOf(await lateAtEdge)]).toEqual(["old", "new"]);
   expect(await textOf(await world.send("/a"))).toBe("new");
@@ -83,7 +83,7 @@ test("a request keeps its repetition if it comes after a tag's purge, while the 
   const sent = world.send("/a");
   await world.pass(100);
   await purgeFill(world);
-  (await world.only()).answer(200, FRESH, "new");
+  (await world.only()).respond(200, FRESH, "new");
   expect(await textOf(await sent)).toBe("new");
 });
 
@@ -93,7 +93,7 @@ test("a shield fetches again for a request that comes after a tag's purge, while
   shield.purge({ kind: "tag", tag: "news" });
   shield.push();
   const sent = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
-  (await shield.only()).answer(200, FRESH, "new");
+  (await shield.only()).respond(200, FRESH, "new");
   expect([(await sent).meta.overtaken, await textOf(await sent)]).toEqual([undefined, "new"]);
 });
 
@@ -113,8 +113,8 @@ test("a response that a purge has overtaken at the shield is not stored by a sha
   await purgeFill(shield);
   const sent = world.send("/a");
   // Without a body, it is complete before a waiting request can check it.
-  (await world.only()).answer(204, FRESH, "", { meta: (await overtaken).meta, body: { kind: "none" } });
-  (await world.only()).answer(200, FRESH, "new");
+  (await world.only()).respond(204, FRESH, "", { meta: (await overtaken).meta, body: { kind: "none" } });
+  (await world.only()).respond(200, FRESH, "new");
   expect(await textOf(await sent)).toBe("new");
 });
 
@@ -122,14 +122,14 @@ test("a purge during a revalidation costs one more request, whose response is st
   const world = new ShardWorld();
   const tagged = { "cache-control": "max-age=1", etag: '"1"' };
   const first = world.send("/a");
-  (await world.only()).answer(200, tagged, "old");
+  (await world.only()).respond(200, tagged, "old");
   await textOf(await first);
   await world.pass(1_500);
   const second = world.send("/a");
   const revalidation = await world.only();
   world.purge({ kind: "everything" });
   world.push();
-  revalidation.answer(304, tagged);
-  (await world.only()).answer(200, FRESH, "new");
+  revalidation.respond(304, tagged);
+  (await world.only()).respond(200, FRESH, "new");
   expect([statusOf(await second), await textOf(await second)]).toEqual([expect.stringContaining("stored"), "new"]);
 });

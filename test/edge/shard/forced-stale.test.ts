@@ -98,13 +98,13 @@ test.each([
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ttl: TTL }] });
   const fields = { "cache-control": "s-maxage=60" };
   const first = world.send("/a");
-  (await world.only()).answer(200, fields, "old");
+  (await world.only()).respond(200, fields, "old");
   await textOf(await first);
   await world.pass(70_000);
   const second = world.send("/a");
   const refresh = await world.only();
   await world.pass(seconds * 1_000);
-  refresh.answer(200, fields, "new");
+  refresh.respond(200, fields, "new");
   await world.settle();
   expect([await textOf(await second), await textOf(await world.send("/a"))]).toEqual([text, "new"]);
 });

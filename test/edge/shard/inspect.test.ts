@@ -13,9 +13,9 @@ import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "news" };
 
 async function stored(world: ShardWorld, path: string, fields = {}, requestHeaders = {}): Promise<void> {
-  const answer = world.send(path, requestHeaders);
-  (await world.only()).answer(200, { ...FRESH, ...fields }, "text");
-  await answer;
+  const response = world.send(path, requestHeaders);
+  (await world.only()).respond(200, { ...FRESH, ...fields }, "text");
+  await response;
 }
 
 async function inspected(world: ShardWorld, path: string, fields: Record<string, string> = {}): Promise<Inspection> {
@@ -55,9 +55,9 @@ test.each([
   [EDGE_LIMITS.copyBytes + 1, "large"],
 ])("of a body of %i bytes, the reason against copies is %s", async (length, notCopied) => {
   const world = new ShardWorld();
-  const answer = world.send("/a");
-  (await world.only()).answer(200, FRESH, "x".repeat(length));
-  await answer;
+  const response = world.send("/a");
+  (await world.only()).respond(200, FRESH, "x".repeat(length));
+  await response;
   expect(await inspected(world, "/a")).toMatchObject({ lookup: "fresh", notCopied });
 });
 
@@ -68,9 +68,9 @@ test.each([
   [1, { "cache-control": "max-age=5, must-revalidate" }, "short-lived"],
 ])("of a body of %i bytes with %j, the reason against the disk is %s", async (length, fields, memoryOnly) => {
   const world = new ShardWorld();
-  const answer = world.send("/a");
-  (await world.only()).answer(200, { ...FRESH, ...fields }, "x".repeat(length));
-  await answer;
+  const response = world.send("/a");
+  (await world.only()).respond(200, { ...FRESH, ...fields }, "x".repeat(length));
+  await response;
   await world.pass(1_000);
   const tiers = memoryOnly === undefined ? ["memory", "disk"] : ["memory"];
   expect((await inspected(world, "/a")).stored).toMatchObject([{ tiers, memoryOnly }]);
@@ -125,9 +125,9 @@ test("what only the disk has is found there, and stays there", async () => {
 
 test("the largest body on disk is not too large for a copy after a restart", async () => {
   const world = new ShardWorld();
-  const answer = world.send("/a");
-  (await world.only()).answer(200, FRESH, "x".repeat(WHOLE_BYTES));
-  await answer;
+  const response = world.send("/a");
+  (await world.only()).respond(200, FRESH, "x".repeat(WHOLE_BYTES));
+  await response;
   await world.pass(1_000);
   for (const each of [world, new ShardWorld(CONFIG, undefined, world)])
     expect(await inspected(each, "/a")).toMatchObject({ lookup: "fresh", notCopied: undefined });
@@ -207,9 +207,9 @@ describe("the result of a lookup", () => {
   test("is unshared after two responses that were for one client only", async () => {
     const world = new ShardWorld();
     for (const lookup of ["absent", "unshared"]) {
-      const answer = world.send("/a");
-      (await world.only()).answer(200, { "cache-control": "private" }, "mine");
-      await answer;
+      const response = world.send("/a");
+      (await world.only()).respond(200, { "cache-control": "private" }, "mine");
+      await response;
       expect((await inspected(world, "/a")).lookup).toBe(lookup);
     }
   });
@@ -217,9 +217,9 @@ describe("the result of a lookup", () => {
   test.each([200, 404])("names the reason after one private %i, until a purge", async (status) => {
     const world = new ShardWorld();
     const visitor = { "user-agent": "a browser" };
-    const answer = world.send("/a", visitor);
-    (await world.only()).answer(status, { "cache-control": "no-store" }, "mine");
-    await answer;
+    const response = world.send("/a", visitor);
+    (await world.only()).respond(status, { "cache-control": "no-store" }, "mine");
+    await response;
     expect(await inspected(world, "/a", visitor)).toMatchObject({ lookup: "absent", wholeBy: "no-store" });
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
@@ -236,9 +236,9 @@ describe("the result of a lookup", () => {
   test("names the cookies that were compared", async () => {
     const world = new ShardWorld();
     const visit = async (cookie: string | undefined, cacheControl = "max-age=60") => {
-      const answer = world.send("/a", cookie === undefined ? {} : { cookie });
-      (await world.only()).answer(200, { "cache-control": cacheControl }, "page");
-      await answer;
+      const response = world.send("/a", cookie === undefined ? {} : { cookie });
+      (await world.only()).respond(200, { "cache-control": cacheControl }, "page");
+      await response;
       await world.settle();
     };
     await visit(undefined);

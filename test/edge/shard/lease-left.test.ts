@@ -12,7 +12,7 @@ import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 async function holding(leaseLeft: number) {
   const world = new ShardWorld();
   const first = world.send("/page");
-  (await world.only()).answer(200, { "cache-control": "max-age=600" }, "page");
+  (await world.only()).respond(200, { "cache-control": "max-age=600" }, "page");
   await first;
   await world.pass(LIMITS.leaseMillis - leaseLeft);
   return world;
@@ -43,15 +43,15 @@ test("a clock that was set back ends a lease, because its age is unknown", async
 // by then, it was fetched again, three times, so short-lived pages of a slow origin ended in a 503.
 test("a body that arrived while the shard waited for a lease serves the request that fetched it", async () => {
   const world = new ShardWorld();
-  const answer = world.send("/page");
+  const response = world.send("/page");
   const call = await world.only();
   await world.pass(LIMITS.leaseMillis + 100);
   const { promise, resolve } = Promise.withResolvers<void>();
-  world.hubAnswers = promise;
-  call.answer(200, { "cache-control": "max-age=1" }, "page");
+  world.hubGate = promise;
+  call.respond(200, { "cache-control": "max-age=1" }, "page");
   await world.settle();
   await world.pass(1_200);
   resolve();
-  expect(await textOf(await answer)).toBe("page");
+  expect(await textOf(await response)).toBe("page");
   expect(world.requests).toHaveLength(0);
 });

@@ -17,19 +17,19 @@ test.each(["public, s-maxage=1", "max-age=1, must-revalidate"])(
   "a response with %j that takes longer than that serves all who wait, time after time",
   async (control) => {
     const world = new ShardWorld();
-    const answer = async (body: string): Promise<void> => {
+    const respond = async (body: string): Promise<void> => {
       const call = await world.only();
       await world.pass(1_300);
-      call.answer(200, { "content-type": "text/html", "cache-control": control }, body);
+      call.respond(200, { "content-type": "text/html", "cache-control": control }, body);
     };
     const crowd = () => Promise.all([1, 2, 3, 4].map((n) => world.send("/a", navigationFields(n)).then(textOf)));
     const cold = crowd();
-    await answer("scout");
-    await answer("first");
+    await respond("scout");
+    await respond("first");
     expect((await cold).sort()).toEqual(["first", "first", "first", "scout"]);
     await world.settle();
     const later = crowd();
-    await answer("second");
+    await respond("second");
     expect(new Set(await later)).toEqual(new Set(["second"]));
   },
 );

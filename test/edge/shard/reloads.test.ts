@@ -17,7 +17,7 @@ describe("a reload", () => {
     // A cold page may cost a scout and a fill.
     for (let round = 0; round < 3; round += 1) {
       await world.settle();
-      for (const call of world.requests.splice(0)) call.answer(200, versioned(1, control), "1");
+      for (const call of world.requests.splice(0)) call.respond(200, versioned(1, control), "1");
     }
     await first;
     await world.pass(1);
@@ -29,7 +29,7 @@ describe("a reload", () => {
     async (fields) => {
       const world = await stored();
       const first = world.send("/page", fields);
-      (await world.only()).answer(304, versioned(1));
+      (await world.only()).respond(304, versioned(1));
       await first;
       await world.pass(1);
       const second = world.send("/page", fields);
@@ -37,7 +37,7 @@ describe("a reload", () => {
       await world.pass(RELOAD_PAUSE_MILLIS - 2);
       expect(world.requests).toEqual([]);
       await world.pass(1);
-      (await world.only()).answer(200, versioned(2), "2");
+      (await world.only()).respond(200, versioned(2), "2");
       expect(await textOf(await second)).toBe("2");
     },
   );
@@ -57,10 +57,10 @@ describe("a reload", () => {
         await world.settle();
         await world.pass(2 * RELOAD_PAUSE_MILLIS);
         expect(world.requests).toEqual([]);
-        earlier.answer(304, versioned(1, control));
+        earlier.respond(304, versioned(1, control));
         expect(await first).toBe("1");
         for (let step = 0; step < 3; step += 1) await world.settle();
-        (await world.only()).answer(200, versioned(2, control), "2");
+        (await world.only()).respond(200, versioned(2, control), "2");
         expect(new Set(await crowd)).toEqual(new Set(["2"]));
       },
     );
@@ -70,7 +70,7 @@ describe("a reload", () => {
     const world = await stored("no-cache");
     for (const version of [2, 3]) {
       const reloading = world.send("/page", RELOAD);
-      (await world.only()).answer(200, versioned(version, version === 2 ? "no-cache" : undefined), `${version}`);
+      (await world.only()).respond(200, versioned(version, version === 2 ? "no-cache" : undefined), `${version}`);
       await textOf(await reloading);
       await world.pass(1);
     }
@@ -86,7 +86,7 @@ describe("a reload", () => {
       void world.send("/page", RELOAD).then(() => waiting--);
       await world.settle();
       revalidations += world.requests.length;
-      for (const call of world.requests.splice(0)) call.answer(304, versioned(1));
+      for (const call of world.requests.splice(0)) call.respond(304, versioned(1));
       await world.settle();
       expect(waiting).toBeLessThanOrEqual(10);
       await world.pass(10);

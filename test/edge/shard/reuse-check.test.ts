@@ -12,7 +12,7 @@ import { type ShardRequest, shardRequestOf } from "../../../edge/shard/request/s
 import { ReuseCheck } from "../../../edge/shard/reuse-check.ts";
 import { Predictor } from "../../../edge/sharing/predictor.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
-import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const SHARD = "shard:weur:0";
@@ -81,7 +81,7 @@ function begin() {
     variant: "",
     settling: false,
     buffer: undefined,
-    answer: { kind: "answer", status: 200, requestAt: world.now, responseAt: world.now } as UpstreamAnswer,
+    response: { kind: "response", status: 200, requestAt: world.now, responseAt: world.now } as UpstreamResponse,
     ...over,
   });
   return { world, reuseCheck, requestFor, entry, store, purge, storedResult };

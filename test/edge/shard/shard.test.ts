@@ -12,7 +12,7 @@ describe("storing and coalescing", () => {
   test("the second request is served from the first one's entry", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, FRESH, "hello");
+    (await world.only()).respond(200, FRESH, "hello");
     expect(await textOf(await first)).toBe("hello");
     await world.settle();
     const second = await world.send("/a");
@@ -24,7 +24,7 @@ describe("storing and coalescing", () => {
   test("five hundred requests for a cold object make one fill", async () => {
     const world = new ShardWorld();
     const all = Array.from({ length: 500 }, () => world.send("/a"));
-    (await world.only()).answer(200, FRESH, "hello");
+    (await world.only()).respond(200, FRESH, "hello");
     const texts = await Promise.all((await Promise.all(all)).map(textOf));
     expect(new Set(texts)).toEqual(new Set(["hello"]));
     expect(world.requests).toHaveLength(0);
@@ -49,8 +49,8 @@ describe("storing and coalescing", () => {
     const leader = world.send("/a");
     const follower = world.send("/a");
     const pipe = (await world.only()).stream(200, FRESH);
-    const answer = await leader;
-    if (answer.body.kind === "stream") answer.body.open().cancel();
+    const response = await leader;
+    if (response.body.kind === "stream") response.body.open().cancel();
     pipe.write("body");
     pipe.end();
     expect(await textOf(await follower)).toBe("body");
@@ -73,11 +73,11 @@ describe("storing and coalescing", () => {
   test("an uncacheable response goes to its client only, and the others fetch their own in parallel", async () => {
     const world = new ShardWorld();
     const all = Array.from({ length: 5 }, () => world.send("/a"));
-    (await world.only()).answer(200, { "cache-control": "private" }, "yours");
+    (await world.only()).respond(200, { "cache-control": "private" }, "yours");
     await world.settle();
     expect(world.requests).toHaveLength(4);
     world.requests.splice(0).forEach((call, index) => {
-      call.answer(200, { "cache-control": "private" }, `own ${index}`);
+      call.respond(200, { "cache-control": "private" }, `own ${index}`);
     });
     const texts = await Promise.all((await Promise.all(all)).map(textOf));
     expect(new Set(texts).size).toBe(5);
@@ -87,7 +87,7 @@ describe("storing and coalescing", () => {
     const world = new ShardWorld();
     for (let count = 0; count < 2; count += 1) {
       const earlier = world.send("/a");
-      (await world.only()).answer(200, { "cache-control": "no-store" }, "x");
+      (await world.only()).respond(200, { "cache-control": "no-store" }, "x");
       await earlier;
     }
     void world.send("/a");
@@ -106,10 +106,10 @@ describe("storing and coalescing", () => {
     const all = Array.from({ length: 500 }, () => world.send("/a", {}, {}, "HEAD"));
     await world.settle();
     while (world.requests.length > 0) {
-      for (const call of world.requests.splice(0)) call.answer(200, FRESH);
+      for (const call of world.requests.splice(0)) call.respond(200, FRESH);
       await world.settle();
     }
-    expect((await Promise.all(all)).every((answer) => answer.status === 200)).toBe(true);
+    expect((await Promise.all(all)).every((response) => response.status === 200)).toBe(true);
   });
 
   test("a request with a cookie gets its own fill, whose response is not stored", async () => {
@@ -119,7 +119,7 @@ describe("storing and coalescing", () => {
     await world.settle();
     expect(world.requests).toHaveLength(2);
     for (const call of world.requests.splice(0))
-      call.answer(200, FRESH, call.request.fields.has("cookie") ? "mine" : "ours");
+      call.respond(200, FRESH, call.request.fields.has("cookie") ? "mine" : "ours");
     expect(await textOf(await personal)).toBe("mine");
     expect(await textOf(await other)).toBe("ours");
     await world.settle();
@@ -129,8 +129,8 @@ describe("storing and coalescing", () => {
   test("an origin's error is shared with all waiting requests, and not stored", async () => {
     const world = new ShardWorld();
     const all = [world.send("/a"), world.send("/a"), world.send("/a")];
-    (await world.only()).answer(503, {}, "busy");
-    for (const answer of await Promise.all(all)) expect(await textOf(answer)).toBe("busy");
+    (await world.only()).respond(503, {}, "busy");
+    for (const response of await Promise.all(all)) expect(await textOf(response)).toBe("busy");
     void world.send("/a");
     await world.only();
   });
@@ -142,16 +142,16 @@ describe("storing and coalescing", () => {
     const call = await world.only();
     await world.pass(101);
     expect((await hasty).status).toBe(504);
-    call.answer(200, FRESH, "late");
+    call.respond(200, FRESH, "late");
     expect(await textOf(await longWait)).toBe("late");
   });
 
   test("a large body passes in little memory, at the rate of its reader", async () => {
     const world = new ShardWorld();
-    const answer = world.send("/big");
+    const response = world.send("/big");
     const chunk = new Uint8Array(256 * 1024);
     const pipe = (await world.only()).stream(200, FRESH, 400 * chunk.byteLength);
-    const { body } = await answer;
+    const { body } = await response;
     if (body.kind !== "stream") throw new Error("expected a stream");
     const reader = body.open();
     for (let index = 0; index < 400; index += 1) pipe.write(chunk);
@@ -173,8 +173,8 @@ describe("purges", () => {
     const before = await world.only();
     world.purge(URL_A);
     world.push();
-    before.answer(200, FRESH, "old");
-    (await world.only()).answer(200, FRESH, "new");
+    before.respond(200, FRESH, "old");
+    (await world.only()).respond(200, FRESH, "new");
     expect(await textOf(await request)).toBe("new");
     await world.settle();
     expect(await textOf(await world.send("/a"))).toBe("new");
@@ -186,8 +186,8 @@ describe("purges", () => {
     const before = await world.only();
     world.purge({ kind: "tag", tag: "shoes" });
     world.push();
-    before.answer(200, { ...FRESH, "cache-tag": "shoes" }, "old");
-    (await world.only()).answer(200, { ...FRESH, "cache-tag": "shoes" }, "new");
+    before.respond(200, { ...FRESH, "cache-tag": "shoes" }, "old");
+    (await world.only()).respond(200, { ...FRESH, "cache-tag": "shoes" }, "new");
     expect(await textOf(await request)).toBe("new");
   });
 
@@ -200,8 +200,8 @@ describe("purges", () => {
       world.push();
       await world.settle();
     }
-    (await world.only()).answer(200, FRESH, "one");
-    for (const answer of await Promise.all(all)) expect(await textOf(answer)).toBe("one");
+    (await world.only()).respond(200, FRESH, "one");
+    for (const response of await Promise.all(all)) expect(await textOf(response)).toBe("one");
   });
 
   test("a request after a matching purge does not join the flight from before it", async () => {
@@ -212,8 +212,8 @@ describe("purges", () => {
     world.push();
     const late = world.send("/a");
     const second = await world.only();
-    second.answer(200, FRESH, "new");
-    first.answer(200, FRESH, "old");
+    second.respond(200, FRESH, "new");
+    first.respond(200, FRESH, "old");
     expect(await textOf(await late)).toBe("new");
     expect(await textOf(await early)).toBe("new");
   });
@@ -222,7 +222,7 @@ describe("purges", () => {
     for (const order of [["soft", "hard"], ["hard", "soft"], ["soft"]] as const) {
       const world = new ShardWorld();
       const first = world.send("/a");
-      (await world.only()).answer(200, { ...FRESH, etag: '"1"' }, "old");
+      (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "old");
       await first;
       await world.settle();
       for (const severity of order) world.purge(URL_A, severity);
@@ -236,20 +236,20 @@ describe("purges", () => {
   test.each(["before", "after"])("a request that comes %s an overtaken 304 shares one new fetch", async (when) => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
     await first;
     await world.pass(400_000);
     const waiting = [world.send("/a")];
     const revalidation = await world.only();
     world.purge(URL_A);
     world.push();
-    const steps = [() => waiting.push(world.send("/a")), () => revalidation.answer(304, { etag: '"1"' })];
+    const steps = [() => waiting.push(world.send("/a")), () => revalidation.respond(304, { etag: '"1"' })];
     for (const step of when === "before" ? steps : steps.toReversed()) {
       step();
       await world.settle();
     }
-    (await world.only()).answer(200, FRESH, "new");
-    expect(await Promise.all(waiting.map(async (answer) => textOf(await answer)))).toEqual(["new", "new"]);
+    (await world.only()).respond(200, FRESH, "new");
+    expect(await Promise.all(waiting.map(async (response) => textOf(await response)))).toEqual(["new", "new"]);
   });
 
   test.each(["has ended", "is still under way"])(
@@ -258,7 +258,7 @@ describe("purges", () => {
       const world = new ShardWorld();
       const fields = { "cache-control": "max-age=1, stale-while-revalidate=60", etag: '"1"' };
       const first = world.send("/a");
-      (await world.only()).answer(200, fields, "old");
+      (await world.only()).respond(200, fields, "old");
       await first;
       await world.pass(2_000);
       await world.send("/a");
@@ -267,18 +267,18 @@ describe("purges", () => {
       world.push();
       await world.send("/a");
       const between = await world.only();
-      if (state === "has ended") between.answer(304, fields);
+      if (state === "has ended") between.respond(304, fields);
       await world.settle();
       world.purge(URL_A);
       world.push();
-      slow.answer(304, fields);
+      slow.respond(304, fields);
       const repetition = await world.only();
 
       const late = world.send("/a");
-      if (state !== "has ended") between.answer(304, fields);
+      if (state !== "has ended") between.respond(304, fields);
       await world.settle();
       expect(world.requests).toHaveLength(0);
-      repetition.answer(200, FRESH, "new");
+      repetition.respond(200, FRESH, "new");
       expect(await textOf(await late)).toBe("new");
     },
   );
@@ -286,7 +286,7 @@ describe("purges", () => {
   test("a 304 does not revive a body that a purge has invalidated in the meantime", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
     await first;
     await world.pass(400_000);
     const second = world.send("/a");
@@ -294,14 +294,14 @@ describe("purges", () => {
     expect(revalidation.request.fields.get("if-none-match")).toBe('"1"');
     world.purge(URL_A);
     world.push();
-    revalidation.answer(304, { etag: '"1"' });
+    revalidation.respond(304, { etag: '"1"' });
     const refetch = await world.only();
     expect(refetch.request.fields.has("if-none-match")).toBe(false);
-    refetch.answer(200, FRESH, "new");
+    refetch.respond(200, FRESH, "new");
     // The first fetch has the vector from the beginning of the flight. The second one includes the purge, so its
     // response is released.
     await world.settle();
-    for (const call of world.requests.splice(0)) call.answer(200, FRESH, "new");
+    for (const call of world.requests.splice(0)) call.respond(200, FRESH, "new");
     expect(await textOf(await second)).toBe("new");
   });
 
@@ -318,15 +318,15 @@ describe("purges", () => {
       seen: EMPTY_VECTOR,
       timings: {},
     } as const;
-    first.answer(200, FRESH, "old", { meta });
-    (await world.only()).answer(200, FRESH, "new", { meta: { ...meta, seen: vector } });
+    first.respond(200, FRESH, "old", { meta });
+    (await world.only()).respond(200, FRESH, "new", { meta: { ...meta, seen: vector } });
     expect(await textOf(await request)).toBe("new");
   });
 
   test("a shield that knows fewer purges than its caller and cannot catch up reports that and serves nothing", async () => {
     const world = new ShardWorld();
-    const answer = await world.raw("/a", {}, { tier: "shield", vector: { "enam.other1": 3 } });
-    expect(answer).toEqual({ v: 1, vector: EMPTY_VECTOR });
+    const response = await world.raw("/a", {}, { tier: "shield", vector: { "enam.other1": 3 } });
+    expect(response).toEqual({ v: 1, vector: EMPTY_VECTOR });
     expect(world.requests).toHaveLength(0);
   });
 
@@ -338,7 +338,7 @@ describe("purges", () => {
   test("a shard queries its hub only if a request needs newer purges, and never while it is idle", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=600" }, "x");
+    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "x");
     await first;
     expect(world.hubCalls).toBe(1);
     await world.send("/a");
@@ -357,14 +357,14 @@ describe("purges", () => {
   ] as const)("cut off from its hub, a route that says %s returns %i", async (whenCutOff, status, detail) => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", whenCutOff }] });
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=600" }, "x");
+    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "x");
     await first;
     await world.settle();
     world.hubReachable = false;
     await world.pass(5_000);
-    const answer = await world.send("/a");
-    expect(answer.status).toBe(status);
-    expect(statusOf(answer)).toContain(detail);
+    const response = await world.send("/a");
+    expect(response.status).toBe(status);
+    expect(statusOf(response)).toContain(detail);
   });
 });
 
@@ -374,12 +374,12 @@ describe("stale responses", () => {
   test("stale is served by the tier that serves clients, with one refresh for any number of requests", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, SWR, "old");
+    (await world.only()).respond(200, SWR, "old");
     await first;
     await world.pass(5_000);
-    const answers = await Promise.all(Array.from({ length: 20 }, () => world.send("/a")));
-    for (const answer of answers) expect(await textOf(answer)).toBe("old");
-    (await world.only()).answer(200, SWR, "new");
+    const responses = await Promise.all(Array.from({ length: 20 }, () => world.send("/a")));
+    for (const response of responses) expect(await textOf(response)).toBe("old");
+    (await world.only()).respond(200, SWR, "new");
     await world.settle();
     expect(await textOf(await world.send("/a"))).toBe("new");
   });
@@ -387,11 +387,11 @@ describe("stale responses", () => {
   test("a shield never serves a stale response to a shard", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, SWR, "old");
+    (await world.only()).respond(200, SWR, "old");
     await first;
     await world.pass(5_000);
     const response = world.send("/a", {}, { tier: "shield" });
-    (await world.only()).answer(200, SWR, "new");
+    (await world.only()).respond(200, SWR, "new");
     expect(await textOf(await response)).toBe("new");
   });
 
@@ -402,7 +402,7 @@ describe("stale responses", () => {
     ] as const) {
       const world = new ShardWorld();
       const first = world.send("/a");
-      (await world.only()).answer(200, { "cache-control": "max-age=1" }, "old");
+      (await world.only()).respond(200, { "cache-control": "max-age=1" }, "old");
       await first;
       await world.pass(5_000);
       const response = world.send("/a", {}, { tier });
@@ -414,7 +414,7 @@ describe("stale responses", () => {
   test("a purged response is never served stale, even if the origin fails", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=1" }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=1" }, "old");
     await first;
     await world.pass(5_000);
     const response = world.send("/a");
@@ -430,7 +430,7 @@ describe("what a stored response can serve", () => {
   async function stored() {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { ...FRESH, etag: '"1"' }, "0123456789");
+    (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "0123456789");
     await first;
     await world.settle();
     return world;
@@ -453,12 +453,12 @@ describe("what a stored response can serve", () => {
     // The shard requests one segment, which all requests for a part of the object can share.
     expect(call.request.fields.get("range")).toBe("bytes=0-1048575");
     const pipe = call.stream(200, { ...FRESH, etag: '"1"' }, 10);
-    const answer = await request;
+    const response = await request;
     pipe.write("01234");
     pipe.write("56789");
     pipe.end();
-    expect(answer.status).toBe(206);
-    expect(await textOf(answer)).toBe("3456");
+    expect(response.status).toBe(206);
+    expect(await textOf(response)).toBe("3456");
   });
 
   test("only-if-cached gets 504 instead of a fill", async () => {
@@ -470,14 +470,14 @@ describe("what a stored response can serve", () => {
   test("an unsafe method invalidates stored responses, and current fills are not stored", async () => {
     const world = await stored();
     const post = world.send("/a", {}, {}, "POST");
-    (await world.only()).answer(201, {}, "done");
+    (await world.only()).respond(201, {}, "done");
     expect((await post).status).toBe(201);
     const filling = world.send("/a");
     const fill = await world.only();
     const again = world.send("/a", {}, {}, "POST");
-    (await world.only()).answer(200, {}, "done");
+    (await world.only()).respond(200, {}, "done");
     await again;
-    fill.answer(200, FRESH, "from before the second POST");
+    fill.respond(200, FRESH, "from before the second POST");
     expect(statusOf(await filling)).toBe("meridian-shard;fwd=uri-miss;fwd-status=200;detail=invalidated");
     await world.settle();
     void world.send("/a");
@@ -489,8 +489,8 @@ describe("what a stored response can serve", () => {
     for (const language of ["en", "de"]) {
       const first = world.send("/a", { "accept-language": language });
       // The first response varies by language, so the origin gets a second request with the client's language.
-      if (language === "en") (await world.only()).answer(200, { ...FRESH, vary: "Accept-Language" }, "none");
-      (await world.only()).answer(200, { ...FRESH, vary: "Accept-Language" }, language);
+      if (language === "en") (await world.only()).respond(200, { ...FRESH, vary: "Accept-Language" }, "none");
+      (await world.only()).respond(200, { ...FRESH, vary: "Accept-Language" }, language);
       await first;
       await world.settle();
     }

@@ -16,7 +16,7 @@ const FAILED = {
 test("a shield's own error goes to all waiting requests", async () => {
   const world = new ShardWorld();
   const waiting = [world.send("/page"), world.send("/page"), world.send("/page")];
-  (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
+  (await world.only()).respond(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
   expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([503, 503, 503]);
   expect(world.requests).toHaveLength(0);
 });
@@ -24,18 +24,18 @@ test("a shield's own error goes to all waiting requests", async () => {
 test("a shield's own error does not prevent the next requests from sharing a fill", async () => {
   const world = new ShardWorld();
   const first = world.send("/page");
-  (await world.only()).answer(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
+  (await world.only()).respond(503, { "content-type": "application/problem+json" }, "{}", { meta: FAILED });
   expect((await first).status).toBe(503);
   const next = [world.send("/page"), world.send("/page")];
-  (await world.only()).answer(200, { "cache-control": "max-age=60" }, "page");
+  (await world.only()).respond(200, { "cache-control": "max-age=60" }, "page");
   expect((await Promise.all(next)).map(({ status }) => status)).toEqual([200, 200]);
 });
 
 test("an origin's error that a shield shares with all waiting requests is also shared at the next tier", async () => {
   const world = new ShardWorld();
   const pending = world.raw("/page", {}, { tier: "shield" });
-  (await world.only()).answer(503, { "cache-control": "max-age=0" }, "sorry");
-  const answer = await pending;
-  expect(answer).toMatchObject({ status: 503, meta: { v: 1 } });
-  expect(answer).not.toMatchObject({ meta: { personal: true } });
+  (await world.only()).respond(503, { "cache-control": "max-age=0" }, "sorry");
+  const response = await pending;
+  expect(response).toMatchObject({ status: 503, meta: { v: 1 } });
+  expect(response).not.toMatchObject({ meta: { personal: true } });
 });

@@ -11,7 +11,7 @@ const STRICT = { "cache-control": "max-age=600, must-revalidate", etag: '"1"' };
 async function softlyPurged(fields: Record<string, string>): Promise<ShardWorld> {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).answer(200, fields, "old");
+  (await world.only()).respond(200, fields, "old");
   await first;
   await world.settle();
   world.purge(URL_A, "soft");
@@ -28,7 +28,7 @@ test("a hundred later requests are served stale at once, and one of them refresh
 
   const refresh = await world.only();
   expect(refresh.request.fields.get("if-none-match")).toBe('"1"');
-  refresh.answer(200, { ...KIND, etag: '"2"' }, "new");
+  refresh.respond(200, { ...KIND, etag: '"2"' }, "new");
   await world.settle();
   const [after] = await crowd(world);
   expect([statusOf(after as NonNullable<typeof after>), await textOf(after as NonNullable<typeof after>)]).toEqual([
@@ -41,7 +41,7 @@ test("a hundred later requests are served stale at once, and one of them refresh
 test("a revalidated response is fresh again, and later requests do not revalidate it once more", async () => {
   const world = await softlyPurged(KIND);
   await crowd(world);
-  (await world.only()).answer(304, { ...KIND });
+  (await world.only()).respond(304, { ...KIND });
   await world.settle();
   expect((await crowd(world)).map(({ meta }) => meta.answered.outcome)).toEqual(Array(100).fill("hit"));
   expect(world.requests).toEqual([]);
@@ -63,9 +63,9 @@ test.each([
 ] as const)("what %s is fetched first, once for all who wait", async (_, fields, context) => {
   const world = await softlyPurged(fields);
   const waiting = Promise.all(Array.from({ length: 100 }, () => world.send("/a", {}, context)));
-  (await world.only()).answer(200, { ...fields, etag: '"2"' }, "new");
-  const answers = await waiting;
-  expect(answers.filter(({ meta }) => meta.answered.outcome === "stale")).toEqual([]);
-  expect(await textOf(answers[99] as (typeof answers)[0])).toBe("new");
+  (await world.only()).respond(200, { ...fields, etag: '"2"' }, "new");
+  const responses = await waiting;
+  expect(responses.filter(({ meta }) => meta.answered.outcome === "stale")).toEqual([]);
+  expect(await textOf(responses[99] as (typeof responses)[0])).toBe("new");
   expect(world.requests).toEqual([]);
 });

@@ -45,13 +45,13 @@ const SHARD = { visitor: asFill(BOB.visitor) };
 const HEAD = { request: { ...BOB.request, method: "HEAD" }, shareability: "shareable" } as const;
 
 const ANY = { vary: [], variant: "" };
-const PRIVATE: Unstored = { answer: head(200), reason: "private", shared: false };
+const PRIVATE: Unstored = { response: head(200), reason: "private", shared: false };
 const OF_HEAD: Unstored = { ...PRIVATE, reason: "method" };
 const DIFFERENT: Unstored = { ...PRIVATE, reason: "fill-differs" };
-const REFUSED: Unstored = { answer: head(500), reason: "fill-fails", shared: false };
-const OUTAGE: Unstored = { answer: head(503), reason: "status", shared: true, madeFor: ANY };
+const REFUSED: Unstored = { response: head(500), reason: "fill-fails", shared: false };
+const OUTAGE: Unstored = { response: head(503), reason: "status", shared: true, madeFor: ANY };
 const FIRST_ERROR: Unstored = { ...OUTAGE, isFirstError: true };
-const ANNS_LIMIT: Unstored = { ...OUTAGE, answer: head(429), madeFor: { ...ANY, sender: "ann" } };
+const ANNS_LIMIT: Unstored = { ...OUTAGE, response: head(429), madeFor: { ...ANY, sender: "ann" } };
 const OF_TENANT: Unstored = { ...OUTAGE, madeFor: { vary: ["x-tenant"], variant: "x-tenant:7" } };
 
 const TAKE = { kind: "take" } as const;
@@ -93,7 +93,7 @@ test.each<[string, Partial<Waiter>, Unstored, AfterFetch]>([
     OWN_REQUEST,
   ],
   ["Bob repeats a cacheable HEAD as a fill", HEAD, OF_HEAD, OWN_FILL],
-  ["Bob does not take Ann's 416", {}, { ...PRIVATE, answer: head(416) }, OWN_FILL],
+  ["Bob does not take Ann's 416", {}, { ...PRIVATE, response: head(416) }, OWN_FILL],
   ["Ann takes no fill that differs from what visitors got", ANN, DIFFERENT, AGAIN],
   [
     "a shard that will discard it gets no body",
@@ -148,7 +148,7 @@ test.each<[string, Record<string, string>, AfterFetch]>([
   ["sends her own request if the fill's response varies by everything", { vary: "*" }, OWN_REQUEST],
 ])("under sameForAll, Ann %s", (_, fields, expected) => {
   const visitor = { ...BARE.visitor, isVouchedFor: true };
-  const fetched = { ...OF_HEAD, answer: head(200, fields) };
+  const fetched = { ...OF_HEAD, response: head(200, fields) };
   expect(decideUnstored(NOTHING_KNOWN, { ...BOB, ...ANN, ...HEAD, visitor }, fetched, epochMillis(0))).toEqual(
     expected,
   );

@@ -48,12 +48,12 @@ class FileSite {
     const fetchFromShield = shard.upstream;
     shard.upstream = async (request) => {
       const result = await fetchFromShield(request);
-      return result.kind === "answer" ? { ...result, body: streamed(result.body) } : result;
+      return result.kind === "response" ? { ...result, body: streamed(result.body) } : result;
     };
     shield.upstream = (request) => {
-      const answer = shield.heldUpstream(request);
-      for (const call of shield.requests.splice(0)) this.#answer(call);
-      return answer;
+      const result = shield.heldUpstream(request);
+      for (const call of shield.requests.splice(0)) this.#respond(call);
+      return result;
     };
   }
 
@@ -73,13 +73,13 @@ class FileSite {
     return this.tiers.get("/land.pmtiles", { ...BROWSER, ...fields }, "GET", { address: "192.0.2.1" });
   }
 
-  #answer({ request: { fields: requestHeaders }, answer, answerWith }: PendingRequest): void {
+  #respond({ request: { fields: requestHeaders }, respond, respondWith }: PendingRequest): void {
     const validators = this.validators(++this.#serial);
     const fields = { "content-type": "application/octet-stream", "cache-control": this.#control, ...validators };
     const names = (field: string) => Object.values(validators).includes(requestHeaders.get(field) ?? "");
     this.#cost.requests += 1;
     if (!this.ignoresConditions && names(requestHeaders.has("if-none-match") ? "if-none-match" : "if-modified-since")) {
-      answer(304, fields);
+      respond(304, fields);
       return;
     }
     const range = requestHeaders.has("if-range") && !names("if-range") ? undefined : requestHeaders.get("range");
@@ -88,7 +88,7 @@ class FileSite {
     const where = `bytes ${first}-${first + body.length - 1}/${this.hidesLength ? "*" : this.#file.length}`;
     const all = { ...fields, "content-length": `${body.length}`, ...(range && { "content-range": where }) };
     this.#cost.bytes += body.length;
-    answerWith(range ? 206 : 200, all, once(body), body.length);
+    respondWith(range ? 206 : 200, all, once(body), body.length);
   }
 }
 
@@ -184,7 +184,7 @@ describe("a stored file without a lifetime", () => {
     const site = new FileSite(MEDIUM, "weak", NO_LIFETIME);
     await site.read();
     site.validators = () => ({ ...DATE, etag: 'W/"2"' });
-    expect((await site.get({ range: "bytes=0-9" })).answer.fields.get("etag")).toBe('W/"2"');
+    expect((await site.get({ range: "bytes=0-9" })).response.fields.get("etag")).toBe('W/"2"');
     await site.tiers.pass(UNCONFIRMED_MILLIS);
     await site.read();
     expect(await site.read()).toEqual({ requests: RANGES, bytes: 0 });
@@ -193,8 +193,8 @@ describe("a stored file without a lifetime", () => {
   test("gives each client of a crowd its own range if the origin does not confirm it", async () => {
     const site = new FileSite(SMALL, "changing weak", NO_LIFETIME);
     await site.read();
-    const answers = await Promise.all(["0-2", "4-8", "0-2"].map((range) => site.get({ range: `bytes=${range}` })));
-    expect(answers.map(({ text }) => text)).toEqual(["the", "tiles", "the"]);
+    const responses = await Promise.all(["0-2", "4-8", "0-2"].map((range) => site.get({ range: `bytes=${range}` })));
+    expect(responses.map(({ text }) => text)).toEqual(["the", "tiles", "the"]);
   });
 
   test("is revalidated without a range that an origin may refuse", async () => {

@@ -111,7 +111,7 @@ describe("the headers that Meridian sets for each client", () => {
   test("are reported as withheld, and the URL is shared again once its origin stops naming them", async () => {
     let fields: Sent = { ...PUBLIC, vary: "X-Forwarded-For" };
     const world = new TwoTiers({}, () => ({ fields }));
-    expect((await world.get("/a")).answer.meta.withheld).toEqual(["x-forwarded-for"]);
+    expect((await world.get("/a")).response.meta.withheld).toEqual(["x-forwarded-for"]);
     fields = PUBLIC;
     await world.get("/a");
     await world.get("/a");
@@ -273,10 +273,10 @@ describe("release 0.4.0, on a route that forwards everything", () => {
     const world = new TwoTiers(ALL, () => ({ fields: FRESH }));
     const fetchFromShield = world.shard.upstream ?? expect.unreachable();
     world.shard.upstream = async (request) => {
-      const answer = await fetchFromShield(request);
-      return answer.kind === "answer" && answer.meta
-        ? { ...answer, meta: { ...answer.meta, vetted: undefined } }
-        : answer;
+      const result = await fetchFromShield(request);
+      return result.kind === "response" && result.meta
+        ? { ...result, meta: { ...result.meta, vetted: undefined } }
+        : result;
     };
     await world.get("/a");
     expect((await world.get("/a")).cache).not.toContain(HIT);
@@ -289,8 +289,8 @@ describe("release 0.4.0, on a route that forwards everything", () => {
     const world = new EdgeWorld({ forward: "all" });
     const handle = world.shard.handle.bind(world.shard);
     world.shard.handle = async (request) => {
-      const answer = await handle(request);
-      return "status" in answer ? { ...answer, meta: { ...answer.meta, vetted } } : answer;
+      const response = await handle(request);
+      return "status" in response ? { ...response, meta: { ...response.meta, vetted } } : response;
     };
     await world.fetched("page");
     await world.visit();
@@ -300,8 +300,8 @@ describe("release 0.4.0, on a route that forwards everything", () => {
   test("has shards whose fills bring an API key, and get that client's own response", async () => {
     const world = new TwoTiers(ALL, by("x-api-key", FRESH));
     await world.get("/a");
-    const answer = world.shield.send("/a", { "x-api-key": "k1" }, { tier: "shield", fill: { cookies: [] } });
+    const response = world.shield.send("/a", { "x-api-key": "k1" }, { tier: "shield", fill: { cookies: [] } });
     await world.shield.settle();
-    expect([(await answer).meta.personal, world.values("x-api-key")]).toEqual([true, ["-", "k1"]]);
+    expect([(await response).meta.personal, world.values("x-api-key")]).toEqual([true, ["-", "k1"]]);
   });
 });

@@ -71,7 +71,7 @@ test("a file that replaces a cached 404 is fetched once", async () => {
 test("Vary holds for a HEAD, whose response is not stored", async () => {
   const fields = { ...PAGE, vary: "X-Tenant" };
   const world = new TwoTiers(WORD, (seen) => ({ status: seen.fields.has("x-tenant") ? 200 : 404, fields }));
-  expect((await world.get("/a", { ...GUEST, "x-tenant": "7" }, "HEAD")).answer.status).toBe(200);
+  expect((await world.get("/a", { ...GUEST, "x-tenant": "7" }, "HEAD")).response.status).toBe(200);
 });
 
 /** Gives each request without the cookie `id` a new one, and shows its value. */
@@ -150,8 +150,8 @@ test("another site gets a bucket's CORS headers, which a fill without Origin lac
   const cors = { "access-control-allow-origin": "*", vary: "Origin" };
   const world = new TwoTiers(WORD, ({ fields }) => ({ fields: { ...PAGE, ...(fields.has("origin") && cors) } }));
   await world.get("/a", GUEST);
-  const { answer } = await world.get("/a", { ...GUEST, origin: "https://other.test" });
-  expect(answer.fields.get("access-control-allow-origin")).toBe("*");
+  const { response } = await world.get("/a", { ...GUEST, origin: "https://other.test" });
+  expect(response.fields.get("access-control-allow-origin")).toBe("*");
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Body } from "../../../edge/body/source.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { answerFrom, releaseFailure } from "../../../edge/store/release.ts";
+import { releaseFailure, responseFrom } from "../../../edge/store/release.ts";
 import { FAILURES } from "../../../edge/tier/failures.ts";
 import type { TierRequest, UpstreamFailure } from "../../../edge/tier/tier.ts";
 
@@ -27,8 +27,8 @@ const STORED = {
 };
 const BYTES = new TextEncoder().encode("0123456789");
 
-function answer(method: string, fields: Record<string, string>, body: Body = { kind: "bytes", bytes: BYTES }) {
-  const given = answerFrom({ method, fields: Fields.from(Object.entries(fields)), requestId: "r" }, STORED, body);
+function serve(method: string, fields: Record<string, string>, body: Body = { kind: "bytes", bytes: BYTES }) {
+  const given = responseFrom({ method, fields: Fields.from(Object.entries(fields)), requestId: "r" }, STORED, body);
   const text = given.body.kind === "bytes" ? new TextDecoder().decode(given.body.bytes) : given.body.kind;
   return { status: given.status, text, fields: given.fields };
 }
@@ -54,17 +54,17 @@ describe("a stored response", () => {
     ["a range under a tag that does not hold", { range: "bytes=0-0", "if-range": '"v2"' }, 200, "0123456789"],
     ["a range that is none", { range: "lines=1-2" }, 200, "0123456789"],
   ] as const)("serves %s", (_what, fields, status, text) => {
-    expect(answer("GET", fields)).toMatchObject({ status, text });
+    expect(serve("GET", fields)).toMatchObject({ status, text });
   });
 
   test("has the position of a range, or the total length if the range is unsatisfiable", () => {
-    expect(answer("GET", { range: "bytes=2-4" }).fields.get("content-range")).toBe("bytes 2-4/10");
-    expect(answer("GET", { range: "bytes=2-4" }).fields.get("content-length")).toBe("3");
-    expect(answer("GET", { range: "bytes=10-" }).fields.get("content-range")).toBe("bytes */10");
+    expect(serve("GET", { range: "bytes=2-4" }).fields.get("content-range")).toBe("bytes 2-4/10");
+    expect(serve("GET", { range: "bytes=2-4" }).fields.get("content-length")).toBe("3");
+    expect(serve("GET", { range: "bytes=10-" }).fields.get("content-range")).toBe("bytes */10");
   });
 
   test("serves HEAD without a body, with the length for GET, and ignores its range", () => {
-    const head = answer("HEAD", { range: "bytes=2-4" });
+    const head = serve("HEAD", { range: "bytes=2-4" });
     expect([head.status, head.text, head.fields.get("content-length")]).toEqual([200, "none", "10"]);
   });
 
@@ -74,7 +74,7 @@ describe("a stored response", () => {
       isCancelled = true;
     };
     const open = () => ({ read: async () => undefined, cancel });
-    expect(answer("GET", { "if-none-match": '"v1"' }, { kind: "stream", length: 10, open }).status).toBe(304);
+    expect(serve("GET", { "if-none-match": '"v1"' }, { kind: "stream", length: 10, open }).status).toBe(304);
     expect(isCancelled).toBe(true);
   });
 });

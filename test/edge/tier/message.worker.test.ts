@@ -9,7 +9,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {
   bodyOf,
   headersOf,
-  readNodeAnswer,
+  readNodeResponse,
   readTierRequest,
   toNodeInit,
   toNodeResponse,
@@ -35,7 +35,7 @@ const respond = (body: Body, caller: AbortController): Response =>
 test("a stored body without Content-Length reaches the edge with its length, which a copy needs", () => {
   const body = { kind: "bytes", bytes: new Uint8Array(7) } as const;
   const sent = respond(body, new AbortController());
-  expect(readNodeAnswer(sent, epochMillis(0), epochMillis(0))?.body).toMatchObject({ kind: "stream", length: 7 });
+  expect(readNodeResponse(sent, epochMillis(0), epochMillis(0))?.body).toMatchObject({ kind: "stream", length: 7 });
 });
 
 describe("a response that the runtime neither reads nor cancels", () => {

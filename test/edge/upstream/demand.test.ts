@@ -23,21 +23,21 @@ function worldBeforeLimiter(): ShardWorld {
   const limited: Upstream = async (request) => {
     const admission = await slots.take(undefined, rankOf(request));
     if (admission.kind !== "admitted") throw new Error(admission.kind);
-    const answer = await world.heldUpstream(request);
+    const result = await world.heldUpstream(request);
     admission.leave();
-    return answer;
+    return result;
   };
   world.upstream = limited;
   return world;
 }
 
 /** Responds to all origin requests, one after the other, and returns their order. */
-async function answerAll(world: ShardWorld): Promise<string[]> {
+async function respondToAll(world: ShardWorld): Promise<string[]> {
   const order: string[] = [];
   for (await world.settle(); world.requests.length > 0; await world.settle()) {
     const call = await world.only();
     order.push(new URL(call.request.context.url).pathname);
-    call.answer(200, FRESH, "page");
+    call.respond(200, FRESH, "page");
   }
   return order;
 }
@@ -50,14 +50,14 @@ describe("after a purge of everything", () => {
     for (const [index, page] of pages.entries()) {
       for (let count = 0; count < (visits[index] ?? 0); count += 1) {
         const visit = world.send(page);
-        await answerAll(world);
+        await respondToAll(world);
         await visit;
       }
     }
     world.purge({ kind: "everything" });
     world.push();
     const visited = Promise.all(["/blocks", ...pages].map((page) => world.send(page)));
-    expect(await answerAll(world)).toEqual(["/blocks", "/e", "/c", "/f", "/a", "/d", "/b"]);
+    expect(await respondToAll(world)).toEqual(["/blocks", "/e", "/c", "/f", "/a", "/d", "/b"]);
     expect((await visited).map(({ status }) => status)).toEqual([200, 200, 200, 200, 200, 200, 200]);
   });
 
@@ -68,7 +68,7 @@ describe("after a purge of everything", () => {
       const visit = world.send("/page");
       const call = await world.only();
       uses.push(call.request.context.demand?.uses);
-      call.answer(200, FRESH, "page");
+      call.respond(200, FRESH, "page");
       await visit;
       for (let count = 0; round === 0 && count < 8; count += 1) await world.send("/page");
       world.purge({ kind: "everything" });
@@ -80,7 +80,7 @@ describe("after a purge of everything", () => {
   test("a shield adds its own use count to that of the shard", async () => {
     const world = new ShardWorld();
     const first = world.send("/page", {}, { tier: "shield" });
-    (await world.only()).answer(200, FRESH, "page");
+    (await world.only()).respond(200, FRESH, "page");
     await first;
     for (let count = 0; count < 3; count += 1) await world.send("/page", {}, { tier: "shield" });
     world.purge({ kind: "everything" });
@@ -93,12 +93,12 @@ describe("after a purge of everything", () => {
 test("after a soft purge the background refresh ranks below requests that a client waits for", async () => {
   const world = worldBeforeLimiter();
   const first = world.send("/page");
-  await answerAll(world);
+  await respondToAll(world);
   await first;
   world.purge({ kind: "everything" }, "soft");
   world.push();
   const visits = Promise.all([world.send("/blocks"), world.send("/page"), world.send("/new")]);
-  expect(await answerAll(world)).toEqual(["/blocks", "/new", "/page"]);
+  expect(await respondToAll(world)).toEqual(["/blocks", "/new", "/page"]);
   expect((await visits).map(({ meta }) => meta.answered.outcome)).toEqual(["miss", "stale", "miss"]);
 });
 

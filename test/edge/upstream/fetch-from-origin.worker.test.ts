@@ -49,7 +49,7 @@ async function fetchSite(backup: "up" | "down") {
     }) as unknown as WorkerOriginClient;
   const isolateCounters = new Counters("test", "weur");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
-  const answer = await fetchFromOrigin(REQUEST, config.routes[0] as never, {
+  const result = await fetchFromOrigin(REQUEST, config.routes[0] as never, {
     config,
     counters: isolateCounters,
     clientOf,
@@ -59,12 +59,12 @@ async function fetchSite(backup: "up" | "down") {
   const logged = warn.mock.calls.length;
   warn.mockRestore();
   const counters = Object.entries(isolateCounters.takeDeltas()?.deltas.counters ?? {});
-  return { answer: answer.kind, logged, failovers: counters.filter(([name]) => name.includes("failovers")).length };
+  return { kind: result.kind, logged, failovers: counters.filter(([name]) => name.includes("failovers")).length };
 }
 
 test("a failover is reported if another origin has responded, and not if all have failed", async () => {
-  expect(await fetchSite("up")).toEqual({ answer: "answer", logged: 1, failovers: 1 });
-  expect(await fetchSite("down")).toEqual({ answer: "failure", logged: 0, failovers: 0 });
+  expect(await fetchSite("up")).toEqual({ kind: "response", logged: 1, failovers: 1 });
+  expect(await fetchSite("down")).toEqual({ kind: "failure", logged: 0, failovers: 0 });
 });
 
 test("a certificate's challenge, which has shown no password, does not reach a bound bucket", async () => {
@@ -75,10 +75,10 @@ test("a certificate's challenge, which has shown no password, does not reach a b
     routes: [{ name: "all", origin: "files", actions }],
   });
   const context = { ...REQUEST.context, url: "http://site.test/.well-known/acme-challenge/t", privateBy: "plain-http" };
-  const answer = await fetchFromOrigin({ ...REQUEST, context }, config.routes[0], {
+  const result = await fetchFromOrigin({ ...REQUEST, context }, config.routes[0], {
     config,
     env: { ORIGIN_FILES: { get: () => expect.unreachable() } },
     clientOf: () => expect.unreachable(),
   });
-  expect(answer).toMatchObject({ kind: "failure", proxyError: "proxy_configuration_error" });
+  expect(result).toMatchObject({ kind: "failure", proxyError: "proxy_configuration_error" });
 });

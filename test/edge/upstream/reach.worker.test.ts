@@ -9,7 +9,7 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
-import type { CallResult, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
+import type { CallResult, ShardReply, UpstreamRequest, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
@@ -40,7 +40,7 @@ test("a call without any time left is not sent", async () => {
 
 describe("a living node that never responds", () => {
   /** Timers end when the test says so. */
-  function callSilentNode(budgetMillis: number, probesAnswered = 1) {
+  function callSilentNode(budgetMillis: number, probeResponses = 1) {
     const requestedPaths: string[] = [];
     const timers = new Map<() => void, number>();
     const client = new AbortController();
@@ -48,7 +48,7 @@ describe("a living node that never responds", () => {
     const fetch = async (url: string, init?: RequestInit) => {
       requestedPaths.push(new URL(url).pathname);
       if (url.endsWith("/alive"))
-        return new Response(null, { status: requestedPaths.length - 1 > probesAnswered ? 502 : 200 });
+        return new Response(null, { status: requestedPaths.length - 1 > probeResponses ? 502 : 200 });
       init?.signal?.addEventListener("abort", () => cancelled.resolve());
       await cancelled.promise;
       throw new Error("aborted");
@@ -115,8 +115,8 @@ test("a node that responds to others is not probed, and is called unreachable on
     return () => clearTimeout(timer);
   };
   const seen: number[] = [];
-  const isAnswering = () => seen.push(probes) < 5;
-  const call = { path: "/request", init: {}, budgetMillis: 60_000, after: soon, isAnswering };
+  const isResponding = () => seen.push(probes) < 5;
+  const call = { path: "/request", init: {}, budgetMillis: 60_000, after: soon, isResponding };
   expect(await reach(silent, call)).toMatchObject({ kind: "unreachable" });
   expect(seen).toEqual([0, 0, 0, 0, 0]);
   expect(probes).toBe(1);
@@ -191,7 +191,7 @@ describe("the edge", () => {
     recordOf: () => undefined,
     config,
   });
-  const serve = async (edge: EdgeIsolate, ...first: readonly CallResult<UpstreamAnswer>[]) => {
+  const serve = async (edge: EdgeIsolate, ...first: readonly CallResult<UpstreamResponse>[]) => {
     const replies = [...first];
     const admitted = admit(arrival(new Fields()));
     if (admitted.kind === "refused") throw new Error(admitted.detail);
@@ -208,8 +208,8 @@ describe("the edge", () => {
 
   test("reports a storage failure if one of the regions without a response cannot use its storage", async () => {
     const full = { kind: "lost", storage: true } as const;
-    const answer = await serve(new EdgeIsolate(now), full, { kind: "lost" }, full);
-    expect(answer).toMatchObject({ kind: "refused", status: 503, code: "storage-failed" });
+    const reply = await serve(new EdgeIsolate(now), full, { kind: "lost" }, full);
+    expect(reply).toMatchObject({ kind: "refused", status: 503, code: "storage-failed" });
     const lost = await serve(new EdgeIsolate(now), { kind: "lost" }, { kind: "lost" }, { kind: "lost" });
     expect(lost).toMatchObject({ kind: "refused", code: "regions-lost" });
   });
@@ -225,8 +225,8 @@ describe("the edge", () => {
   });
 
   test("returns 503 if a region is overloaded, and names the region", async () => {
-    const answer = await serve(new EdgeIsolate(now), { kind: "overloaded" }, { kind: "late" });
-    expect(answer).toMatchObject({ status: 503, code: "region-overloaded", region: "weur" });
+    const reply = await serve(new EdgeIsolate(now), { kind: "overloaded" }, { kind: "late" });
+    expect(reply).toMatchObject({ status: 503, code: "region-overloaded", region: "weur" });
   });
 
   test("tries no third region after two living ones aborted the request, and considers neither lost", async () => {
@@ -295,8 +295,8 @@ describe("a request that must not arrive twice", () => {
     async (body) => {
       for (const lost of [{ kind: "lost" }, { kind: "refused" }] as const) {
         const { shieldClient, called } = below([lost]);
-        const answer = await shieldClient.fetch(post(body === "with a body" ? {} : undefined));
-        expect(answer).toMatchObject({ kind: "failure", code: "lost-on-the-way" });
+        const result = await shieldClient.fetch(post(body === "with a body" ? {} : undefined));
+        expect(result).toMatchObject({ kind: "failure", code: "lost-on-the-way" });
         expect(called).toHaveLength(1);
       }
     },

@@ -13,7 +13,7 @@ import { markWriter } from "../../../edge/request/writer-cookie.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ReplicaLag } from "../../../edge/shard/purges/replica-lag.ts";
 import { NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../../edge/tier/failures.ts";
-import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../../edge/tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse, UpstreamResult } from "../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../edge/tier/wire.ts";
 import { edgeReader } from "../../../edge/upstream/edge-reader.ts";
 import { fetchFromNearest, isOtherFile, type Reader } from "../../../edge/upstream/replicas.ts";
@@ -74,9 +74,9 @@ class Site extends ShardWorld {
     return new ReplicaLag({ disk, purgeState: this.purgeState, now: () => this.now });
   }
 
-  get answer(): UpstreamAnswer {
+  get response(): UpstreamResponse {
     const times = { requestAt: this.now, responseAt: this.now, timings: {} };
-    return { kind: "answer", status: this.status, fields: fieldsOf(this.fields), body: NO_BODY, ...times };
+    return { kind: "response", status: this.status, fields: fieldsOf(this.fields), body: NO_BODY, ...times };
   }
 
   fetchFromServers(request: UpstreamRequest, reader: Reader): Promise<UpstreamResult> {
@@ -85,7 +85,7 @@ class Site extends ShardWorld {
     const inTurn = async (servers: readonly string[]): Promise<UpstreamResult> => {
       for (const origin of servers) {
         this.servers.push(origin);
-        if (!this.down.includes(origin)) return { ...this.answer, origin };
+        if (!this.down.includes(origin)) return { ...this.response, origin };
       }
       return this.failure;
     };
@@ -105,7 +105,7 @@ class Site extends ShardWorld {
     });
     const received = { method, url: URL_A, fields: fieldsOf(fields) };
     const served = await serveAt(new EdgeIsolate(() => this.now), ports, received);
-    return served.kind === "answer" ? served.sent : expect.unreachable(served.code);
+    return served.kind === "response" ? served.sent : expect.unreachable(served.code);
   }
 }
 
@@ -209,7 +209,7 @@ describe("a shard", () => {
   test("fetches a segment from the next server only if its ETag differs", () => {
     const request = requestWith({}, { segment: { etag: '"1"', total: 9 } } as Partial<RequestContext>);
     const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, fields: { etag } }));
-    expect(sites.map((site) => isOtherFile(request, site.answer, site))).toEqual([false, true]);
+    expect(sites.map((site) => isOtherFile(request, site.response, site))).toEqual([false, true]);
   });
 
   test("has only shields with the same nearest server", () => {

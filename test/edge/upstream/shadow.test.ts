@@ -18,7 +18,7 @@ test.each([
   [200, 404, "different"],
   [302, 200, "different"],
 ])("a response with %i and a shadow's with %i are %s", (own, shadow, expected) => {
-  expect(compareStatus(own, { kind: "answer", status: shadow } as UpstreamResult)).toBe(expected);
+  expect(compareStatus(own, { kind: "response", status: shadow } as UpstreamResult)).toBe(expected);
 });
 
 test("a hanging shadow takes one of a shard's six connections, and an edge has enough of them", () => {

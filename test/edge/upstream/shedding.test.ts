@@ -35,12 +35,12 @@ class Node {
    * time, and refused.
    */
   load(times: number, duration: number) {
-    const count = { answered: 0, refused: 0 };
+    const count = { served: 0, refused: 0 };
     const until = this.now + duration;
     for (; this.now < until; this.now += COST_MILLIS / times) {
       while (this.#under[0] !== undefined && this.#under[0].at <= this.now) {
         const { at, took, by } = this.#under.shift() as Response;
-        by.answered(millis(took), epochMillis(at));
+        by.responded(millis(took), epochMillis(at));
       }
       this.#sent += 1;
       const by = this.#senders[this.#sent % this.#senders.length] as Shedding;
@@ -52,11 +52,11 @@ class Node {
       const took = this.#freeAt - this.now + WAY_MILLIS;
       // The platform ends a request whose client has left, and its response is never seen.
       if (took > TIMEOUT_MILLIS) continue;
-      count.answered += 1;
+      count.served += 1;
       this.#under.push({ at: this.now + took, took, by });
     }
     const capacity = duration / COST_MILLIS;
-    return { answered: count.answered / capacity, refused: count.refused / capacity };
+    return { served: count.served / capacity, refused: count.refused / capacity };
   }
 
   /** The node serves nothing for a while, and then everything that has queued. */
@@ -75,9 +75,9 @@ describe.each([1, 10])("a node with requests from %d isolates", (senders) => {
   test.each([2, 4])("serves as many as ever in time if it gets %d times as many, after a few seconds", (times) => {
     const node = new Node(senders);
     node.load(times, 8_000);
-    const { answered, refused } = node.load(times, 10_000);
-    expect(answered).toBeGreaterThan(0.95);
-    expect(answered + refused).toBeCloseTo(times, 1);
+    const { served, refused } = node.load(times, 10_000);
+    expect(served).toBeGreaterThan(0.95);
+    expect(served + refused).toBeCloseTo(times, 1);
   });
 
   test("gets all of them again as soon as there are no longer too many", () => {
@@ -97,7 +97,7 @@ describe.each([1, 10])("a node with requests from %d isolates", (senders) => {
 
 test("a few late responses are no overload", () => {
   const shedding = new Shedding();
-  for (let index = 1; index < LATE_RESPONSES; index += 1) shedding.answered(millis(5_000), epochMillis(index * 1_000));
+  for (let index = 1; index < LATE_RESPONSES; index += 1) shedding.responded(millis(5_000), epochMillis(index * 1_000));
   for (let index = 0; index < 100; index += 1) expect(shedding.admits(epochMillis(10_000))).toBe(true);
 });
 
@@ -108,7 +108,7 @@ test.each([
   const [shedding, chance] = [new Shedding(), new Chance(1)];
   for (let now = 0; now < 60_000; now += 5) {
     expect(shedding.admits(epochMillis(now))).toBe(true);
-    shedding.answered(millis(delay(chance)), epochMillis(now));
+    shedding.responded(millis(delay(chance)), epochMillis(now));
   }
 });
 
@@ -116,7 +116,7 @@ test("a delay that has grown, and that refusing does not shorten, is accepted in
   const shedding = new Shedding();
   const refusedAt = [];
   for (let now = 0; now < 30_000; now += 10) {
-    if (shedding.admits(epochMillis(now))) shedding.answered(millis(now < 5_000 ? 700 : 1_400), epochMillis(now));
+    if (shedding.admits(epochMillis(now))) shedding.responded(millis(now < 5_000 ? 700 : 1_400), epochMillis(now));
     else refusedAt.push(now);
   }
   expect(refusedAt[0]).toBeGreaterThan(5_000);
@@ -132,11 +132,11 @@ test("an isolate is busy from so many requests in a second until the end of the 
 
 test("a node that no longer responds gets a request now and then, and all of them once it does", () => {
   const shedding = new Shedding();
-  for (let index = 0; index < 20; index += 1) shedding.answered(millis(3_000 + index * 100), epochMillis(index * 100));
+  for (let index = 0; index < 20; index += 1) shedding.responded(millis(3_000 + index * 100), epochMillis(index * 100));
   const admitted = (now: number) =>
     Array.from({ length: 10 }, () => shedding.admits(epochMillis(now))).filter(Boolean).length;
   admitted(2_000);
   expect([admitted(2_001), admitted(2_000 + EDGE_LIMITS.queuedMillis)]).toEqual([0, 1]);
-  for (let index = 0; index < 20; index += 1) shedding.answered(millis(10), epochMillis(2_700));
+  for (let index = 0; index < 20; index += 1) shedding.responded(millis(10), epochMillis(2_700));
   expect(admitted(2_700)).toBe(10);
 });

@@ -72,9 +72,9 @@ describe("an overloaded origin", () => {
     ["queues requests", pool(8)],
     ["slows down with each request", thrashing(8)],
   ])("that %s gets few at a time, and serves nearly as many as it can", async (_, capacity) => {
-    const { atATime, answered } = await (await overloaded(capacity)).run(10, 100, () => 100);
+    const { atATime, answered: responded } = await (await overloaded(capacity)).run(10, 100, () => 100);
     expect(atATime).toBeLessThan(60);
-    expect(answered).toBeGreaterThan(620);
+    expect(responded).toBeGreaterThan(620);
   });
 
   test("that has become as slow as a long poll gets few at a time too", async () => {
@@ -115,8 +115,8 @@ describe("a queue", () => {
   };
 
   test("that moves refuses nobody, and keeps to maxConcurrent", async () => {
-    const { answered, slowest } = await queued(2_000);
-    expect(answered).toBe(60);
+    const { answered: responded, slowest } = await queued(2_000);
+    expect(responded).toBe(60);
     expect(slowest).toBeGreaterThanOrEqual(30_000);
   });
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { get, setUp, start } from "../one-origin.ts";
-import { answer } from "../world.ts";
+import { originResponse } from "../world.ts";
 
 function siteWith(settings = {}) {
   const { world, client } = setUp({ headerTimeoutSeconds: 90, ...settings });
@@ -15,8 +15,8 @@ function siteWith(settings = {}) {
     async burst(count, folder, more = {}) {
       for (let one = 0; one < count; one += 1) await send(`${folder}/${one}`, more);
     },
-    async answer(index, status = 200, body = null) {
-      world.at(index).answer(answer(status, body).reply);
+    async respond(index, status = 200, body = null) {
+      world.at(index).respond(originResponse(status, body).reply);
       await world.settle();
     },
   };
@@ -28,7 +28,7 @@ async function behind(more = {}, status = 200) {
   await site.burst(8, "/shop", more);
   for (let index = 0; index < 8; index += 1) {
     await site.world.advance(1_000);
-    await site.answer(index, status);
+    await site.respond(index, status);
   }
   site.world.received.length = 0;
   return site;
@@ -80,14 +80,14 @@ test("a guest's page passes the searches that wait beside it", async () => {
 test("downloads keep no place once they have begun", async () => {
   const site = await behind();
   await site.burst(60, "/download");
-  for (let index = 0; index < 60; index += 1) await site.answer(index, 200, "a long file");
+  for (let index = 0; index < 60; index += 1) await site.respond(index, 200, "a long file");
   expect(site.client.state).toMatchObject({ running: 60, waiting: 0 });
 });
 
 test("a lasting queue behind downloads lowers no limit", async () => {
   const site = siteWith({ maxConcurrent: 24, queueTimeoutSeconds: 60 });
   await site.burst(40, "/download", { wants: "data" });
-  for (let index = 0; index < 18; index += 1) await site.answer(index, 200, "a long file");
+  for (let index = 0; index < 18; index += 1) await site.respond(index, 200, "a long file");
   await site.world.advance(25_000);
   expect(site.client.state).toMatchObject({ waiting: 16, limit: 24 });
 });
@@ -126,7 +126,7 @@ test.each([
   await site.burst(24, "/shop/reports");
   await site.world.advance(6_000);
   await site.burst(1 + before, "/shop/news");
-  await site.answer(24);
+  await site.respond(24);
   await site.burst(after, "/shop");
   expect(site.sent()).toHaveLength(count);
 });
@@ -152,7 +152,7 @@ test("a crowd's page goes first, then a known one, then a new one, and then one 
   await site.send("/known");
   await site.send("/crowd", { urgency: () => ({ priority: "low", visitors }) });
   visitors = 5;
-  for (const index of [0, 1, 2, 3]) await site.answer(index);
+  for (const index of [0, 1, 2, 3]) await site.respond(index);
   expect(site.sent()).toEqual(["/first", "/crowd", "/known", "/new", "/old"]);
 });
 

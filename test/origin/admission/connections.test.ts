@@ -73,7 +73,7 @@ describe("a hook that makes several calls at once", () => {
     const { world, connections, want } = setUp();
     const connection = await connections.take({ to: "shop" });
     const calls = [];
-    const call = () => connection.connect(() => new Promise((answer) => void calls.push(answer)));
+    const call = () => connection.connect(() => new Promise((respond) => void calls.push(respond)));
     for (let index = 0; index < count; index += 1) void call();
     await world.settle();
     return { world, want, connection, calls, call };
@@ -89,10 +89,10 @@ describe("a hook that makes several calls at once", () => {
     const { world, want, calls, call } = await calling(0);
     await want(10, "shop");
     const all = Promise.all([call(), call(), call()]);
-    for (let answered = 0; answered < 3; answered += 1) {
+    for (let responseCount = 0; responseCount < 3; responseCount += 1) {
       await world.settle();
-      expect(calls.length).toBe(answered + 1);
-      calls[answered](answered);
+      expect(calls.length).toBe(responseCount + 1);
+      calls[responseCount](responseCount);
     }
     expect(await all).toEqual([0, 1, 2]);
   });
@@ -103,7 +103,7 @@ describe("a hook that makes several calls at once", () => {
     void call();
     const counts = await want(10, "shop");
     expect(counts.open).toBe(1);
-    for (const answer of calls) answer();
+    for (const respond of calls) respond();
     await world.settle();
     expect(counts.open).toBe(4);
   });

@@ -130,7 +130,7 @@ export async function play(origin) {
     if (turn.kind !== "admitted") return;
     turn.sent();
     await (takesNoWorker ? sleep : work)(millis * factor);
-    turn.answered();
+    turn.responded();
     if (bodyMillis) await sleep(bodyMillis * factor);
     turn.leave();
   }

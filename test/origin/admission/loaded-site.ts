@@ -3,7 +3,7 @@
 
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { OriginClient } from "../../../origin/origin.ts";
-import { answer, type FakeBody, type Received, World } from "../world.ts";
+import { type FakeBody, originResponse, type Received, World } from "../world.ts";
 
 /** The speed of a request, from 0 to 1, by its place among `all` at the origin. */
 export type Capacity = (place: number, all: number) => number;
@@ -90,7 +90,7 @@ export class LoadedSite {
     this.#jobs = this.#jobs.filter((job, place, all) => {
       const speed = this.capacity(place, all.length);
       job.left -= TICK_MILLIS * speed;
-      if (job.left <= 0) job.received.answer(answer(200, null).reply);
+      if (job.left <= 0) job.received.respond(originResponse(200, null).reply);
       return job.left > 0;
     });
   }

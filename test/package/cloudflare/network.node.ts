@@ -143,7 +143,7 @@ export class StandInNetwork {
   /** The response that a visitor gets. */
   async visit(request: Request): Promise<Response> {
     const { hostname, protocol, pathname } = new URL(request.url);
-    if (hostname === API_HOST) return this.account.answer(request).finally(() => this.#resolver?.update(this.account));
+    if (hostname === API_HOST) return this.account.respond(request).finally(() => this.#resolver?.update(this.account));
     const { records, routes, domains, workers } = this.account;
     if (records.get(hostname) === false) return new Response(...fromServer(this.page, request.url));
     const devName = hostname.replace(/\.team\.workers\.dev$/, "");
@@ -198,9 +198,9 @@ export class StandInNetwork {
     const fields = Object.entries(headers).filter(([name]) => !/^(?:connection|transfer-encoding)$/.test(name));
     const init = { method, headers: fields as [string, string][], body: body.length === 0 ? null : body };
     const sent = new Request(`${scheme}://${headers.host}${url}`, init);
-    const answer = await this.visit(sent);
+    const upstream = await this.visit(sent);
     await this.beforeResponse?.(sent);
-    response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(await answer.bytes());
+    response.writeHead(upstream.status, Object.fromEntries(upstream.headers)).end(await upstream.bytes());
   }
 
   async #runtimeOf(worker: string): Promise<Miniflare> {

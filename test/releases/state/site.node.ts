@@ -68,10 +68,10 @@ export class Site {
   }
 
   /** The control API's response. Rejects unless it is a success. */
-  async api<Answer>(path: string, body?: object): Promise<Answer> {
+  async api<Result>(path: string, body?: object): Promise<Result> {
     const response = await this.call(path, body);
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
-    return (await response.json()) as Answer;
+    return (await response.json()) as Result;
   }
 
   /** The sum of the metrics' samples that begin with `start`. */

@@ -28,7 +28,7 @@ async function callAt(
   base: string,
   target: string,
   body?: object,
-): Promise<[request: string, answer: string]> {
+): Promise<[request: string, body: string]> {
   const method = body === undefined ? "GET" : "POST";
   const token = readFileSync(join(cwd, ".meridian/token"), "utf8").trim();
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
@@ -49,10 +49,10 @@ async function record({ cwd, site, api, print }: ReleaseRun): Promise<ReleaseRec
   const purge = await call("/v1/purges", { tags: ["a"], wait: "complete", timeoutSeconds: 60 });
   const others = ["purges", "regions", "stats", `explain?url=${site}/a`].map((path) => call(`/v1/${path}`));
   const { admin } = JSON.parse(readFileSync(join(cwd, ".meridian/run.json"), "utf8"));
-  const answers = Object.fromEntries(await Promise.all([purge, ...others, call("/regions", undefined, admin)]));
+  const responses = Object.fromEntries(await Promise.all([purge, ...others, call("/regions", undefined, admin)]));
   const [, description] = await call("/v1/openapi.json");
   const surface = await surfaceOf(resolve(checkout), JSON.parse(description) as OpenApi);
-  return { surface, answers, latency, signed: { secret: SIGNING_SECRET, urls } };
+  return { surface, answers: responses, latency, signed: { secret: SIGNING_SECRET, urls } };
 }
 
 const recorded = await withRun(checkout, Number(process.env.PORT ?? 18_787), record);

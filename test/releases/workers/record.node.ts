@@ -7,5 +7,5 @@ import { visitWorker } from "./visit.node.ts";
 
 const [checkout, name] = process.argv.slice(2);
 if (checkout === undefined || name === undefined) throw new Error("usage: node record.node.ts CHECKOUT NAME");
-const answers = await visitWorker(resolve(checkout), name);
-writeFileSync(join(import.meta.dirname, `${name}.json`), `${JSON.stringify(answers, null, 2)}\n`, { flag: "wx" });
+const responses = await visitWorker(resolve(checkout), name);
+writeFileSync(join(import.meta.dirname, `${name}.json`), `${JSON.stringify(responses, null, 2)}\n`, { flag: "wx" });

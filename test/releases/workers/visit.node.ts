@@ -23,9 +23,9 @@ const HEADERS = {
 const CODINGS = ["gzip, deflate, br, zstd", "gzip"];
 
 /** For each path, the different responses among misses and hits. */
-export type Answers = Record<string, string[]>;
+export type Responses = Record<string, string[]>;
 
-export async function visitWorker(checkout: string, release: string): Promise<Answers> {
+export async function visitWorker(checkout: string, release: string): Promise<Responses> {
   const cwd = mkdtempSync(join(tmpdir(), "meridian-worker-"));
   const origin = createServer(({ url }, response) =>
     response.writeHead(200, HEADERS).end(gzipSync(`<h1>tea at ${url}</h1>${FILLER}`)),
@@ -60,8 +60,8 @@ export async function visitWorker(checkout: string, release: string): Promise<An
   }
 }
 
-async function visit(site: string): Promise<Answers> {
-  const answers: Answers = {};
+async function visit(site: string): Promise<Responses> {
+  const responses: Responses = {};
   for (const path of (await (await fetch(`${site}/paths`)).json()) as string[]) {
     const seen = new Set<string>();
     for (const codings of [...CODINGS, ...CODINGS, ...CODINGS]) {
@@ -69,7 +69,7 @@ async function visit(site: string): Promise<Answers> {
       const text = (await response.text()).replace(FILLER, "...");
       seen.add([response.status, text, response.headers.get("x-own") ?? []].flat().join(" "));
     }
-    answers[path] = [...seen];
+    responses[path] = [...seen];
   }
-  return answers;
+  return responses;
 }

@@ -31,7 +31,7 @@ export interface Site {
   /** The body of all pages. */
   page: string;
   /** How long the origin takes; "held" until it is set to another value. */
-  answersIn: number | "held";
+  respondsIn: number | "held";
   visit(from: ClientOf, path: string, init?: RequestInit): Promise<Visit>;
   /** Visits a page until it is a hit, so that the fill after its scout has ended. */
   prime(from: ClientOf, path: string, init?: RequestInit): Promise<void>;
@@ -56,15 +56,15 @@ type Settings = Partial<Pick<ConfigInput, "routes" | "regions">>;
 /** Starts it. It can be deployed once, with the settings of `next`. */
 export async function startSite(now: Settings = {}, next = now): Promise<Site> {
   const held: (() => void)[] = [];
-  let answersIn: Site["answersIn"] = 0;
+  let respondsIn: Site["respondsIn"] = 0;
   const origin = createServer((request, response) => {
     site.requests.push(`${request.method} ${request.url}`);
     request.resume();
-    const answer = () => {
+    const respond = () => {
       response.writeHead(200, { "content-type": "text/plain", "cache-control": "max-age=300" }).end(site.page);
     };
-    if (answersIn === "held") held.push(answer);
-    else setTimeout(answer, answersIn);
+    if (respondsIn === "held") held.push(respond);
+    else setTimeout(respond, respondsIn);
   });
   origin.listen(0, "127.0.0.1");
   await once(origin, "listening");
@@ -86,39 +86,39 @@ export async function startSite(now: Settings = {}, next = now): Promise<Site> {
   const site: Site = {
     requests: [],
     page: "page",
-    get answersIn() {
-      return answersIn;
+    get respondsIn() {
+      return respondsIn;
     },
-    set answersIn(time) {
-      answersIn = time;
-      if (time !== "held") for (const answer of held.splice(0)) answer();
+    set respondsIn(time) {
+      respondsIn = time;
+      if (time !== "held") for (const respond of held.splice(0)) respond();
     },
     async visit(from, path, init) {
-      const answer = await send(from, path, init);
-      return { status: answer.status, region: answer.headers.get("meridian-region"), text: await answer.text() };
+      const response = await send(from, path, init);
+      return { status: response.status, region: response.headers.get("meridian-region"), text: await response.text() };
     },
     async prime(from, path, init) {
       for (;;) {
-        const answer = await send(from, path, init);
-        await answer.text();
-        if (/^meridian-(?:edge|shard);hit/.test(answer.headers.get("cache-status") ?? "")) return;
+        const response = await send(from, path, init);
+        await response.text();
+        if (/^meridian-(?:edge|shard);hit/.test(response.headers.get("cache-status") ?? "")) return;
       }
     },
     async purge(scopes) {
-      const answer = await miniflare.dispatchFetch("http://control.localhost/v1/purges", {
+      const response = await miniflare.dispatchFetch("http://control.localhost/v1/purges", {
         method: "POST",
         headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
         body: JSON.stringify({ ...scopes, wait: "complete", timeoutSeconds: 20 }),
       });
-      return (await answer.json()) as { state?: string };
+      return (await response.json()) as { state?: string };
     },
     async deployEdge() {
       await miniflare.dispatchFetch(new URL("/deploy/edge", door));
     },
     async deploy() {
       await site.deployEdge();
-      const answer = await miniflare.dispatchFetch(new URL("/deploy/objects", door));
-      return ((await answer.json()) as { reset: number }).reset;
+      const response = await miniflare.dispatchFetch(new URL("/deploy/objects", door));
+      return ((await response.json()) as { reset: number }).reset;
     },
     async stop() {
       await miniflare.dispose();

@@ -69,7 +69,11 @@ async function counting<T>(name: string, act: () => Promise<T>): Promise<T> {
 }
 
 /** An object's response, counted. Requests for the counts themselves are not counted. */
-async function answered(ctx: DurableObjectState, request: Request, act: () => Promise<Response>): Promise<Response> {
+async function countedResponse(
+  ctx: DurableObjectState,
+  request: Request,
+  act: () => Promise<Response>,
+): Promise<Response> {
   const name = ctx.id.name ?? "";
   switch (new URL(request.url).pathname) {
     case "/alarm-set":
@@ -91,7 +95,7 @@ export class Hub extends RealHub {
     super(counted(ctx), env);
   }
   override fetch(request: Request): Promise<Response> {
-    return answered(this.ctx, request, () => super.fetch(request));
+    return countedResponse(this.ctx, request, () => super.fetch(request));
   }
   override alarm(): Promise<void> {
     rung++;
@@ -104,7 +108,7 @@ export class Shard extends RealShard {
     super(counted(ctx), env);
   }
   override fetch(request: Request): Promise<Response> {
-    return answered(this.ctx, request, () => super.fetch(request));
+    return countedResponse(this.ctx, request, () => super.fetch(request));
   }
 }
 
@@ -113,7 +117,7 @@ export class Meter extends RealMeter {
     super(counted(ctx), env);
   }
   override fetch(request: Request): Promise<Response> {
-    return answered(this.ctx, request, () => super.fetch(request));
+    return countedResponse(this.ctx, request, () => super.fetch(request));
   }
   override alarm(): Promise<void> {
     rung++;

@@ -47,8 +47,8 @@ it("every fault is caused, noticed, and ended", async () => {
 /** Begins or ends a fault, as the command does. */
 const change = async (path: string): Promise<void> => {
   const headers = { authorization: `Bearer ${cdn.cluster.token}` };
-  const answer = await cdn.request(`${cdn.cluster.addresses.admin}/regions/${path}`, { method: "POST", headers });
-  expect(answer.status, answer.text).toBe(200);
+  const response = await cdn.request(`${cdn.cluster.addresses.admin}/regions/${path}`, { method: "POST", headers });
+  expect(response.status, response.text).toBe(200);
 };
 
 it("the visitors of a frozen region are served by the other, and then the run waits endlessly again", async () => {

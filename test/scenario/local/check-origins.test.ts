@@ -44,8 +44,8 @@ it("names each origin that is not listening or does not support TLS, and does no
 it("checks again when a client gets a gateway's error, and reports a lost origin once for many of them", async () => {
   const closed = await freeFrontDoor();
   const said: string[] = [];
-  const answered = recheckOrigins(origins({ site: `http://127.0.0.1:${closed}` }), (text) => said.push(text));
-  for (const status of [200, 404, 500, 502, 502, 504]) answered({ kind: "answered", status });
+  const noteOutcome = recheckOrigins(origins({ site: `http://127.0.0.1:${closed}` }), (text) => said.push(text));
+  for (const status of [200, 404, 500, 502, 502, 504]) noteOutcome({ kind: "responded", status });
   await expect.poll(() => said).toHaveLength(1);
   expect(said).toEqual([`the origin "site" (http://127.0.0.1:${closed}) cannot be reached: nothing listens there`]);
 });

@@ -65,10 +65,10 @@ interface Got {
 
 async function get(path: string, from: string): Promise<Got> {
   const sentAt = performance.now();
-  const answer = await cdn.request(`${cdn.cluster.frontDoor}${path}`, { headers: { "meridian-from": from } });
-  expect(answer.text).toBe("page");
-  const waits = JSON.parse(String(answer.headers["test-waits"]));
-  return { took: performance.now() - sentAt, cache: cacheStatusOf(answer), waits };
+  const response = await cdn.request(`${cdn.cluster.frontDoor}${path}`, { headers: { "meridian-from": from } });
+  expect(response.text).toBe("page");
+  const waits = JSON.parse(String(response.headers["test-waits"]));
+  return { took: performance.now() - sentAt, cache: cacheStatusOf(response), waits };
 }
 
 /** Repeats a request until it has this `Cache-Status`, and returns that response. */
@@ -129,8 +129,8 @@ test("only a hit at the edge is spared the way to the region", async () => {
 });
 
 test("the first requests that name an address are all placed by it", async () => {
-  const answers = await Promise.all(Array.from({ length: 20 }, () => get("/near", "133.11.0.1")));
-  for (const { cache } of answers) expect(cache).toMatch(/bypass/);
+  const responses = await Promise.all(Array.from({ length: 20 }, () => get("/near", "133.11.0.1")));
+  for (const { cache } of responses) expect(cache).toMatch(/bypass/);
 });
 
 test("a data centre has neither the copies nor the store of another in the same process", async () => {

@@ -6,7 +6,7 @@ import { createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { TopsAnswer } from "../../../control-plane/api/observe/top.ts";
+import type { TopsResponse } from "../../../control-plane/api/observe/top.ts";
 import { checkSite } from "../../../control-plane/doctor/site/site-checks.ts";
 import { siteInfo } from "../../../control-plane/doctor/site/site-info.node.ts";
 import { COMPARED_FILES, COMPARED_PAGES, COMPARED_URLS } from "../../../control-plane/doctor/site/walk.ts";
@@ -175,7 +175,7 @@ afterAll(async () => {
 });
 
 /** The results of a comparison that begins at `page`, one on each line. */
-async function report(page: string, cookies?: readonly string[], tops?: TopsAnswer): Promise<string[]> {
+async function report(page: string, cookies?: readonly string[], tops?: TopsResponse): Promise<string[]> {
   requests.length = 0;
   requestedAsUser.clear();
   const client = new ApiClient(cdn.cluster.control, cdn.cluster.token);
@@ -257,7 +257,7 @@ test("a nonce that has cost the visitors no hit is mentioned with what it costs 
 });
 
 test("of the headers that visitors send and a refused fill lacks, the one that matters is found", async () => {
-  const tops = async () => (await cdn.api("/v1/top")).json as TopsAnswer;
+  const tops = async () => (await cdn.api("/v1/top")).json as TopsResponse;
   const withheld = async () => {
     await cdn.visit("/versioned", undefined, { headers: { "x-api-version": "2", "x-client": "app" } });
     return (await tops()).advice?.find(({ paths }) => paths.includes("/versioned"))?.withheld;

@@ -61,11 +61,11 @@ const get = (fields: readonly string[] = [], target = "/x", first = "Host: a.exa
   [`GET ${target} HTTP/1.1`, first, "Connection: close", ...fields, "", ""].join("\r\n");
 const post = (fields: readonly string[]): string =>
   ["POST /x HTTP/1.1", "Host: a.example", "Connection: close", "Content-Length: 1", ...fields, "", "x"].join("\r\n");
-const answerWith = (fields: readonly string[], body = "x"): void => {
+const respondWith = (fields: readonly string[], body = "x"): void => {
   reply = ["HTTP/1.1 200 OK", `Content-Length: ${body.length}`, ...fields, "", body].join("\r\n");
   seen = "";
 };
-const statusOf = (answer: string): number => Number(answer.split(" ")[1]);
+const statusOf = (response: string): number => Number(response.split(" ")[1]);
 
 /**
  * Header lines with bytes above 0x7F: file names in UTF-8 and Latin-1, as applications write them, and every such byte.
@@ -84,28 +84,28 @@ describe("the bytes of headers", () => {
     ["GET over a distance", () => portOf(delayed), get],
     ["POST over a distance", () => portOf(delayed), post],
   ] as const)("pass as they are, there and back, with a %s", async (_name, to, requestOf) => {
-    answerWith(LINES);
-    const answer = await exchange(requestOf(LINES), to());
-    expect(statusOf(answer)).toBe(200);
+    respondWith(LINES);
+    const response = await exchange(requestOf(LINES), to());
+    expect(statusOf(response)).toBe(200);
     for (const line of LINES) {
-      expect(answer).toContain(`\r\n${line}\r\n`);
+      expect(response).toContain(`\r\n${line}\r\n`);
       expect(seen).toContain(`\r\n${line}\r\n`);
     }
   });
 
   it.each(["HEAD", "DELETE", "OPTIONS"])("pass unchanged with a %s, which has no content", async (method) => {
-    answerWith(LINES);
-    const answer = await exchange(get(LINES).replace("GET", method));
+    respondWith(LINES);
+    const response = await exchange(get(LINES).replace("GET", method));
     for (const line of LINES) {
-      expect(answer).toContain(`\r\n${line}\r\n`);
+      expect(response).toContain(`\r\n${line}\r\n`);
       expect(seen).toContain(`\r\n${line}\r\n`);
     }
   });
 
   it("pass unchanged if the response's body is in chunks", async () => {
     reply = `HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n${LINES.join("\r\n")}\r\n\r\n1\r\nx\r\n0\r\n\r\n`;
-    const answer = await exchange(get());
-    for (const line of LINES) expect(answer).toContain(`\r\n${line}\r\n`);
+    const response = await exchange(get());
+    for (const line of LINES) expect(response).toContain(`\r\n${line}\r\n`);
   });
 
   it("pass unchanged if the response's header arrives long before its body", async () => {
@@ -139,47 +139,47 @@ const filler = (kibibytes: number): string[] =>
 
 describe("heads", () => {
   it("pass up to the product's own limits", async () => {
-    answerWith(filler(ORIGIN_HEADER_BYTES / 1024));
-    const answer = await exchange(get(filler(REQUEST_FIELD_BYTES / 1024)));
-    expect(statusOf(answer)).toBe(200);
-    expect(answer).toContain("X-Line-095: ");
+    respondWith(filler(ORIGIN_HEADER_BYTES / 1024));
+    const response = await exchange(get(filler(REQUEST_FIELD_BYTES / 1024)));
+    expect(statusOf(response)).toBe(200);
+    expect(response).toContain("X-Line-095: ");
     expect(seen).toContain("X-Line-063: ");
   });
 
   it("pass with thousands of short headers", async () => {
     const lines = Array.from({ length: 5_000 }, (_, index) => `A${index}: b`);
-    answerWith(lines);
-    const answer = await exchange(get(lines));
-    expect([answer, seen].map((text) => text.includes("\r\nA4999: b\r\n"))).toEqual([true, true]);
+    respondWith(lines);
+    const response = await exchange(get(lines));
+    expect([response, seen].map((text) => text.includes("\r\nA4999: b\r\n"))).toEqual([true, true]);
   });
 
   it.each([
     ["GET", get],
     ["POST", post],
   ] as const)("of a %s beyond the door's limit get a 431 that says the limit", async (_name, requestOf) => {
-    const answer = await exchange(requestOf(filler(DOOR_REQUEST_HEAD_BYTES / 1024 + 2)));
-    expect(statusOf(answer)).toBe(431);
-    expect(answer).toContain(String(DOOR_REQUEST_HEAD_BYTES));
-    expect(answer).toContain("application/problem+json");
+    const response = await exchange(requestOf(filler(DOOR_REQUEST_HEAD_BYTES / 1024 + 2)));
+    expect(statusOf(response)).toBe(431);
+    expect(response).toContain(String(DOOR_REQUEST_HEAD_BYTES));
+    expect(response).toContain("application/problem+json");
   });
 
   it.each([
     ["GET", get],
     ["POST", post],
   ] as const)("of a response to a %s beyond the limit become a 502 that says the limit", async (_name, requestOf) => {
-    answerWith(filler(LOCAL_LIMITS.doorAnswerHeadBytes / 1024 + 2));
-    const answer = await exchange(requestOf([]));
-    expect(statusOf(answer)).toBe(502);
-    expect(answer).toContain(String(LOCAL_LIMITS.doorAnswerHeadBytes));
+    respondWith(filler(LOCAL_LIMITS.doorResponseHeadBytes / 1024 + 2));
+    const response = await exchange(requestOf([]));
+    expect(statusOf(response)).toBe(502);
+    expect(response).toContain(String(LOCAL_LIMITS.doorResponseHeadBytes));
   });
 
   it.each(["\x01", "\x7f", "\x00", "a\rb"])(
     "with the control character %j are refused, both ways",
     async (character) => {
       expect(statusOf(await exchange(get([`X-A: ${character}`])))).toBe(400);
-      answerWith([`X-A: ${character}`]);
+      respondWith([`X-A: ${character}`]);
       expect(statusOf(await exchange(get()))).toBe(502);
-      answerWith([`X-A: ${character}`]);
+      respondWith([`X-A: ${character}`]);
       expect(statusOf(await exchange(post([])))).toBe(502);
     },
   );
@@ -187,7 +187,7 @@ describe("heads", () => {
 
 describe("a target in absolute form", () => {
   it("determines the host, whatever Host says", async () => {
-    answerWith([]);
+    respondWith([]);
     expect(statusOf(await exchange(get([], "http://one.example/x?y", "Host: two.example")))).toBe(200);
     expect(seen).toMatch(/^GET \/x\?y HTTP\/1\.1\r\n/);
     expect(seen.match(/\r\nhost: .*(?=\r\n)/gi)).toEqual([expect.stringMatching(/: one\.example$/)]);
@@ -197,9 +197,9 @@ describe("a target in absolute form", () => {
     "like %s is refused with a problem",
     async (target) => {
       seen = "";
-      const answer = await exchange(get([], target));
-      expect([statusOf(answer), seen]).toEqual([400, ""]);
-      expect(answer).toContain("application/problem+json");
+      const response = await exchange(get([], target));
+      expect([statusOf(response), seen]).toEqual([400, ""]);
+      expect(response).toContain("application/problem+json");
     },
   );
 });
@@ -217,16 +217,16 @@ describe("a request", () => {
     ["that is none", "hello\r\n\r\n"],
   ])("%s is refused with a problem", async (_name, text) => {
     seen = "";
-    const answer = await exchange(text);
-    expect([statusOf(answer), seen]).toEqual([400, ""]);
-    expect(answer).toContain("application/problem+json");
+    const response = await exchange(text);
+    expect([statusOf(response), seen]).toEqual([400, ""]);
+    expect(response).toContain("application/problem+json");
   });
 
   it("for the server itself (OPTIONS *) is served by the door", async () => {
     seen = "";
-    const answer = await exchange(get([], "*").replace("GET", "OPTIONS"));
-    expect([statusOf(answer), seen]).toEqual([204, ""]);
-    expect(answer).toMatch(/\r\nAllow: GET, /);
+    const response = await exchange(get([], "*").replace("GET", "OPTIONS"));
+    expect([statusOf(response), seen]).toEqual([204, ""]);
+    expect(response).toMatch(/\r\nAllow: GET, /);
   });
 
   it("for a tunnel (CONNECT) is refused", async () => {
@@ -246,14 +246,14 @@ describe("a response", () => {
     reply = odd;
     await exchange(get());
     await exchange(post([]));
-    answerWith([]);
+    respondWith([]);
     expect(statusOf(await exchange(get()))).toBe(200);
   });
 });
 
 describe("an upload", () => {
   it("gets no Expect", async () => {
-    answerWith([]);
+    respondWith([]);
     await exchange(post([]));
     expect(seen).toMatch(/^POST /);
     expect(seen).not.toMatch(/expect/i);
@@ -282,8 +282,8 @@ describe("an upload", () => {
         `PUT / HTTP/1.1\r\nHost: a\r\nConnection: ${connection}\r\nContent-Length: ${content.length}\r\n\r\n`,
       );
       expect(await new Promise((resolve) => socket.on("error", resolve).write(content, resolve))).toBeFalsy();
-      const [answer] = await once(socket, "data");
-      expect(statusOf(`${answer}`)).toBe(413);
+      const [response] = await once(socket, "data");
+      expect(statusOf(`${response}`)).toBe(413);
       socket.destroy();
       await closeDoor(to);
       refusing.close();
@@ -293,13 +293,13 @@ describe("an upload", () => {
 
 describe("connections beyond the limit", () => {
   it("are refused with a problem that explains it, and there is room again when others close", async () => {
-    answerWith([]);
+    respondWith([]);
     const held: Socket[] = [connect(portOf(small), "127.0.0.1"), connect(portOf(small), "127.0.0.1")];
     await Promise.all(held.map((socket) => once(socket, "connect")));
-    const answer = await exchange(get(), portOf(small));
-    expect(statusOf(answer)).toBe(503);
-    expect(answer).toContain("Retry-After: 1\r\n");
-    expect(answer).toContain("2 connections");
+    const response = await exchange(get(), portOf(small));
+    expect(statusOf(response)).toBe(503);
+    expect(response).toContain("Retry-After: 1\r\n");
+    expect(response).toContain("2 connections");
     for (const socket of held) socket.destroy();
     await expect.poll(async () => statusOf(await exchange(get(), portOf(small)))).toBe(200);
   });

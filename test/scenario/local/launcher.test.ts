@@ -55,19 +55,19 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-interface Answer {
+interface Echo {
   readonly region: RegionId;
   readonly headers: Record<string, string>;
   readonly size: number;
 }
-const send = async (path = "/", from?: string, init: RequestInit = {}): Promise<Answer> => {
+const send = async (path = "/", from?: string, init: RequestInit = {}): Promise<Echo> => {
   const headers = {
     ...(init.headers as Record<string, string>),
     ...(from === undefined ? {} : { "Meridian-From": from }),
   };
   const response = await fetch(`${cluster.frontDoor}${path}`, { ...init, headers });
   if (!response.ok) throw new Error(`${response.status} ${await response.text()}`);
-  return (await response.json()) as Answer;
+  return (await response.json()) as Echo;
 };
 
 describe("the front door", () => {
@@ -114,8 +114,8 @@ describe("the front door", () => {
         controller.close();
       },
     });
-    const answer = await send("/upload", "JP", { method: "POST", body, duplex: "half" } as RequestInit);
-    expect(answer).toMatchObject({ region: "apac", size: 32 * 32_768 });
+    const echo = await send("/upload", "JP", { method: "POST", body, duplex: "half" } as RequestInit);
+    expect(echo).toMatchObject({ region: "apac", size: 32 * 32_768 });
   });
 
   it("forwards a response that did not wait for the upload, and serves the same client after it", async () => {
@@ -152,8 +152,8 @@ describe("links", () => {
   });
 
   it("connect regions to the origin", async () => {
-    const answer = await fetch(`${cluster.edges.weur}/origin/SHOP?path=/eu/records/7`);
-    expect(await answer.json()).toEqual({ record: "7", residence: "EU" });
+    const response = await fetch(`${cluster.edges.weur}/origin/SHOP?path=/eu/records/7`);
+    expect(await response.json()).toEqual({ record: "7", residence: "EU" });
   });
 
   it("can be cut and healed at the launcher's endpoint, only with the token", async () => {
@@ -171,9 +171,9 @@ describe("links", () => {
   it("between a region and all others are cut together, both ways, while it still reaches the origin", async () => {
     const change = async (path: string): Promise<unknown> => {
       const headers = { Authorization: `Bearer ${cluster.token}` };
-      const answer = await fetch(`${cluster.addresses.admin}/regions/${path}`, { method: "POST", headers });
-      if (!answer.ok) return answer.status;
-      const body = (await answer.json()) as { readonly regions: readonly RegionStatus[] };
+      const response = await fetch(`${cluster.addresses.admin}/regions/${path}`, { method: "POST", headers });
+      if (!response.ok) return response.status;
+      const body = (await response.json()) as { readonly regions: readonly RegionStatus[] };
       return Object.fromEntries(body.regions.map(({ region, cut }) => [region, cut]));
     };
     expect(await change("apac/isolate")).toEqual({ weur: ["apac"], enam: ["apac"], apac: ["weur", "enam"] });
@@ -248,8 +248,8 @@ describe("a region", () => {
   it("leaves the control door open, whichever region is stopped", async () => {
     for (const region of regions) {
       await cluster.stopRegion(region);
-      const answer = (await (await fetch(`${cluster.control}/x`)).json()) as { control: string };
-      expect(answer.control).not.toBe(region);
+      const body = (await (await fetch(`${cluster.control}/x`)).json()) as { control: string };
+      expect(body.control).not.toBe(region);
       await cluster.startRegion(region);
     }
   });

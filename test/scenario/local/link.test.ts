@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { buffer } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import { readOnAfterFailedWrite } from "../../../control-plane/local/link/early-answer.node.ts";
+import { readOnAfterFailedWrite } from "../../../control-plane/local/link/early-response.node.ts";
 import { Link } from "../../../control-plane/local/link/link.node.ts";
 
 const closing: (() => unknown)[] = [];
@@ -52,9 +52,9 @@ describe("a link", () => {
     ["while it waits", 1],
     ["while it still sends", 32 << 20],
   ])("gives a caller what was sent before a reset, %s", async (_, length) => {
-    const answerAndReset = (socket: Socket): void =>
+    const respondAndReset = (socket: Socket): void =>
       void socket.once("data", () => socket.write("no", () => setImmediate(() => socket.resetAndDestroy())));
-    const { call } = await linkTo(answerAndReset, 50);
+    const { call } = await linkTo(respondAndReset, 50);
     const socket = readOnAfterFailedWrite(await call());
     let received = "";
     socket.on("data", (data) => {

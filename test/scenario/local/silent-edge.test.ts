@@ -21,8 +21,8 @@ async function doorBefore(others: RegionId[], waits: Waits = "as-deployed") {
   const held: ServerResponse[] = [];
   let isAwake = false;
   const silent = createServer((_request, response) => (isAwake ? response.end("weur") : held.push(response)));
-  const answering = createServer((request, response) => request.resume().on("end", () => response.end("other")));
-  const ports = [await openOn(silent, 0), await openOn(answering, 0)];
+  const responding = createServer((request, response) => request.resume().on("end", () => response.end("other")));
+  const ports = [await openOn(silent, 0), await openOn(responding, 0)];
   const door = createFrontDoor({
     atlas: { home: REGIONS.weur.place, country: () => undefined, address: () => undefined },
     doors: () =>
@@ -34,7 +34,7 @@ async function doorBefore(others: RegionId[], waits: Waits = "as-deployed") {
     distances: "none",
   });
   const url = `http://127.0.0.1:${await openOn(door, 0)}/`;
-  onTestFinished(async () => void (await Promise.all([door, silent, answering].map(closeDoor))));
+  onTestFinished(async () => void (await Promise.all([door, silent, responding].map(closeDoor))));
   return {
     silent,
     send: async (init?: RequestInit) => (await fetch(url, init)).text(),
@@ -70,10 +70,10 @@ test.each([
   ["any edge of a run without a fault", ["enam"], "endless"],
 ] as [string, RegionId[], Waits][])("%s is waited for, at the door too", async (_name, others, waits) => {
   const { send, received, wake } = await doorBefore(others, waits);
-  const answers = Array.from({ length: 2 * REGION_REQUESTS }, () => send());
+  const responses = Array.from({ length: 2 * REGION_REQUESTS }, () => send());
   await expect.poll(received).toBe(REGION_REQUESTS);
   await wake();
-  expect(new Set(await Promise.all(answers))).toEqual(new Set(["weur"]));
+  expect(new Set(await Promise.all(responses))).toEqual(new Set(["weur"]));
 });
 
 test("a GET is sent once more if the last edge closes the connection instead of responding", async () => {

@@ -9,7 +9,7 @@ import { API_LIMITS } from "../../../control-plane/api/limits.ts";
 import { closeDoor, openOn } from "../../../control-plane/local/door/door.node.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
-const STALL_MILLIS = API_LIMITS.hubAnswerMillis + 500;
+const STALL_MILLIS = API_LIMITS.hubResponseMillis + 500;
 
 let orders = 0;
 const origin = createServer(async (request, response) => {
@@ -40,10 +40,10 @@ afterAll(async () => {
 async function stalled(regions: string[], during: () => Promise<{ status: number }>[]): Promise<number[]> {
   const pids = cdn.cluster.regions().flatMap(({ region, pid }) => (regions.includes(region) && pid ? [pid] : []));
   for (const pid of pids) process.kill(pid, "SIGSTOP");
-  const answers = Promise.all(during());
+  const responses = Promise.all(during());
   await sleep(STALL_MILLIS);
   for (const pid of pids) process.kill(pid, "SIGCONT");
-  return (await answers).map(({ status }) => status);
+  return (await responses).map(({ status }) => status);
 }
 
 test("pages, and a form that the origin is carrying out, get their responses after all regions have stalled", async () => {

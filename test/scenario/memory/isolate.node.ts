@@ -10,7 +10,7 @@ import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { COMPATIBILITY } from "../../../control-plane/local/bundle/bundle.node.ts";
 import { bundleOnce } from "../../fixtures/bundle-once.node.ts";
-import { answerFilm } from "../../fixtures/film-origin.node.ts";
+import { serveFilm } from "../../fixtures/film-origin.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 export interface Isolate {
@@ -51,7 +51,7 @@ const startOrigin = async () => {
     } else if (kind === "body") {
       response.writeHead(200, { ...fields, "content-length": UNFINISHED.byteLength + 1 }).write(UNFINISHED);
     } else if (kind === "film") {
-      answerFilm(request, response);
+      serveFilm(request, response);
     } else if (kind === "text") {
       response.writeHead(200, { ...fields, "content-type": "text/html" }).write(Buffer.alloc(256 * KiB, "text "));
     }
@@ -149,9 +149,9 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       return statuses.filter((status) => status === 200).length;
     },
     async post(path, body) {
-      const answer = await pool.request({ path, method: "POST", body: JSON.stringify(body) });
-      await answer.body.text();
-      return answer.statusCode;
+      const response = await pool.request({ path, method: "POST", body: JSON.stringify(body) });
+      await response.body.text();
+      return response.statusCode;
     },
     leaveOpen: (paths, fields = "", host = "site.test") =>
       Promise.all(

@@ -50,14 +50,14 @@ async function send(
   body: string | Buffer | Readable | null,
   { method = "POST", headers = {}, region }: Sent = {},
 ) {
-  const answer = await request(`${cdn.cluster.edges[region ?? "weur"]}${path}`, {
+  const response = await request(`${cdn.cluster.edges[region ?? "weur"]}${path}`, {
     method: method as "POST",
     headers: { "content-type": "application/json", ...headers },
     body,
     dispatcher: agent,
   });
-  const cacheStatus = String(answer.headers["cache-status"]);
-  return { status: answer.statusCode, cacheStatus, text: await answer.body.text() };
+  const cacheStatus = String(response.headers["cache-status"]);
+  return { status: response.statusCode, cacheStatus, text: await response.body.text() };
 }
 const receivedFor = (path: string): number => received.filter((line) => line.includes(` ${path} `)).length;
 
@@ -95,7 +95,7 @@ test("the headers that say what the content means, and the method, are in the ke
     await send(path, "a=1", { method: "QUERY" }),
     await send(path, null, { method: "GET" }),
     await send(path, null),
-  ].map((answer) => answer.text);
+  ].map((response) => response.text);
   expect(new Set(texts).size).toBe(5);
   expect((await send(path, null)).cacheStatus).toMatch(HIT);
 });
@@ -117,10 +117,10 @@ test("an explanation knows what is stored for the content of a request", async (
 
 test("concurrent equal requests of two regions cost the origin one", async () => {
   const path = "/search/together";
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: 20 }, (_, index) => send(path, "same", { region: index % 2 === 0 ? "weur" : "enam" })),
   );
-  expect(new Set(answers.map((answer) => answer.text)).size).toBe(1);
+  expect(new Set(responses.map((response) => response.text)).size).toBe(1);
   expect(receivedFor(path)).toBe(1);
 });
 
@@ -144,9 +144,9 @@ test.each([["with a length"], ["in chunks"]])("content %s that is too large reac
   const digest = createHash("sha256").update(body).digest("hex");
   await send(path, "small");
   for (let time = 1; time <= 2; time += 1) {
-    const answer = await send(path, how === "in chunks" ? Readable.from([body]) : body);
-    expect(answer.text).toContain(`300000 ${digest}`);
-    expect(answer.cacheStatus).toContain("fwd=method;fwd-status=200;detail=content-too-large");
+    const response = await send(path, how === "in chunks" ? Readable.from([body]) : body);
+    expect(response.text).toContain(`300000 ${digest}`);
+    expect(response.cacheStatus).toContain("fwd=method;fwd-status=200;detail=content-too-large");
     expect(receivedFor(path)).toBe(1 + time);
   }
   // The route says that its POSTs change nothing.
@@ -165,7 +165,7 @@ test("a client that waits for 100 Continue, and one that sends slowly in chunks,
   await send("/search/slow", "abc");
   const { host, port } = new URL(cdn.cluster.edges.weur ?? "");
   const socket = connect(Number(port), "127.0.0.1");
-  const answer = text(socket);
+  const response = text(socket);
   socket.write(
     `POST /search/slow HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n`,
   );
@@ -173,7 +173,7 @@ test("a client that waits for 100 Continue, and one that sends slowly in chunks,
     await new Promise((resolve) => socket.write(`1\r\n${letter}\r\n`, resolve));
   }
   socket.write("0\r\n\r\n");
-  expect(/^cache-status: (.*)/im.exec(await answer)?.[1]).toMatch(HIT);
+  expect(/^cache-status: (.*)/im.exec(await response)?.[1]).toMatch(HIT);
 });
 
 test("GraphQL queries are cached, and a mutation reaches the origin each time and invalidates them", async () => {

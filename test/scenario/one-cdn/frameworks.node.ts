@@ -9,7 +9,7 @@ import { cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
 import { SITES } from "../../fixtures/framework-sites.ts";
 import { addSite, cdn, listen } from "./cdn.node.ts";
 
-const { answer } = SITES.next;
+const { respond } = SITES.next;
 const plain = (path: string): string => path.replace(/^\/plain/, "");
 
 /** The site. Under /plain it exists a second time, on a route without the preset. */
@@ -19,7 +19,7 @@ const origin = createServer((incoming, response) => {
     return void response.end(JSON.stringify({ length, encoding }));
   }
   const lines = Object.entries(incoming.headers).map(([name, value]) => [name, String(value)] as const);
-  const said = answer({ method: "GET", path: plain(incoming.url ?? ""), fields: Fields.from(lines) });
+  const said = respond({ method: "GET", path: plain(incoming.url ?? ""), fields: Fields.from(lines) });
   response.writeHead(200, said.fields).end(said.body);
 });
 

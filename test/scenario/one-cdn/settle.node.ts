@@ -3,7 +3,7 @@
 // test/edge/shard/purges/ has the variations.
 
 import { afterAll, describe, expect, test } from "vitest";
-import { type Answer, cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
+import { cacheStatusOf, HIT, type ReceivedResponse } from "../../fixtures/cluster.node.ts";
 import { startPlainOrigin } from "../../fixtures/plain-origin.node.ts";
 import { addSite, cdn } from "./cdn.node.ts";
 
@@ -19,11 +19,11 @@ const publish = (path: string, version: string): void => {
   const fields = { etag: `"${version}"`, "cache-control": "max-age=600" };
   origin.pages.set(path, { body: Buffer.from(version), fields });
 };
-const everywhere = (path: string): Promise<readonly Answer[]> =>
+const everywhere = (path: string): Promise<readonly ReceivedResponse[]> =>
   Promise.all(PLACES.map((place) => cdn.prime(path, place)));
-const texts = (answers: readonly Answer[]): readonly string[] => answers.map(({ text }) => text);
-const hits = (answers: readonly Answer[]): readonly boolean[] =>
-  answers.map((answer) => HIT.test(cacheStatusOf(answer)));
+const texts = (responses: readonly ReceivedResponse[]): readonly string[] => responses.map(({ text }) => text);
+const hits = (responses: readonly ReceivedResponse[]): readonly boolean[] =>
+  responses.map((response) => HIT.test(cacheStatusOf(response)));
 
 /** Stores the old page in both regions, and purges it while the origin still has the old page. */
 async function purgedTooEarly(path: string, wishes: object): Promise<{ readonly id: string }> {
@@ -40,9 +40,9 @@ async function purgedTooEarly(path: string, wishes: object): Promise<{ readonly 
 describe("with a settle time", () => {
   test("no client gets the old page once the origin has the new one, and nothing is stored in the meantime", async () => {
     const { id } = await purgedTooEarly("/settles", { settleSeconds: 600 });
-    for (const answer of [...(await everywhere("/settles")), ...(await everywhere("/settles"))]) {
-      expect(answer.text).toBe("old");
-      expect(cacheStatusOf(answer)).toMatch(/detail=settling$/);
+    for (const response of [...(await everywhere("/settles")), ...(await everywhere("/settles"))]) {
+      expect(response.text).toBe("old");
+      expect(cacheStatusOf(response)).toMatch(/detail=settling$/);
     }
     publish("/settles", "new");
     const after = [...(await everywhere("/settles")), ...(await everywhere("/settles"))];

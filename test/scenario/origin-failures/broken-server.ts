@@ -81,7 +81,7 @@ export class BrokenServer {
           missing -= taken;
           text = text.slice(taken);
           if (missing > 0) return;
-          this.#answer(socket, head);
+          this.#respond(socket, head);
         }
         const end = text.indexOf("\r\n\r\n");
         if (end < 0) return;
@@ -91,12 +91,12 @@ export class BrokenServer {
         const path = head.split(" ")[1] ?? "";
         this.counts.set(path, (this.counts.get(path) ?? 0) + 1);
         for (const waiter of this.#waiters) if (waiter.path === path) waiter.done();
-        if (missing === 0) this.#answer(socket, head);
+        if (missing === 0) this.#respond(socket, head);
       }
     });
   }
 
-  #answer(socket: Socket, head: string): void {
+  #respond(socket: Socket, head: string): void {
     const path = head.split(" ")[1] ?? "";
     const key = /^sec-websocket-key: *(.+)$/im.exec(head)?.[1]?.trim();
     if (path === "/socket" && key !== undefined) {

@@ -40,7 +40,7 @@ export interface Seen {
   readonly version: number | "mixed" | undefined;
   readonly cacheStatus: string;
   readonly startedAt: string;
-  readonly answeredAt: string;
+  readonly respondedAt: string;
 }
 
 /** A response that breaks a promise, with everything that is needed to find the cause. */

@@ -87,20 +87,21 @@ export class Clients implements Load {
       ...(range === undefined ? {} : { range }),
     };
     try {
-      const answer = await this.#cdn.visit(page.path, place, { headers, timeoutMillis: TIMEOUT_MILLIS });
-      const { status } = answer;
+      const response = await this.#cdn.visit(page.path, place, { headers, timeoutMillis: TIMEOUT_MILLIS });
+      const { status } = response;
       const isPage = status === 200 || status === 206;
-      if (!isPage) this.#count(`status ${status} ${/(?:"code":"|<code>)([\w-]+)/.exec(answer.text)?.[1] ?? ""}`.trim());
+      if (!isPage)
+        this.#count(`status ${status} ${/(?:"code":"|<code>)([\w-]+)/.exec(response.text)?.[1] ?? ""}`.trim());
       this.#book.check(
         {
           page,
           place: near,
-          region: String(answer.headers["meridian-region"]),
+          region: String(response.headers["meridian-region"]),
           status,
-          version: isPage ? versionIn(answer.text) : undefined,
-          cacheStatus: String(answer.headers["cache-status"]),
+          version: isPage ? versionIn(response.text) : undefined,
+          cacheStatus: String(response.headers["cache-status"]),
           startedAt,
-          answeredAt: new Date().toISOString(),
+          respondedAt: new Date().toISOString(),
         },
         bounds,
       );

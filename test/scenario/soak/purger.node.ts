@@ -9,13 +9,13 @@ import type { Chance } from "../../sim/chance.ts";
 import type { Book, Purge } from "./book.ts";
 import { HOT, PAGES, type Page, pagesOf, type Scope, type ScopeKind, scopeAbout } from "./pages.ts";
 
-interface ReceiptAnswer {
+interface ReceiptResponse {
   readonly id?: string;
   readonly state?: string;
   readonly code?: string;
 }
 
-interface RegionAnswer {
+interface RegionResponse {
   readonly id: string;
   readonly hub?: { readonly vector: Vector };
 }
@@ -144,9 +144,9 @@ export class Purger {
   /** Accepted purges that some region's hub does not have, according to the vectors in one region's response. */
   async unheld(via: RegionId, regions: readonly RegionId[]): Promise<readonly string[]> {
     const ids = [...this.accepted.keys()];
-    const answer = (await this.#call(via, "/v1/regions", undefined, 10_000)) as { regions?: RegionAnswer[] };
+    const body = (await this.#call(via, "/v1/regions", undefined, 10_000)) as { regions?: RegionResponse[] };
     return regions.flatMap((region) => {
-      const vector = answer.regions?.find(({ id }) => id === region)?.hub?.vector;
+      const vector = body.regions?.find(({ id }) => id === region)?.hub?.vector;
       if (vector === undefined) return [`${region} does not answer`];
       return ids.filter((id) => !covers(vector, parseDot(id) as Dot)).map((id) => `${region} lacks ${id}`);
     });
@@ -159,21 +159,21 @@ export class Purger {
   }
 
   /** A purge's receipt from one region. */
-  receipt(via: RegionId, id: string): Promise<ReceiptAnswer> {
+  receipt(via: RegionId, id: string): Promise<ReceiptResponse> {
     return this.#call(via, `/v1/purges/${id}`, undefined, 10_000);
   }
 
-  async #list(via: RegionId, pages: number): Promise<readonly ReceiptAnswer[]> {
-    const found: ReceiptAnswer[] = [];
+  async #list(via: RegionId, pages: number): Promise<readonly ReceiptResponse[]> {
+    const found: ReceiptResponse[] = [];
     let cursor: string | undefined;
     for (let page = 0; page < pages; page += 1) {
       const more = cursor === undefined ? "" : `&cursor=${encodeURIComponent(cursor)}`;
-      const answer = (await this.#call(via, `/v1/purges?limit=100${more}`, undefined, 15_000)) as {
-        purges?: ReceiptAnswer[];
+      const body = (await this.#call(via, `/v1/purges?limit=100${more}`, undefined, 15_000)) as {
+        purges?: ReceiptResponse[];
         cursor?: string;
       };
-      found.push(...(answer.purges ?? []));
-      cursor = answer.cursor;
+      found.push(...(body.purges ?? []));
+      cursor = body.cursor;
       if (cursor === undefined) break;
     }
     return found;
@@ -183,7 +183,7 @@ export class Purger {
     counts.set(what, (counts.get(what) ?? 0) + 1);
   }
 
-  #hear({ id, state }: ReceiptAnswer): void {
+  #hear({ id, state }: ReceiptResponse): void {
     const purge = this.accepted.get(id ?? "");
     if (purge === undefined || purge.completeAt !== undefined) return;
     if (state === "complete") this.#complete(purge);
@@ -197,10 +197,10 @@ export class Purger {
   }
 
   /** Calls one region's control API. Returns an empty response if the region cannot be reached. */
-  async #call(region: RegionId, path: string, body: unknown, timeoutMillis: number): Promise<ReceiptAnswer> {
+  async #call(region: RegionId, path: string, body: unknown, timeoutMillis: number): Promise<ReceiptResponse> {
     const { cluster } = this.#cdn;
     try {
-      const answer = await this.#cdn.request(
+      const response = await this.#cdn.request(
         `http://127.0.0.1:${cluster.region(region).options.ports.control}${path}`,
         {
           method: body === undefined ? "GET" : "POST",
@@ -209,7 +209,7 @@ export class Purger {
           timeoutMillis,
         },
       );
-      return JSON.parse(answer.text) as ReceiptAnswer;
+      return JSON.parse(response.text) as ReceiptResponse;
     } catch {
       // The region was killed or is down. This is expected here, and the caller counts it.
       return {};

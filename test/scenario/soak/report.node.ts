@@ -70,7 +70,7 @@ export function breachText({ promise, seen, bound }: Breach): string {
     `BROKEN: ${promise}`,
     `  ${seen.page.host}${seen.page.path} (whenCutOff ${seen.page.policy}) from ${seen.place}, answered by ${seen.region} with ${seen.status}`,
     `  version ${seen.version}${bound === undefined ? "" : `, though ${bound.version} or later was promised`}`,
-    `  asked at ${seen.startedAt}, answered by ${seen.answeredAt}`,
+    `  asked at ${seen.startedAt}, answered by ${seen.respondedAt}`,
     `  Cache-Status: ${seen.cacheStatus}`,
   ];
   if (bound === undefined) return lines.join("\n");

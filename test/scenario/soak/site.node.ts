@@ -28,7 +28,7 @@ export async function startSite(book: Book, chance: Chance): Promise<Site> {
     count += 1;
     const page = pages.get(`${request.headers["x-forwarded-host"] ?? request.headers.host}${request.url}`);
     if (page === undefined) response.writeHead(404, rudeFields()).end();
-    else void answer(request, response, page, book.version(page), delayOf(chance));
+    else void respond(request, response, page, book.version(page), delayOf(chance));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {
@@ -48,7 +48,7 @@ function delayOf(chance: Chance): number {
   return luck < 0.3 ? chance.between(50, 600) : 0;
 }
 
-async function answer(
+async function respond(
   request: IncomingMessage,
   response: ServerResponse,
   page: Page,

@@ -4,7 +4,7 @@
 
 import { COLLAPSED_AT_EDGE } from "../../../edge/http/cache-status.ts";
 import type { StoreRecord } from "../../../edge/store/data-centre-store.ts";
-import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { UpstreamResponse } from "../../../edge/tier/tier.ts";
 import type { Findings } from "../findings.ts";
 import type { Origin } from "../origin.ts";
 
@@ -42,7 +42,7 @@ export class CopyChecks {
   }
 
   /** A client gets the first bytes of a response. */
-  delivered(client: string, { meta }: Pick<UpstreamAnswer, "meta">): void {
+  delivered(client: string, { meta }: Pick<UpstreamResponse, "meta">): void {
     const said = meta?.cacheStatus.at(-1) ?? "";
     const fromCopy = said.includes("detail=store") ? "store" : "memory";
     const own = meta?.confirmed ? "confirmed" : meta?.answered.by === "edge" ? fromCopy : undefined;

@@ -15,7 +15,7 @@ import type { ObservedShard } from "./observed.ts";
 import { PurgeChecks } from "./purges.ts";
 
 /** The findings for a second fill, whose request arrived twice and was served so often before a private response. */
-function findingsAfter(answers: number): readonly Check[] {
+function findingsAfter(responseCount: number): readonly Check[] {
   const time = new VirtualTime();
   const findings = new Findings(time, false);
   const origin = new Origin({ objects: ["tagged"], lag: 0, broken: 0 }, new Chance(1), time);
@@ -23,7 +23,7 @@ function findingsAfter(answers: number): readonly Check[] {
   const purgeState = { vector: {}, leaseLeft: 1, purges: new PurgeSet() };
   const shard = { life: new Life("weur", "shard"), lag: 0, unleasedAt: 0, purgeState } as ObservedShard;
   const waits = [checks.waits(shard, 0, "second"), checks.waits(shard, 0, "second")];
-  for (const leave of waits.slice(0, answers)) leave();
+  for (const leave of waits.slice(0, responseCount)) leave();
   checks.unshared(shard, 0);
   const fields = new Fields();
   for (const requestId of ["first", "second"]) {

@@ -47,7 +47,7 @@ export class LoadChecks {
   }
 
   /** Call it when a shard sends a request. The returned function takes the result. */
-  watch(shard: Life): (result: "answer" | "failure") => void {
+  watch(shard: Life): (result: "response" | "failure") => void {
     const before = this.#outages.get(shard);
     return (result) => {
       if (result === "failure") this.#outages.set(shard, { until: Number.POSITIVE_INFINITY });

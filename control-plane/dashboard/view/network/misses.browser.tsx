@@ -29,8 +29,8 @@ export interface Misses extends Pick<MissPaths, "origins" | "omittedPaths"> {
 
 /** The misses of the `chosen` path. Undefined outside the network view, which alone refreshes the configuration. */
 export function missesIn(state: PageState, chosen: string): Misses | undefined {
-  const { address, answers, regions = [], lostRegions, cutLinks } = state;
-  const config = address.view === "network" && answers.config?.kind === "value" ? answers.config.value : undefined;
+  const { address, responses, regions = [], lostRegions, cutLinks } = state;
+  const config = address.view === "network" && responses.config?.kind === "value" ? responses.config.value : undefined;
   if (config?.missPaths === undefined) return undefined;
   const { origins, omittedPaths } = config.missPaths;
   // Residency is the exception, so the map begins without it.

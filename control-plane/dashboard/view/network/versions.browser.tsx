@@ -6,12 +6,12 @@ import { formatAgo } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";
 import { type ConfigVersions, instantOf } from "../../model.ts";
 import { nowOf, type PageState } from "../../state.ts";
-import { answered, panel, table } from "../table.browser.tsx";
+import { panel, table, whenLoaded } from "../table.browser.tsx";
 
 type VersionChange = ConfigVersions["changes"][number];
 
 /** A region's version, with a remark unless it is simply in force. */
-export function versionIn(id: string, { answers: { config } }: PageState): ComponentChildren {
+export function versionIn(id: string, { responses: { config } }: PageState): ComponentChildren {
   const { regions = [], trial: canary } = config?.kind === "value" ? config.value : {};
   const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
   const remarks = [id === canary?.region && "canary", (state === "changing" || state === "kept") && (reason ?? state)];
@@ -20,7 +20,7 @@ export function versionIn(id: string, { answers: { config } }: PageState): Compo
 
 /** The panel with the latest changes. */
 export function versionsPanel(state: PageState): JSX.Element {
-  const list = answered(state.answers.config, ({ changes, versions }) =>
+  const list = whenLoaded(state.responses.config, ({ changes, versions }) =>
     table<VersionChange>({
       label: "Configuration history",
       rows: changes.slice(0, DASHBOARD_LIMITS.versionRows),

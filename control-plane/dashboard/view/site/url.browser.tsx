@@ -13,7 +13,7 @@ import { adviceList } from "../advice.browser.tsx";
 import { field, Modal, submitted } from "../fields.browser.tsx";
 import { prose } from "../prose.browser.tsx";
 import { receiptView } from "../purges/purge-list.browser.tsx";
-import { answered, table } from "../table.browser.tsx";
+import { table, whenLoaded } from "../table.browser.tsx";
 
 type Live = NonNullable<PageExplanation["live"]>[number];
 
@@ -35,9 +35,9 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
             {error && (
               <p class="sentence bad">{`Status ${error.status}, last at ${formatMoment(instantOf(error.at), nowOf(state))}${error.why ? `: ${error.why}` : ""}.`}</p>
             )}
-            {!error && answered(explanation, (found) => verdict(found, row, hasQueries))}
+            {!error && whenLoaded(explanation, (found) => verdict(found, row, hasQueries))}
             {row && <p class="muted">{countsOf(row)}</p>}
-            {purge && purge !== "sending" && answered(purge, receiptView)}
+            {purge && purge !== "sending" && whenLoaded(purge, receiptView)}
           </div>
           <div class="buttons">
             <button type="button" onClick={close}>

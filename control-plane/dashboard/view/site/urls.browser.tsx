@@ -12,7 +12,7 @@ import { type Choices, chosenUrls, formatHits, nameOfUrl } from "../../site.ts";
 import { type PageState, sitesIn, trafficIn } from "../../state.ts";
 import { linkTo } from "../../views.ts";
 import { field, submitted, tabs } from "../fields.browser.tsx";
-import { answered, type PageColumn, panel, table } from "../table.browser.tsx";
+import { type PageColumn, panel, table, whenLoaded } from "../table.browser.tsx";
 
 const CONTENTS = Object.entries({ all: "All", page: "Pages", file: "Files" }) as [Choices["content"], string][];
 
@@ -52,7 +52,7 @@ export function urlsPanel(state: PageState, controls: PageControls): JSX.Element
       )}
       {tabs("Content", CONTENTS, content, (value) => controls.choose({ content: value }))}
     </form>,
-    answered(state.answers.traffic, (traffic) => rowsOf(traffic, state, controls)),
+    whenLoaded(state.responses.traffic, (traffic) => rowsOf(traffic, state, controls)),
   ]);
 }
 

@@ -15,7 +15,7 @@ test("the pause doubles up to a minute, half of it is random, and a response mak
   const backoff = new Backoff();
   expect(pauses(backoff, 6, 1)).toEqual([5, 10, 20, 40, 60, 60]);
   expect(pauses(backoff, 2_000, 0).at(-1)).toBe(30);
-  backoff.answered();
+  backoff.responded();
   expect(pauses(backoff, 1, 0)).toEqual([2.5]);
 });
 

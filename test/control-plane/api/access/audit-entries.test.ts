@@ -14,8 +14,8 @@ interface Entry {
 
 async function entries(world: Deployment, who: ApiRequest = { as: "audit" }): Promise<readonly Entry[]> {
   await Promise.all(world.background);
-  const answer = await world.request("/v1/audit", who);
-  return ((await answer.json()) as { readonly entries: readonly Entry[] }).entries;
+  const response = await world.request("/v1/audit", who);
+  return ((await response.json()) as { readonly entries: readonly Entry[] }).entries;
 }
 const json = (body: unknown) =>
   ({ method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) }) as const;
@@ -76,8 +76,8 @@ test("warming that cannot be logged does not begin", async () => {
 test("a limited token sees only its own entries", async () => {
   const world = await Deployment.start();
   const limited = { name: "shopper", scopes: ["audit"], hosts: ["shop.example"] };
-  const answer = await world.request("/v1/tokens", { ...json(limited), as: "admin" });
-  const { secret } = (await answer.json()) as { readonly secret: string };
+  const response = await world.request("/v1/tokens", { ...json(limited), as: "admin" });
+  const { secret } = (await response.json()) as { readonly secret: string };
   await world.request("/v1/stats", { bearer: secret });
   expect(await entries(world, { bearer: secret })).toMatchObject([{ by: "shopper", outcome: "scope-missing" }]);
   expect(await entries(world)).toHaveLength(2);

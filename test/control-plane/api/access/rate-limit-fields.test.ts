@@ -36,14 +36,14 @@ test("as many requests are admitted as the first response announces, and the nex
 
 test("a purge is counted by requests and by scopes", async () => {
   const world = await Deployment.start();
-  const answer = await world.purge({ tags: ["a", "b"], settleSeconds: 10 });
-  expect(answer.headers.get("ratelimit-policy")).toBe(
+  const response = await world.purge({ tags: ["a", "b"], settleSeconds: 10 });
+  expect(response.headers.get("ratelimit-policy")).toBe(
     `"purges";q=3000;w=6, "scopes";q=20000;w=40, "settling";q=8192;w=${LIMITS.purgeSettleSeconds}`,
   );
-  expect(answer.headers.get("ratelimit")).toBe('"purges";r=2999;t=1, "scopes";r=19998;t=1, "settling";r=8190;t=1');
+  expect(response.headers.get("ratelimit")).toBe('"purges";r=2999;t=1, "scopes";r=19998;t=1, "settling";r=8190;t=1');
 });
 
 test("public routes have no limits to announce", async () => {
-  const answer = await (await Deployment.start()).request("/v1/keys");
-  expect([answer.headers.get("ratelimit"), answer.headers.get("ratelimit-policy")]).toEqual([null, null]);
+  const response = await (await Deployment.start()).request("/v1/keys");
+  expect([response.headers.get("ratelimit"), response.headers.get("ratelimit-policy")]).toEqual([null, null]);
 });

@@ -50,8 +50,8 @@ const assertion = (claims: JWTPayload): Promise<string> =>
 async function callAs(world: Deployment, claims: JWTPayload, path = "/v1/top", init: RequestInit = {}) {
   const headers = { ...init.headers, "cf-access-jwt-assertion": await assertion(claims) };
   const response = await world.request(path, { ...init, headers });
-  const answer = response.headers.get("content-type")?.includes("json") ? await response.json() : {};
-  return { status: response.status, code: (answer as { readonly code?: string }).code };
+  const body = response.headers.get("content-type")?.includes("json") ? await response.json() : {};
+  return { status: response.status, code: (body as { readonly code?: string }).code };
 }
 
 test.each<[string, JWTPayload, number]>([

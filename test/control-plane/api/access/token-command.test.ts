@@ -22,8 +22,8 @@ beforeEach(async () => {
     const body = await text(request);
     const headers = Object.entries(request.headers).map(([name, value]) => [name, String(value)] as [string, string]);
     const init = { method: request.method ?? "GET", headers, ...(body !== "" && { body }) };
-    const answer = await world.request(request.url ?? "/", init);
-    response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(await answer.text());
+    const apiResponse = await world.request(request.url ?? "/", init);
+    response.writeHead(apiResponse.status, Object.fromEntries(apiResponse.headers)).end(await apiResponse.text());
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   api = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -162,7 +162,7 @@ it.each([".", ".."])("no token gets the name %s, and one that has it is rotated 
   expect(refused).toMatchObject({ exit: 2, err: expect.stringContaining("must not be . or ..") });
   const sha256 = createHash("sha256").update("stored").digest("hex");
   const command = { v: 1, by: "admin", name, sha256, scopes: ["read"], expiresAt: NO_EXPIRY } as const;
-  await world.registry.answer("/tokens", command);
+  await world.registry.respond("/tokens", command);
   const rotated = await token("rotate", name);
   expect(await statusFor(rotated.out)).toBe(200);
   expect(await token("revoke", name)).toMatchObject({ exit: 0, out: expect.stringContaining(`Revoked ${name}.`) });

@@ -6,7 +6,7 @@ import { Counters, type MeterPush } from "../../../../config/runtime/metrics/cou
 import { addCountry } from "../../../../config/runtime/metrics/country-counts.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { servedBy } from "../../../../control-plane/api/observe/country-text.ts";
-import type { TrafficAnswer } from "../../../../control-plane/api/observe/traffic.ts";
+import type { TrafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
 import { type Quarter, sumTraffic } from "../../../../control-plane/meter/history.ts";
 import { MeterLedger } from "../../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../../control-plane/meter/push.ts";
@@ -32,13 +32,13 @@ function pushOf(region: RegionId, responses: readonly Partial<RecordedResponse>[
 async function countriesAfter(...pushes: MeterPush[]) {
   const world = await Deployment.start();
   for (const push of pushes) world.meter(push.region).ledger.add(push, world.time);
-  return ((await (await world.request("/v1/traffic", { as: "read" })).json()) as TrafficAnswer).countries ?? [];
+  return ((await (await world.request("/v1/traffic", { as: "read" })).json()) as TrafficResponse).countries ?? [];
 }
 
 test("a country has its requests, hits, mean time and regions, and the busiest comes first", async () => {
   const countries = await countriesAfter(
     { ...pushOf("apac", [HIT]), countries: { AU: ONE } },
-    pushOf("enam", [{ ...given({}), answeredAt: epochMillis(95) }]),
+    pushOf("enam", [{ ...given({}), respondedAt: epochMillis(95) }]),
     pushOf("weur", [HIT, HIT, HIT]),
   );
   expect(countries).toMatchObject([{ country: "DE", requests: 4, hits: 3, meanMillis: 25 }, { country: "AU" }]);

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { Counters, type MeterPush } from "../../../../config/runtime/metrics/counters.ts";
 import { hitRatioOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
 import { halveTops } from "../../../../config/runtime/metrics/tops.ts";
-import type { StatsAnswer } from "../../../../control-plane/api/observe/stats.ts";
-import type { TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
-import type { TrafficAnswer } from "../../../../control-plane/api/observe/traffic.ts";
+import type { StatsResponse } from "../../../../control-plane/api/observe/stats.ts";
+import type { TopsResponse } from "../../../../control-plane/api/observe/top.ts";
+import type { TrafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
 import { register as registerStatus } from "../../../../control-plane/cli/commands/status.node.ts";
 import { register as registerTop } from "../../../../control-plane/cli/commands/top.node.ts";
 import { formatHits } from "../../../../control-plane/dashboard/site.ts";
@@ -69,16 +69,16 @@ async function screensAfter(push: MeterPush) {
     return body === undefined ? { status: 404, body: {} } : { status: 200, body };
   });
   return {
-    stats: bodies["/v1/stats"] as StatsAnswer,
-    lists: bodies["/v1/top"] as TopsAnswer,
-    traffic: bodies["/v1/traffic"] as TrafficAnswer,
+    stats: bodies["/v1/stats"] as StatsResponse,
+    lists: bodies["/v1/top"] as TopsResponse,
+    traffic: bodies["/v1/traffic"] as TrafficResponse,
     top: (await runCommand(registerTop, ["top", "--verbose", "--api", address])).out,
     status: (await runCommand(registerStatus, ["status", "--api", address])).out,
   };
 }
 
 /** The counts behind the dashboard's figures, its chart's last point, and its tables of URLs and countries. */
-const dashboardRatios = ({ total, series, urls, countries = [] }: TrafficAnswer): string[] =>
+const dashboardRatios = ({ total, series, urls, countries = [] }: TrafficResponse): string[] =>
   [total, total.pages, ...series.slice(-1), ...urls, ...countries].map(formatHits);
 
 test("a scanner, redirects and preflights lower no hit ratio, and are shown apart", async () => {

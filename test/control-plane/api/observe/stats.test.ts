@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { TIME_BUCKETS } from "../../../../config/runtime/metrics/metric-catalogue.ts";
-import { statsAnswer } from "../../../../control-plane/api/observe/stats.ts";
+import { statsResponse } from "../../../../control-plane/api/observe/stats.ts";
 
 test("the origin's median leaves out hits, and is absent in a region without a miss", () => {
   const upTo = (bound: number, count: number) => ({
@@ -17,7 +17,7 @@ test("the origin's median leaves out hits, and is absent in a region without a m
     totals: { counters: {}, gauges: {}, distributions },
     samples: [],
   });
-  const { regions, total } = statsAnswer(
+  const { regions, total } = statsResponse(
     [
       { region: "weur", totals: meter({ ...hits, ...misses }) },
       { region: "enam", totals: meter(hits) },

@@ -5,14 +5,14 @@ import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import { explainCause } from "../../../../config/runtime/explain/causes.ts";
 import type { TopCounts } from "../../../../config/runtime/metrics/tops.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
-import type { TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
+import type { TopsResponse } from "../../../../control-plane/api/observe/top.ts";
 import { FAILURES } from "../../../../origin/failure.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 
 const counts = (requests: number, causes: Record<string, number> = {}): TopCounts => ({ requests, causes, before: 0 });
 
-async function tops(world: Deployment): Promise<TopsAnswer> {
-  return (await (await world.request("/v1/top", { as: "read" })).json()) as TopsAnswer;
+async function tops(world: Deployment): Promise<TopsResponse> {
+  return (await (await world.request("/v1/top", { as: "read" })).json()) as TopsResponse;
 }
 
 test("the lists of all regions are added up, and a silent region is named", async () => {
@@ -29,20 +29,20 @@ test("the lists of all regions are added up, and a silent region is named", asyn
     { urls: { [a]: counts(10, { new: 5 }) }, routes: { all: counts(20, { private: 4, cookie: 1 }), img: counts(9) } },
   );
   world.meter("apac").reachable = false;
-  const answer = await tops(world);
-  expect(answer.urls.map(({ name, requests, hitRatio }) => [name, requests, hitRatio])).toEqual([
+  const response = await tops(world);
+  expect(response.urls.map(({ name, requests, hitRatio }) => [name, requests, hitRatio])).toEqual([
     [a, 20, 0.75],
     [b, 12, 1],
   ]);
-  expect(answer.routes.map(({ name, hitRatio }) => [name, hitRatio])).toEqual([
+  expect(response.routes.map(({ name, hitRatio }) => [name, hitRatio])).toEqual([
     ["all", 0.75],
     ["img", 1],
   ]);
-  expect(answer.routes[0]?.causes.map(({ cause, misses }) => [cause, misses])).toEqual([
+  expect(response.routes[0]?.causes.map(({ cause, misses }) => [cause, misses])).toEqual([
     ["private", 9],
     ["cookie", 1],
   ]);
-  expect(answer.missing).toEqual(["apac"]);
+  expect(response.missing).toEqual(["apac"]);
 });
 
 test("each reason why an origin gives no response has words and advice", () => {
@@ -60,12 +60,12 @@ test("a token limited to hosts sees their URLs, and neither routes nor tags", as
   const world = await Deployment.start({ tokens });
   const urls = { "https://shop.example/a": counts(1), "https://bank.example/b": counts(2) };
   world.measure("weur", {}, { urls, missed: urls, routes: { all: counts(3) }, tags: { a: counts(3) } });
-  const answer = await tops(world);
-  expect([...answer.urls, ...answer.missed].map(({ name }) => name)).toEqual([
+  const response = await tops(world);
+  expect([...response.urls, ...response.missed].map(({ name }) => name)).toEqual([
     "https://shop.example/a",
     "https://shop.example/a",
   ]);
-  expect([answer.routes, answer.tags]).toEqual([[], []]);
+  expect([response.routes, response.tags]).toEqual([[], []]);
 });
 
 test("a cause is explained in words, even one that is not in the list", () => {
@@ -91,7 +91,7 @@ test("refused purges are listed with their remedy, and a limited token sees only
 });
 
 test("the cookies of all regions are added up before they are classified, and a limited token sees none", async () => {
-  const measured = async (world: Deployment): Promise<TopsAnswer> => {
+  const measured = async (world: Deployment): Promise<TopsResponse> => {
     expect(await tops(world)).not.toHaveProperty("cookies");
     world.measure("weur", {}, { cookies: { "gone;a": counts(50, { same: 50 }), "gone;b": counts(6, { same: 6 }) } });
     world.measure("enam", {}, { cookies: { "gone;a": counts(1, { different: 1 }), "gone;b": counts(6, { same: 6 }) } });
@@ -102,12 +102,12 @@ test("the cookies of all regions are added up before they are classified, and a 
     { name: "b", verdict: "harmless" },
   ]);
   const limited = { name: "shop", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts: ["a.example"] } as const;
-  const answer = await measured(await Deployment.start({ tokens: [limited] }));
-  expect(answer).not.toHaveProperty("cookies");
+  const response = await measured(await Deployment.start({ tokens: [limited] }));
+  expect(response).not.toHaveProperty("cookies");
 });
 
 test("the misses of all regions get advice, but not for a limited token or a refused visitor", async () => {
-  const measured = async (world: Deployment): Promise<TopsAnswer> => {
+  const measured = async (world: Deployment): Promise<TopsResponse> => {
     const miss = {
       ...{ url: "https://shop.example/a", route: "all", cause: "no-store", wants: "page", status: 200 },
       ...{ cookies: [], withheld: [], variant: "", setCookies: [], fields: { "cache-control": "no-store" } },

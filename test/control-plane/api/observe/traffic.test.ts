@@ -4,11 +4,11 @@ import { expect, test } from "vitest";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import { PATH_CHARACTERS, type TopCounts } from "../../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import type { TrafficAnswer } from "../../../../control-plane/api/observe/traffic.ts";
+import type { TrafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 
-const traffic = async (world: Deployment): Promise<TrafficAnswer> =>
-  (await (await world.request("/v1/traffic", { as: "read" })).json()) as TrafficAnswer;
+const traffic = async (world: Deployment): Promise<TrafficResponse> =>
+  (await (await world.request("/v1/traffic", { as: "read" })).json()) as TrafficResponse;
 
 const counts = (world: Deployment, requests: number, status = 200, more: Partial<TopCounts> = {}): TopCounts => ({
   requests,
@@ -39,14 +39,14 @@ test("regions are added up, pages and files stay apart, and an origin's 5xx are 
   };
   for (const region of ["weur", "enam"] as const) world.measure(region, { counters }, tops);
   world.meter("apac").reachable = false;
-  const answer = await traffic(world);
-  expect(answer.total).toMatchObject({ requests: 20, hits: 12, errors: 8, originRequests: 8, originErrors: 8 });
-  expect(answer.total).toMatchObject({ clientBytes: 1_000, clientUnsized: 0, originBytes: 80, originUnsized: 2 });
-  expect([answer.total.pages, answer.total.files]).toEqual([
+  const response = await traffic(world);
+  expect(response.total).toMatchObject({ requests: 20, hits: 12, errors: 8, originRequests: 8, originErrors: 8 });
+  expect(response.total).toMatchObject({ clientBytes: 1_000, clientUnsized: 0, originBytes: 80, originUnsized: 2 });
+  expect([response.total.pages, response.total.files]).toEqual([
     { requests: 8, hits: 0 },
     { requests: 12, hits: 12 },
   ]);
-  expect(answer.urls).toMatchObject([
+  expect(response.urls).toMatchObject([
     {
       url,
       requests: 10,
@@ -57,7 +57,7 @@ test("regions are added up, pages and files stay apart, and an origin's 5xx are 
       latestError: { status: 500 },
     },
   ]);
-  expect(answer.missing).toEqual(["apac"]);
+  expect(response.missing).toEqual(["apac"]);
 });
 
 test("the series has minutes at first, and quarters once the traffic is older than an hour", async () => {
@@ -109,7 +109,7 @@ test("a token limited to hosts learns of no other host's URLs", async () => {
   const world = await Deployment.start({ tokens: [reader] });
   const paths = { "https://shop.example/a?": counts(world, 1), "https://bank.example/b": counts(world, 2) };
   world.measure("weur", {}, { paths, failures: paths });
-  const answer = await traffic(world);
-  expect(answer.urls.map(({ url }) => url)).toEqual(["https://shop.example/a?"]);
-  expect(JSON.stringify(answer)).not.toContain("bank");
+  const response = await traffic(world);
+  expect(response.urls.map(({ url }) => url)).toEqual(["https://shop.example/a?"]);
+  expect(JSON.stringify(response)).not.toContain("bank");
 });

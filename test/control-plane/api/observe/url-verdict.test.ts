@@ -7,9 +7,9 @@ import { urlVerdictOf } from "../../../../control-plane/api/observe/url-verdict.
 
 const CACHED = explanationSchema.parse(EXAMPLES.explanation);
 const [stored] = CACHED.live?.[0]?.stored ?? [];
-const next = (answer: object, region: object = {}) => ({
+const next = (changes: object, region: object = {}) => ({
   live: [
-    { ...CACHED.live?.[0], stored: [], next: { outcome: "fetched", text: "A new response.", ...answer }, ...region },
+    { ...CACHED.live?.[0], stored: [], next: { outcome: "fetched", text: "A new response.", ...changes }, ...region },
   ],
 });
 

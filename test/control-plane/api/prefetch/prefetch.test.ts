@@ -13,9 +13,9 @@ import { textOf } from "../../../../control-plane/api/prefetch/sitemap-text.work
 import { MAX_SITEMAPS } from "../../../../control-plane/api/prefetch/sitemap-urls.ts";
 import { LIST_LIMITS } from "../../../../control-plane/lists/limits.ts";
 
-type Answered = Extract<Warmed, { readonly kind: "answered" }>;
+type WarmResponse = Extract<Warmed, { readonly kind: "answered" }>;
 /** Differences from a response that is stored, or another kind of result. */
-type Answering = (query: WarmQuery) => Partial<Omit<Answered, "kind">> | Exclude<Warmed, Answered>;
+type Responder = (query: WarmQuery) => Partial<Omit<WarmResponse, "kind">> | Exclude<Warmed, WarmResponse>;
 
 class World {
   time = 1_000_000;
@@ -23,7 +23,7 @@ class World {
   readonly lines: PrefetchLine[] = [];
   mostAtOnce = 0;
   isConnected = true;
-  answering: Answering = () => ({});
+  respond: Responder = () => ({});
   mayRequest: (url: string) => boolean = () => true;
   siteOf = (url: string): string => url;
   #under = 0;
@@ -65,10 +65,10 @@ class World {
     this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#under);
     await Promise.resolve();
     this.#under -= 1;
-    const answer = this.answering(query);
-    if ("kind" in answer) return answer;
+    const result = this.respond(query);
+    if ("kind" in result) return result;
     const base = { region: query.region ?? "weur", status: 200, outcome: "miss", stored: true, bytes: bytes(10) };
-    return { ...base, took: millis(1), ...answer, kind: "answered" };
+    return { ...base, took: millis(1), ...result, kind: "answered" };
   }
 
   of<Kind extends PrefetchLine["kind"]>(kind: Kind): Extract<PrefetchLine, { kind: Kind }>[] {
@@ -78,7 +78,7 @@ class World {
 
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, index) => `https://a.example/${index}`);
 const text =
-  (content: string): Answering =>
+  (content: string): Responder =>
   () => ({ content: new Blob([content]).stream() });
 const urlset = (...urls: readonly string[]): string =>
   `<urlset>${urls.map((url) => `<url><loc>${url}</loc></url>`).join("")}</urlset>`;
@@ -97,7 +97,7 @@ describe("visits", () => {
 
   test("are counted by result", async () => {
     const world = new World();
-    const outcomes: Record<string, ReturnType<Answering>> = {
+    const outcomes: Record<string, ReturnType<Responder>> = {
       "https://a.example/0": { outcome: "hit" },
       "https://a.example/1": { stored: false },
       "https://a.example/2": { status: 404 },
@@ -105,7 +105,7 @@ describe("visits", () => {
       "https://a.example/4": { kind: "failed", detail: "lost" },
       "https://a.example/5": { kind: "invalid", parameter: "url", detail: "no route" },
     };
-    world.answering = ({ url }) => outcomes[url] ?? {};
+    world.respond = ({ url }) => outcomes[url] ?? {};
     expect(await world.run({ urls: numbered(6) })).toMatchObject({
       warm: 1,
       unstored: 1,
@@ -140,7 +140,7 @@ describe("visits", () => {
 
   test("do not start after the time limit, and the remaining URLs are returned", async () => {
     const world = new World();
-    world.answering = () => {
+    world.respond = () => {
       world.time += PREFETCH_MILLIS / 2;
       return {};
     };
@@ -152,7 +152,7 @@ describe("visits", () => {
   test("continue for a limited time after the client disconnects", async () => {
     const world = new World();
     world.isConnected = false;
-    world.answering = () => {
+    world.respond = () => {
       world.time += LIMITS.prefetchUnheardMillis / 4;
       return {};
     };
@@ -166,7 +166,7 @@ describe("a sitemap", () => {
 
   test("is fetched through the CDN, and its URLs are warmed with the others", async () => {
     const world = new World();
-    world.answering = (query) =>
+    world.respond = (query) =>
       query.keep === undefined ? {} : text(urlset("https://a.example/1", "https://a.example/9"))(query);
     const ended = await world.run({ urls: numbered(2), sitemap, from: "JP" });
     expect(world.queries[0]).toEqual({ url: sitemap, keep: true, from: "JP" });
@@ -177,7 +177,7 @@ describe("a sitemap", () => {
   test("can only list URLs of its own host and of the token's hosts", async () => {
     const world = new World();
     world.mayRequest = (url) => !url.includes("secret");
-    world.answering = (query) =>
+    world.respond = (query) =>
       query.keep === undefined
         ? {}
         : text(urlset("https://a.example/1", "http://10.0.0.1/admin", "https://a.example/secret", "/relative"))(query);
@@ -193,7 +193,7 @@ describe("a sitemap", () => {
   test("may use an alias of its host, without warming anything twice", async () => {
     const world = new World();
     world.siteOf = (url) => url.replace("//www.a.example/", "//a.example/");
-    world.answering = (query) =>
+    world.respond = (query) =>
       query.keep === undefined ? {} : text(urlset("https://www.a.example/1", "https://a.example/1"))(query);
     await world.run({ sitemap });
     expect(world.queries.map(({ url }) => url)).toEqual([sitemap, "https://a.example/1"]);
@@ -205,10 +205,10 @@ describe("a sitemap", () => {
   /** A site whose origin is `origin.example`. A path has a text, or redirects. */
   function siteWith(paths: Record<string, string | { redirect: string }>): World {
     const world = new World();
-    world.answering = (query) => {
+    world.respond = (query) => {
       const served = paths[new URL(query.url).pathname] ?? "";
-      const answer = typeof served === "string" ? text(served)(query) : { status: 301, ...served };
-      return { ...answer, originHosts: ["origin.example"] };
+      const result = typeof served === "string" ? text(served)(query) : { status: 301, ...served };
+      return { ...result, originHosts: ["origin.example"] };
     };
     return world;
   }
@@ -261,7 +261,7 @@ describe("a sitemap", () => {
 
   test("that redirects to ever new URLs is given up", async () => {
     const world = new World();
-    world.answering = ({ url }) => ({ status: 302, redirect: `${url}x` });
+    world.respond = ({ url }) => ({ status: 302, redirect: `${url}x` });
     await world.run({ sitemap });
     expect(world.queries).toHaveLength(PREFETCH_REDIRECTS + 1);
   });
@@ -285,7 +285,7 @@ describe("a sitemap", () => {
     const world = new World();
     const parts = numbered(count);
     const pagesIn = (part: string): string[] => Array.from({ length: urlsEach }, (_, page) => `${part}/${page}`);
-    world.answering = (query) => {
+    world.respond = (query) => {
       if (query.keep === undefined) return {};
       world.time += millisEach;
       return text(query.url === sitemap ? index(...parts) : urlset(...pagesIn(query.url)))(query);
@@ -300,14 +300,14 @@ describe("a sitemap", () => {
   test("of a site that invents ever new ones ends, and the rest is counted", async () => {
     const world = new World();
     const pages = numbered(LIMITS.prefetchUrls).join("\n");
-    world.answering = (query) =>
+    world.respond = (query) =>
       query.keep === undefined ? {} : text(query.url === sitemap ? index(...numbered(100)) : pages)(query);
     expect(await world.runAll(sitemap, { visits: false })).toMatchObject({ urls: LIST_LIMITS.listItems, omitted: 80 });
   });
 
   test("within too many indexes is reported", async () => {
     const world = new World();
-    world.answering = (query) => text(index(`${query.url}x`))(query);
+    world.respond = (query) => text(index(`${query.url}x`))(query);
     await world.run({ sitemap });
     expect(world.of("no-sitemap")).toMatchObject([{ detail: "it is an index within 4 others" }]);
   });
@@ -317,14 +317,14 @@ describe("a sitemap", () => {
     throw new Error("the body ended early");
   }
 
-  test.each<[string, ReturnType<Answering>]>([
+  test.each<[string, ReturnType<Responder>]>([
     ["is not there", { status: 404 }],
     ["breaks off", { content: truncated() }],
     ["is no sitemap", { content: new Blob(["<html></html>"]).stream() }],
     ["cannot be had", { kind: "failed", detail: "lost" }],
-  ])("that %s is reported, and the rest is warmed", async (_what, answer) => {
+  ])("that %s is reported, and the rest is warmed", async (_what, result) => {
     const world = new World();
-    world.answering = (query) => (query.keep === undefined ? {} : answer);
+    world.respond = (query) => (query.keep === undefined ? {} : result);
     const ended = await world.run({ urls: numbered(1), sitemap });
     expect(world.of("no-sitemap")).toHaveLength(1);
     expect(ended.warm).toBe(1);
@@ -332,7 +332,7 @@ describe("a sitemap", () => {
 
   test("with too many URLs reports how many were omitted", async () => {
     const world = new World();
-    world.answering = (query) =>
+    world.respond = (query) =>
       query.keep === undefined ? {} : text(urlset(...numbered(LIMITS.prefetchUrls + 7)))(query);
     const ended = await world.run({ urls: ["https://a.example/other"], sitemap });
     expect(ended.omitted).toBe(8);

@@ -9,18 +9,18 @@ const BY_TAG = { tags: ["product-7"] };
 const WARNED = [{ code: "no-tags-seen", detail: expect.stringContaining("Surrogate-Key") }];
 const never = (): Promise<Response> => new Promise(() => undefined);
 
-async function warningsOf(answering: Promise<Response>): Promise<unknown> {
-  const response = await answering;
+async function warningsOf(pending: Promise<Response>): Promise<unknown> {
+  const response = await pending;
   expect(response.status).toBe(200);
   return ((await response.json()) as { readonly warnings?: unknown }).warnings;
 }
 
 /** Replaces the responses of a region's meter about tags, and returns the queries that it gets. */
-function answering(world: Deployment, region: (typeof REGIONS_OF_TEST)[number], answer: () => Promise<Response>) {
+function stubTags(world: Deployment, region: (typeof REGIONS_OF_TEST)[number], respond: () => Promise<Response>) {
   const meter = world.meter(region);
   const own = meter.fetch.bind(meter);
   const requests: string[] = [];
-  meter.fetch = (url, init) => (url.endsWith("/tags") && requests.push(url) ? answer() : own(url, init));
+  meter.fetch = (url, init) => (url.endsWith("/tags") && requests.push(url) ? respond() : own(url, init));
   return requests;
 }
 
@@ -38,15 +38,15 @@ test("a dry run and Cloudflare's call warn too, and a purge without tags does no
   expect(await warningsOf(world.purge({ ...BY_TAG, dryRun: true }))).toEqual(WARNED);
   const headers = { "content-type": "application/json" };
   const init = { as: "purge", method: "POST", headers, body: JSON.stringify(BY_TAG) } as const;
-  const answer = await (await world.request("/client/v4/zones/any/purge_cache", init)).json();
-  expect(answer).toMatchObject({ success: true, messages: [{ message: expect.stringContaining("Surrogate-Key") }] });
+  const body = await (await world.request("/client/v4/zones/any/purge_cache", init)).json();
+  expect(body).toMatchObject({ success: true, messages: [{ message: expect.stringContaining("Surrogate-Key") }] });
   expect(await warningsOf(world.purge({ urls: ["https://shop.example/a"] }))).toBeUndefined();
 });
 
 test.each(REGIONS_OF_TEST)("the first tag in %s ends the warnings, and the questions", async (region) => {
   const world = await Deployment.start();
   expect(await warningsOf(world.purge(BY_TAG))).toEqual(WARNED);
-  const requests = answering(world, region, async () => Response.json({ v: 1, tags: "seen" }));
+  const requests = stubTags(world, region, async () => Response.json({ v: 1, tags: "seen" }));
   for (const _ of [1, 2]) expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
   expect(requests).toHaveLength(1);
 });
@@ -55,15 +55,15 @@ test.each<[string, () => Promise<Response>]>([
   ["cannot be reached", () => Promise.reject(new TypeError("connection refused"))],
   ["is of a release without the question", async () => new Response(null, { status: 404 })],
   ["began under such a release", async () => Response.json({ v: 1, tags: "unknown" })],
-])("a meter that %s prevents the warning, not the purge", async (_name, answer) => {
+])("a meter that %s prevents the warning, not the purge", async (_name, respond) => {
   const world = await Deployment.start();
-  answering(world, "apac", answer);
+  stubTags(world, "apac", respond);
   expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
 });
 
 test("a silent meter is not awaited once another one knows of tags", async () => {
   const world = await Deployment.start();
-  answering(world, "enam", never);
+  stubTags(world, "enam", never);
   world.meter("apac").ledger.noteTags();
   expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
 });
@@ -71,9 +71,9 @@ test("a silent meter is not awaited once another one knows of tags", async () =>
 test("a silent meter delays neither the hub's part nor, beyond its time, the response", async () => {
   const time = new AbortController();
   const world = await Deployment.start({ deadline: () => time.signal });
-  answering(world, "weur", never);
-  const answer = world.purge(BY_TAG);
+  stubTags(world, "weur", never);
+  const pending = world.purge(BY_TAG);
   await vi.waitFor(() => expect(world.hub("weur").commands).toHaveLength(1));
   time.abort();
-  expect(await warningsOf(answer)).toBeUndefined();
+  expect(await warningsOf(pending)).toBeUndefined();
 });

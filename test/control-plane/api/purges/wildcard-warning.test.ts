@@ -8,9 +8,9 @@ const SITE = "https://shop.example";
 describe.each([false, true])("with dryRun: %s", (dryRun) => {
   async function warningsFor(paths: readonly string[]): Promise<unknown> {
     const world = await Deployment.start();
-    const answer = await world.purge({ urls: paths.map((path) => SITE + path), dryRun });
-    expect(answer.status).toBe(200);
-    return ((await answer.json()) as { warnings?: unknown }).warnings;
+    const response = await world.purge({ urls: paths.map((path) => SITE + path), dryRun });
+    expect(response.status).toBe(200);
+    return ((await response.json()) as { warnings?: unknown }).warnings;
   }
 
   test.each([

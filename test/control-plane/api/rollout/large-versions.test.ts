@@ -15,9 +15,9 @@ function moved(length: number) {
 
 async function post(deployment: Deployment, path: string, body: object) {
   const sent = { method: "POST", body: JSON.stringify(body), headers: { "content-type": "application/json" } };
-  const answer = await deployment.request(`/v1/config/${path}`, { as: "config", ...sent });
-  const text = await answer.text();
-  return { status: answer.status, text, written: JSON.parse(text).written as string };
+  const response = await deployment.request(`/v1/config/${path}`, { as: "config", ...sent });
+  const text = await response.text();
+  return { status: response.status, text, written: JSON.parse(text).written as string };
 }
 
 const apply = (deployment: Deployment, routes: readonly object[]) =>
@@ -39,9 +39,9 @@ test("a version beyond the limit is refused with the limit", async () => {
 
 test("a large version is refused while a hub has an earlier release", async () => {
   const deployment = await Deployment.start();
-  const answer = deployment.rollout.answer.bind(deployment.rollout);
-  deployment.rollout.answer = (path, command, region) => {
-    const given = answer(path, command, region);
+  const respond = deployment.rollout.respond.bind(deployment.rollout);
+  deployment.rollout.respond = (path, command, region) => {
+    const given = respond(path, command, region);
     if (!(given instanceof Response) || region !== "apac") return given;
     return given.json().then((state) => Response.json({ ...(state as object), versionBytes: undefined }));
   };

@@ -21,7 +21,7 @@ test("the paths of misses follow an applied version, which is read from a hub on
   const deployment = await Deployment.start();
   expect(await originsIn(deployment)).not.toContain("moved");
   await moveOrigin(deployment);
-  const respond = vi.spyOn(deployment.rollout, "answer");
+  const respond = vi.spyOn(deployment.rollout, "respond");
   expect([await originsIn(deployment), await originsIn(deployment)]).toEqual([["moved"], ["moved"]]);
   expect(respond.mock.calls.filter((call) => JSON.stringify(call).includes("/versions/"))).toHaveLength(1);
 });

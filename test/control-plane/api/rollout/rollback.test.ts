@@ -9,13 +9,13 @@ const headers = { "content-type": "application/json" };
 async function started() {
   const deployment = await Deployment.start();
   const post = async (path: string, body: object) => {
-    const answer = await deployment.request(path, {
+    const response = await deployment.request(path, {
       as: "config",
       method: "POST",
       body: JSON.stringify(body),
       headers,
     });
-    return { status: answer.status, body: (await answer.json()) as Record<string, unknown> };
+    return { status: response.status, body: (await response.json()) as Record<string, unknown> };
   };
   const apply = async (host: string, canary: string): Promise<string> => {
     const origins = { shop: { url: `https://${host}.example` } };

@@ -14,8 +14,8 @@ test("a token limited to some hosts changes no routes or origins, because those 
       ["/v1/config/versions", SETTINGS],
       ["/v1/config/rollback", {}],
     ] as const) {
-      const answer = await deployment.request(path, { as: "config", method: "POST", body: JSON.stringify(body) });
-      expect([answer.status, await answer.json()]).toMatchObject([403, { code: "host-not-allowed" }]);
+      const response = await deployment.request(path, { as: "config", method: "POST", body: JSON.stringify(body) });
+      expect([response.status, await response.json()]).toMatchObject([403, { code: "host-not-allowed" }]);
     }
   }
 });
@@ -24,8 +24,8 @@ test("a version's comment is one line, because the audit log shows it", async ()
   const deployment = await Deployment.start();
   const body = JSON.stringify({ ...SETTINGS, comment: "a\n2026-12-01 admin" });
   const headers = { "content-type": "application/json" };
-  const answer = await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
-  expect([answer.status, await answer.json()]).toMatchObject([422, { errors: [{ pointer: "/comment" }] }]);
+  const response = await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
+  expect([response.status, await response.json()]).toMatchObject([422, { errors: [{ pointer: "/comment" }] }]);
 });
 
 test("a version is tried only in a region of the deployment", async () => {
@@ -33,8 +33,8 @@ test("a version is tried only in a region of the deployment", async () => {
   const apply = async (canary: string) => {
     const body = JSON.stringify({ ...SETTINGS, canary });
     const headers = { "content-type": "application/json" };
-    const answer = await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
-    return [answer.status, await answer.json()];
+    const response = await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
+    return [response.status, await response.json()];
   };
   expect(await apply("oc")).toMatchObject([422, { errors: [{ pointer: "/canary" }] }]);
   expect(await apply("apac")).toMatchObject([202, { trial: { region: "apac" } }]);

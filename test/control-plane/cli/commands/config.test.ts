@@ -10,7 +10,7 @@ import { validate } from "../../../../config/schema/validate.ts";
 import { fixedSettings } from "../../../../config/version/fixed-settings.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import { register } from "../../../../control-plane/cli/commands/config.node.ts";
-import { type Answering, FakeApi, problemReply } from "../fake-api.ts";
+import { FakeApi, problemReply, type Responder } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
 let api: FakeApi;
@@ -29,30 +29,30 @@ function fileWith(settings: object): string {
   return file;
 }
 
-async function run(answering: Answering, ...args: string[]) {
-  return runCommand(register, ["config", ...args, "--api", await api.start(answering)]);
+async function run(respond: Responder, ...args: string[]) {
+  return runCommand(register, ["config", ...args, "--api", await api.start(respond)]);
 }
 
 describe("meridian config", () => {
   test("diff shows each field that a file would change, with defaults", async () => {
     const file = fileWith({ ...SETTINGS, routes: [{ name: "pages", origin: "shop", ttl: { edgeSeconds: 5 } }] });
     const present = { id: "0", ...SETTINGS, routes: [{ name: "pages", origin: "shop", mode: "cache" }] };
-    const answering: Answering = ({ url }) => ({ status: 200, body: url === "/v1/config" ? state : present });
-    const shown = await run(answering, "diff", file);
+    const respond: Responder = ({ url }) => ({ status: 200, body: url === "/v1/config" ? state : present });
+    const shown = await run(respond, "diff", file);
     expect(shown).toMatchObject({ exit: 0, out: "routes.pages.ttl.edgeSeconds\n  + 5" });
-    expect((await run(answering, "diff", fileWith(SETTINGS))).out).toMatch(/^No differences from version 0/);
+    expect((await run(respond, "diff", fileWith(SETTINGS))).out).toMatch(/^No differences from version 0/);
   });
 
   test("diff shows of a new route only what is not a default, and says what is wrong with an invalid file", async () => {
     const live = { name: "live", match: { paths: ["/live/*"] }, origin: "shop", mode: "bypass" };
-    const answering: Answering = ({ url }) => ({
+    const respond: Responder = ({ url }) => ({
       status: 200,
       body: url === "/v1/config" ? state : { id: "0", ...SETTINGS },
     });
-    const shown = await run(answering, "diff", fileWith({ ...SETTINGS, routes: [live, ...SETTINGS.routes] }));
+    const shown = await run(respond, "diff", fileWith({ ...SETTINGS, routes: [live, ...SETTINGS.routes] }));
     expect(shown.out).toContain(`routes.live\n  + ${JSON.stringify(live)}\n`);
     const wrong = { ...SETTINGS, routes: [{ name: "pages", origin: "shopp" }] };
-    expect(await run(answering, "diff", fileWith(wrong))).toMatchObject({
+    expect(await run(respond, "diff", fileWith(wrong))).toMatchObject({
       exit: 2,
       err: expect.stringContaining("routes[0].origin: must be an origin of this configuration: shop"),
     });
@@ -61,11 +61,11 @@ describe("meridian config", () => {
   test("apply shows the canary, and fails if it was rolled back", async () => {
     const reason = "50 % of its 100 responses were errors";
     const changes = [{ at: state.changes[0].at, region: "weur", version: "0", by: "ci", reason }, ...state.changes];
-    const answering: Answering = ({ method }) =>
+    const respond: Responder = ({ method }) =>
       method === "POST"
         ? { status: 202, body: { ...EXAMPLES.configState, written: ID } }
         : { status: 200, body: { ...state, regions: [], changes } };
-    const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "weur", "--watch", "30");
+    const shown = await run(respond, "apply", fileWith(SETTINGS), "--canary", "weur", "--watch", "30");
     expect(api.requests[0]).toMatchObject({ method: "POST", url: "/v1/config/versions" });
     expect(shown.err).toContain(`Canary of ${ID} in weur for ${exampleCanary.seconds} s: 310 requests, 0.3 % errors`);
     expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0 after the canary of ${ID} in weur: ${reason}` });
@@ -74,9 +74,9 @@ describe("meridian config", () => {
   test("apply says at once what to do about a canary without requests", async () => {
     const none = { requests: 0, errorRatio: null };
     const quiet = { ...state, trial: { ...exampleCanary, counted: { region: none, others: none } } };
-    const answering: Answering = ({ method }) =>
+    const respond: Responder = ({ method }) =>
       method === "POST" ? { status: 202, body: quiet } : { status: 200, body: state };
-    const { err } = await run(answering, "apply", fileWith(SETTINGS));
+    const { err } = await run(respond, "apply", fileWith(SETTINGS));
     expect(err).toMatch(/60 s: no requests yet, and it needs 20\. .*--canary none$/m);
   });
 
@@ -92,23 +92,23 @@ describe("meridian config", () => {
       "/v1/stats": { ...EXAMPLES.stats, total: { ...EXAMPLES.stats.total, requests: 0 } },
       "/v1/config/versions/0": { id: "0", ...SETTINGS },
     };
-    const answering: Answering = ({ method, url }) => ({
+    const respond: Responder = ({ method, url }) => ({
       status: method === "POST" ? 202 : 200,
       body: bodies[url] ?? state,
     });
-    expect(await run(answering, "apply", fileWith(file), ...options)).toMatchObject({ exit: 0 });
+    expect(await run(respond, "apply", fileWith(file), ...options)).toMatchObject({ exit: 0 });
     const posted = api.requests.filter(({ method }) => method === "POST");
     expect(posted.map(({ body }) => (body as { canary?: string }).canary)).toEqual([canary]);
   });
 
   test("apply succeeds if `up` has applied the same file meanwhile", async () => {
     const versions = [{ ...state.versions[0], id: ID, comment: SAVED_COMMENT }];
-    const answering: Answering = ({ method }) =>
+    const respond: Responder = ({ method }) =>
       method === "POST"
         ? { status: 202, body: { ...state, versions, version: ID, written: "weur.k3f9x2.17" } }
         : { status: 200, body: { id: ID, ...SETTINGS } };
-    expect(await run(answering, "apply", fileWith(SETTINGS), "--canary", "none")).toMatchObject({ exit: 0 });
-    expect(await run(answering, "apply", fileWith(OTHER), "--canary", "none")).toMatchObject({ exit: 1 });
+    expect(await run(respond, "apply", fileWith(SETTINGS), "--canary", "none")).toMatchObject({ exit: 0 });
+    expect(await run(respond, "apply", fileWith(OTHER), "--canary", "none")).toMatchObject({ exit: 1 });
   });
 
   test("apply names the limit of redirects, and sends no body that is too large for the API", async () => {
@@ -123,20 +123,20 @@ describe("meridian config", () => {
   });
 
   test("apply fails if somebody else has applied another version meanwhile", async () => {
-    const answering: Answering = ({ method }) =>
+    const respond: Responder = ({ method }) =>
       method === "POST"
         ? { status: 202, body: { ...state, version: ID, written: "weur.k3f9x2.17" } }
         : problemReply("internal", "");
-    const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "none");
+    const shown = await run(respond, "apply", fileWith(SETTINGS), "--canary", "none");
     expect(shown).toMatchObject({ exit: 1, out: expect.stringContaining("Version weur.k3f9x2.17 is not used") });
   });
 
   test("a rollback that ends a canary succeeds, although a hub may report the canary for a moment longer", async () => {
-    const answering: Answering = ({ method }) =>
+    const respond: Responder = ({ method }) =>
       method === "POST"
         ? { status: 202, body: { ...state, version: "0", trial: exampleCanary } }
         : { status: 200, body: { ...state, version: "0" } };
-    expect(await run(answering, "rollback")).toMatchObject({ exit: 0 });
+    expect(await run(respond, "rollback")).toMatchObject({ exit: 0 });
   });
 
   test("the default file is the project's, in whatever folder the command runs", async () => {
@@ -145,11 +145,11 @@ describe("meridian config", () => {
     await import("esbuild");
     process.chdir(tmpdir());
     try {
-      const answering: Answering = ({ url }) => ({
+      const respond: Responder = ({ url }) => ({
         status: 200,
         body: url === "/v1/config" ? state : { id: "0", ...SETTINGS },
       });
-      expect(await run(answering, "diff")).toMatchObject({ exit: 0, err: "" });
+      expect(await run(respond, "diff")).toMatchObject({ exit: 0, err: "" });
     } finally {
       process.chdir(before);
     }
@@ -171,12 +171,12 @@ describe("meridian config", () => {
         fixedSettings:
           release === "this" ? await fixedSettings(running.config, (text) => hash("sha256", text)) : undefined,
       };
-      const answering: Answering = ({ url }) => {
+      const respond: Responder = ({ url }) => {
         if (url === "/v1/config/versions") return { status: 202, body: reported };
         if (url === "/v1/config/preview") return { status: 200, body: EXAMPLES.preview };
         return { status: 200, body: url === "/v1/config" ? reported : { id: "0", ...SETTINGS } };
       };
-      const { exit, out } = await run(answering, ...words, fileWith(file), "--json");
+      const { exit, out } = await run(respond, ...words, fileWith(file), "--json");
       const { needsDeployment, notCompared } = JSON.parse(out);
       return { exit, needsDeployment, notCompared };
     }
@@ -212,12 +212,12 @@ describe("meridian config", () => {
       ...SETTINGS,
       routes: [{ name: "pages", origin: "shop", actions: { redirect: { paths } } }],
     });
-    const answering: Answering = ({ url }) => ({
+    const respond: Responder = ({ url }) => ({
       status: 200,
       body: url === "/v1/config" ? state : { id: "0", ...having(list) },
     });
     const changed = [{ from: "/new", to: "/" }, ...list.slice(0, 99).reverse()];
-    const { differences } = JSON.parse((await run(answering, "diff", fileWith(having(changed)), "--json")).out);
+    const { differences } = JSON.parse((await run(respond, "diff", fileWith(having(changed)), "--json")).out);
     expect(differences).toMatchObject([
       { path: "routes.pages.actions.redirect.paths[99]", from: { from: "/99" } },
       { path: "routes.pages.actions.redirect.paths[0]", to: { from: "/new" } },

@@ -9,7 +9,7 @@ import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type PrefetchLine, prefetchLineSchema } from "../../../../control-plane/api/prefetch/lines.ts";
 import { register } from "../../../../control-plane/cli/commands/prefetch.node.ts";
-import { type Answering, FakeApi, problemReply } from "../fake-api.ts";
+import { FakeApi, problemReply, type Responder } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
 let api: FakeApi;
@@ -18,8 +18,8 @@ beforeEach(() => {
 });
 afterEach(() => api.stop());
 
-async function prefetch(answering: Answering, ...args: string[]) {
-  const address = await api.start(answering);
+async function prefetch(respond: Responder, ...args: string[]) {
+  const address = await api.start(respond);
   return runCommand(register, ["prefetch", ...args, "--api", address, "--token", "secret"]);
 }
 
@@ -102,23 +102,23 @@ describe("a sitemap in a file", () => {
 });
 
 it("sends a country's name as its code, and refuses a city before any request", async () => {
-  const answering = () => told(began, ended);
-  expect(await prefetch(answering, "https://h/a", "--from", "Tokyo")).toMatchObject({
+  const respond = () => told(began, ended);
+  expect(await prefetch(respond, "https://h/a", "--from", "Tokyo")).toMatchObject({
     exit: 2,
     err: expect.stringContaining("JP"),
   });
   api.stop();
-  await prefetch(answering, "https://h/a", "--from", "Brazil");
+  await prefetch(respond, "https://h/a", "--from", "Brazil");
   expect(api.requests.map(({ body }) => body?.from)).toEqual(["BR"]);
 });
 
 describe("a list", () => {
-  async function listed(answering: Answering, input: string, ...args: string[]) {
-    const words = ["prefetch", "--file", "-", ...args, "--api", await api.start(answering), "--token", "secret"];
+  async function listed(respond: Responder, input: string, ...args: string[]) {
+    const words = ["prefetch", "--file", "-", ...args, "--api", await api.start(respond), "--token", "secret"];
     return runCommand(register, words, { input });
   }
   const long = Array.from({ length: 6_000 }, (_, index) => `https://h/${index}`).join("\n");
-  const warmsAll: Answering = ({ body }) => {
+  const warmsAll: Responder = ({ body }) => {
     const { length } = (body?.urls ?? []) as string[];
     return told({ ...began, urls: length, visits: length }, { ...ended, warm: length });
   };
@@ -242,7 +242,7 @@ describe("the result", () => {
     expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("ended before the prefetch finished") });
   });
 
-  it.each<[string, Answering, RegExp]>([
+  it.each<[string, Responder, RegExp]>([
     [
       "a token that may not",
       () => problemReply("scope-missing", "the token ci lacks the scope prefetch"),
@@ -250,8 +250,8 @@ describe("the result", () => {
     ],
     ["another server", () => ({ status: 200, body: "hello\n" }), /not Meridian's control API/],
     ["no answer", () => "hang up", /could not be reached/],
-  ])("explains %s", async (_what, answering, said) => {
-    const run = await prefetch(answering, "https://h/a", "--wait");
+  ])("explains %s", async (_what, respond, said) => {
+    const run = await prefetch(respond, "https://h/a", "--wait");
     expect(run).toMatchObject({ exit: 1, err: expect.stringMatching(said) });
   });
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { canonicalJson } from "../../../../control-plane/api/purges/canonical-json.ts";
 import { receiptSigner } from "../../../../control-plane/api/purges/receipt-signer.worker.ts";
 import { register } from "../../../../control-plane/cli/commands/purge.node.ts";
-import { type Answering, FakeApi, KEYS, problemReply, RECEIPT, REGION_LIST, signed } from "../fake-api.ts";
+import { FakeApi, KEYS, problemReply, RECEIPT, REGION_LIST, type Responder, signed } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
 let api: FakeApi;
@@ -25,15 +25,15 @@ function fileOf(name: string, value: unknown): string {
   return file;
 }
 
-const answering =
-  (receipt: unknown, regions: unknown = REGION_LIST, keys: unknown = KEYS): Answering =>
+const responderWith =
+  (receipt: unknown, regions: unknown = REGION_LIST, keys: unknown = KEYS): Responder =>
   ({ url }) => {
     if (url === "/v1/keys") return { status: 200, body: keys };
     return { status: 200, body: url === "/v1/regions" ? regions : receipt };
   };
 
-async function verify(answer: Answering, args: readonly string[]) {
-  const address = await api.start(answer);
+async function verify(respond: Responder, args: readonly string[]) {
+  const address = await api.start(respond);
   return runCommand(register, ["purge", "verify", ...args, "--api", address, "--token", "secret"]);
 }
 const { signature, ...unsigned } = RECEIPT;
@@ -48,7 +48,7 @@ it("an empty page of purges still names its cursor", async () => {
 
 describe("a receipt that holds", () => {
   it("is signed and in every hub's log, and the output states what that does not prove", async () => {
-    const run = await verify(answering(RECEIPT), [RECEIPT.id]);
+    const run = await verify(responderWith(RECEIPT), [RECEIPT.id]);
     expect(run.exit).toBe(0);
     expect(run.out).toContain("2 of 2 regions");
     expect(run.out).toContain(`valid for the deployment's key ${signature.kid}`);
@@ -59,12 +59,12 @@ describe("a receipt that holds", () => {
   it("holds in any order of members, and with members of a later version", async () => {
     const later = await signed({ ...unsigned, regions: [...unsigned.regions], shadow: { b: 1, a: "é" } } as never);
     const reversed = Object.fromEntries(Object.entries(later).reverse());
-    expect((await verify(answering(reversed), [RECEIPT.id])).exit).toBe(0);
+    expect((await verify(responderWith(reversed), [RECEIPT.id])).exit).toBe(0);
   });
 
   it("needs only a file and a saved key", async () => {
     const args = ["--receipt", fileOf("receipt.json", RECEIPT), "--key", fileOf("keys.json", KEYS)];
-    const run = await verify(answering("nothing"), args);
+    const run = await verify(responderWith("nothing"), args);
     expect(run.exit).toBe(0);
     expect(api.requests).toEqual([]);
     expect(run.out).not.toContain("came from the same API");
@@ -72,7 +72,7 @@ describe("a receipt that holds", () => {
   });
 
   it("is also checked against the hubs if only the receipt comes from a file", async () => {
-    const run = await verify(answering("nothing"), ["--receipt", fileOf("receipt.json", RECEIPT), "--json"]);
+    const run = await verify(responderWith("nothing"), ["--receipt", fileOf("receipt.json", RECEIPT), "--json"]);
     expect(run.exit).toBe(0);
     expect(api.requests.map(({ url }) => url).sort()).toEqual(["/v1/keys", "/v1/regions"]);
     expect(JSON.parse(run.out)).toMatchObject({ id: RECEIPT.id, key: signature.kid, holds: true });
@@ -82,14 +82,14 @@ describe("a receipt that holds", () => {
 describe("a receipt that does not hold yet", () => {
   it("is one whose purge is missing at a hub, regardless of the receipt", async () => {
     const receipt = await signed({ ...unsigned, id: "weur.k3f9x2.18" });
-    const run = await verify(answering(receipt), [receipt.id, "--json"]);
+    const run = await verify(responderWith(receipt), [receipt.id, "--json"]);
     expect(run.exit).toBe(3);
     expect(JSON.parse(run.out)).toMatchObject({ holds: false, regions: [{ hub: "lacks it" }, { hub: "lacks it" }] });
   });
 
   it("is one for which a hub does not respond", async () => {
     const silent = { ...REGION_LIST, regions: REGION_LIST.regions.map(({ hub: _hub, ...region }) => region) };
-    const run = await verify(answering(RECEIPT, silent), [RECEIPT.id]);
+    const run = await verify(responderWith(RECEIPT, silent), [RECEIPT.id]);
     expect(run.exit).toBe(3);
     expect(run.out).toContain("did not answer: enam, weur");
   });
@@ -97,7 +97,7 @@ describe("a receipt that does not hold yet", () => {
   it("is one whose own state is not applied", async () => {
     const receipt = await signed({ ...unsigned, state: "accepted" });
     const files = ["--receipt", fileOf("accepted.json", receipt), "--key", fileOf("keys.json", KEYS)];
-    expect((await verify(answering("nothing"), files)).exit).toBe(3);
+    expect((await verify(responderWith("nothing"), files)).exit).toBe(3);
   });
 });
 
@@ -125,20 +125,20 @@ describe("a forgery", () => {
     ["of another deployment", foreignReceipt, "unknown-key"],
   ])("%s is refused", async (_what, receipt, code, keys = KEYS) => {
     const { id } = receipt as { id: string };
-    const run = await verify(answering(receipt, REGION_LIST, keys), [id, "--json"]);
+    const run = await verify(responderWith(receipt, REGION_LIST, keys), [id, "--json"]);
     expect(run.exit).toBe(1);
     expect(JSON.parse(run.out)).toMatchObject({ error: { code } });
     expect(run.err).toMatch(code === "forged" ? /The signature of weur\S+ is invalid/ : /not among those given/);
   });
 
   it("is detected with the saved key, even if the API returns a matching false key", async () => {
-    const api = answering(foreignReceipt, REGION_LIST, await foreign.keys());
+    const api = responderWith(foreignReceipt, REGION_LIST, await foreign.keys());
     const run = await verify(api, [unsigned.id, "--key", fileOf("keys.json", KEYS)]);
     expect([run.exit, run.err]).toEqual([1, expect.stringContaining("not among those given")]);
   });
 
   it("without any signature is no receipt of the API", async () => {
-    expect((await verify(answering(unsigned), [unsigned.id])).exit).toBe(1);
+    expect((await verify(responderWith(unsigned), [unsigned.id])).exit).toBe(1);
   });
 });
 
@@ -151,7 +151,7 @@ describe("usage", () => {
     ["a file that is no receipt", () => ["--receipt", fileOf("other.json", { id: 1 })]],
     ["a file that is no key", () => [RECEIPT.id, "--key", fileOf("receipt.json", RECEIPT)]],
   ])("is wrong with %s, without any request", async (_what, args) => {
-    const run = await verify(answering(RECEIPT), args());
+    const run = await verify(responderWith(RECEIPT), args());
     expect(run.exit).toBe(2);
     expect(api.requests).toEqual([]);
   });

@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { explainCause } from "../../../../config/runtime/explain/causes.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
-import type { Top, TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
+import type { Top, TopsResponse } from "../../../../control-plane/api/observe/top.ts";
 import { register } from "../../../../control-plane/cli/commands/top.node.ts";
 import { FakeApi } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
@@ -20,7 +20,7 @@ const top = (name: string, requests: number, hitRatio: number, cause?: string): 
   hitRatio,
   causes: cause === undefined ? [] : [{ cause, misses: requests, ...explainCause(cause) }],
 });
-const TOPS: TopsAnswer = {
+const TOPS: TopsResponse = {
   urls: [top("https://shop.example/a", 5210, 0.999), top("https://shop.example/b", 12, 1)],
   missed: [top("https://shop.example/search", 820, 0, "query")],
   outdated: [top("https://shop.example/news", 40, 0, "changed-at-origin")],

@@ -21,8 +21,8 @@ test.each([
 
 test("another failure names no permission", async () => {
   const { account } = await servedAccount();
-  const answer = await account.call(`/accounts/${account.id}/workers/scripts/missing/secrets`, z.unknown());
-  expect(answer).toMatchObject({ kind: "failed", detail: expect.not.stringContaining("permission") });
+  const result = await account.call(`/accounts/${account.id}/workers/scripts/missing/secrets`, z.unknown());
+  expect(result).toMatchObject({ kind: "failed", detail: expect.not.stringContaining("permission") });
 });
 
 test("a token for one Worker is told that it needs all, and is not told to try again", async () => {

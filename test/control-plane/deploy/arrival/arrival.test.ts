@@ -12,25 +12,33 @@ import {
   targetsOf,
   verdictOn,
 } from "../../../../control-plane/deploy/arrival/arrival.ts";
-import { type HostAnswer, whyBroken } from "../../../../control-plane/deploy/arrival/first-page.ts";
+import { type HostResponse, whyBroken } from "../../../../control-plane/deploy/arrival/first-page.ts";
 import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
-const failure = (code: string): HostAnswer => ({ code, error: connectionError(code, code) });
-const proxied = (status: number, fields: object = {}): HostAnswer => ({ status, fields: { "cf-ray": "1", ...fields } });
+const failure = (code: string): HostResponse => ({ code, error: connectionError(code, code) });
+const proxied = (status: number, fields: object = {}): HostResponse => ({
+  status,
+  fields: { "cf-ray": "1", ...fields },
+});
 const SAME = proxied(409, { "meridian-deployment": "same" });
 const OTHER = proxied(409, { "meridian-deployment": "other" });
 const HOST = "www.example.com";
 
 /**
- * `answers` are the responses to the check, of which the last is repeated. `page` is the response to other requests.
+ * `responses` are the responses to the check, of which the last is repeated. `page` is the response to other requests.
  */
-async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {}, page = proxied(200), plain = page) {
+async function outcome(
+  responses: HostResponse[],
+  account: Partial<AccountHosts> = {},
+  page = proxied(200),
+  plain = page,
+) {
   let waited = 0;
   const [target = expect.unreachable()] = targetsOf([{ pattern: `${HOST}/*`, kind: "route" }], [], undefined);
   const hosts = { attachments: [], zones: [], records: [], lookedUp: [], gaps: [], ...account };
-  const next = (): HostAnswer => (answers.length > 1 ? answers.shift() : answers[0]) ?? expect.unreachable();
+  const next = (): HostResponse => (responses.length > 1 ? responses.shift() : responses[0]) ?? expect.unreachable();
   const verdict = await verdictOn(
     target,
     { worker: "cdn", version: "v", hosts },
@@ -49,7 +57,7 @@ async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {
 
 const rival = { kind: "route", pattern: "*.example.com/*", worker: "blog", resource: "/" } as const;
 
-test.each<[RegExp, HostAnswer, Partial<AccountHosts>]>([
+test.each<[RegExp, HostResponse, Partial<AccountHosts>]>([
   [/^wrong: it has no DNS record/, failure("ENOTFOUND"), {}],
   [/^unverified: .*does not find/, failure("ENOTFOUND"), { records: [{ name: HOST, isProxied: true }] }],
   [/^wrong: .*not proxied/, { status: 200, fields: {} }, {}],
@@ -65,8 +73,8 @@ test.each<[RegExp, HostAnswer, Partial<AccountHosts>]>([
   [/^unverified: a rule .* 301 to https:\/\/a/, proxied(301, { location: "https://a/" }), {}],
   [/^unverified: this machine cannot/, failure("EAI_AGAIN"), {}],
   [/^unverified: this machine cannot/, failure("SELF_SIGNED_CERT_IN_CHAIN"), {}],
-])("a host is %s", async (expected, answer, account) => {
-  expect((await outcome([answer], account)).said).toMatch(expected);
+])("a host is %s", async (expected, response, account) => {
+  expect((await outcome([response], account)).said).toMatch(expected);
 });
 
 test("a host fails if Meridian does not reach the origin, but not for the origin's own errors or a queue", async () => {
@@ -79,7 +87,7 @@ test("a host fails if Meridian does not reach the origin, but not for the origin
 });
 
 test("a site that Meridian serves on plain HTTP gets a warning, unless it redirects to https", async () => {
-  const onHttp = async (answer: HostAnswer) => (await outcome([SAME], {}, proxied(200), answer)).said;
+  const onHttp = async (response: HostResponse) => (await outcome([SAME], {}, proxied(200), response)).said;
   const own = { "meridian-request-id": "1" };
   expect(await onHttp(proxied(200, own))).toMatch(/^reached: http:\/\/www.example.com\/ answers 200.*https: true/);
   expect(await onHttp(proxied(301, { ...own, location: `http://${HOST}/` }))).toMatch(/^reached: .*redirects to http:/);
@@ -120,10 +128,10 @@ test("a daily limit fails a host at once, and exceeded processor time only once 
 });
 
 test("a first page that exceeded its processor time before does not fail the deployment", () => {
-  const page = { answer: { ...proxied(503), body: "error code: 1102" }, isLoop: false, isMeridians: false };
+  const page = { response: { ...proxied(503), body: "error code: 1102" }, isLoop: false, isMeridians: false };
   expect(whyBroken(page, page)).toBeUndefined();
-  expect(whyBroken(page, { ...page, answer: proxied(200) })).toContain("1102");
-  expect(whyBroken(page, { ...page, answer: proxied(503) })).toContain("1102");
+  expect(whyBroken(page, { ...page, response: proxied(200) })).toContain("1102");
+  expect(whyBroken(page, { ...page, response: proxied(503) })).toContain("1102");
 });
 
 test("each route is checked at a URL that it matches, and a wildcard at the known hosts", () => {
@@ -156,10 +164,10 @@ test("a host is contacted through the proxy, whose refusal is a reported failure
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1");
   vi.stubEnv("https_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
-  const answer = await arrivalPorts().fetchHost?.("https://localhost:1/", {});
+  const response = await arrivalPorts().fetchHost?.("https://localhost:1/", {});
   proxy.close();
   expect(wanted).toEqual(["localhost:1"]);
-  expect(answer).toMatchObject({ error: { kind: "connection" } });
+  expect(response).toMatchObject({ error: { kind: "connection" } });
 });
 
 test.each([
@@ -173,7 +181,10 @@ test.each([
   const site = createServer((_request, response) => response.writeHead(503, fields).end("error code: 1102"));
   await once(site.listen(0, "127.0.0.1"), "listening");
   vi.stubEnv("no_proxy", "*");
-  const answer = await arrivalPorts().fetchHost?.(`http://127.0.0.1:${(site.address() as AddressInfo).port}/`, {});
+  const hostResponse = await arrivalPorts().fetchHost?.(
+    `http://127.0.0.1:${(site.address() as AddressInfo).port}/`,
+    {},
+  );
   site.close();
-  expect(answer).toMatchObject({ status: 503, body });
+  expect(hostResponse).toMatchObject({ status: 503, body });
 });

@@ -9,25 +9,31 @@ import {
   type WrittenRoute,
 } from "../../../../config/deployment/platform-settings.ts";
 import { configSchema } from "../../../../config/schema/schema.ts";
-import type { HostAnswer } from "../../../../control-plane/deploy/arrival/first-page.ts";
+import type { HostResponse } from "../../../../control-plane/deploy/arrival/first-page.ts";
 import type { Rehearsed } from "../../../../control-plane/deploy/arrival/rehearsal.node.ts";
 import { type PublishPorts, publish } from "../../../../control-plane/deploy/publish/publish.node.ts";
 import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
 import { attach, patternsIn, putVersion, servedAccount, type Uploaded, written } from "../served-account.node.ts";
 
 const [WWW, SHOP, CONTROL] = ["www.example.com/*", "shop.example.net/*", "cdn-control.example.com"];
-const answer = (status: number, fields: object = {}): HostAnswer => ({ status, fields: { "cf-ray": "1", ...fields } });
-const own = (status: number, fields: object = {}): HostAnswer =>
-  answer(status, { "meridian-request-id": "1", ...fields });
-const ofOrigin = (status: number, fields: object = {}): HostAnswer =>
+const hostResponse = (status: number, fields: object = {}): HostResponse => ({
+  status,
+  fields: { "cf-ray": "1", ...fields },
+});
+const own = (status: number, fields: object = {}): HostResponse =>
+  hostResponse(status, { "meridian-request-id": "1", ...fields });
+const ofOrigin = (status: number, fields: object = {}): HostResponse =>
   own(status, { "cache-status": `meridian-shard;fwd=uri-miss;fwd-status=${status}`, ...fields });
 /** A site whose first page redirects to `page`. */
 const behindRedirect =
-  (page: HostAnswer) =>
+  (page: HostResponse) =>
   ({ pathname }: URL) =>
     pathname === "/" ? ofOrigin(302, { location: "/en/" }) : page;
-const TIMEOUT: HostAnswer = { code: "UND_ERR_HEADERS_TIMEOUT", error: connectionError("UND_ERR_HEADERS_TIMEOUT", "") };
-const NO_ORIGIN = answer(502, { "proxy-status": "meridian;error=connection_refused" });
+const TIMEOUT: HostResponse = {
+  code: "UND_ERR_HEADERS_TIMEOUT",
+  error: connectionError("UND_ERR_HEADERS_TIMEOUT", ""),
+};
+const NO_ORIGIN = hostResponse(502, { "proxy-status": "meridian;error=connection_refused" });
 const RECORDED = { MERIDIAN_DEPLOYED_CONTROL_HOST: CONTROL, MERIDIAN_ROUTES: JSON.stringify([{ pattern: WWW }]) };
 
 interface Situation {
@@ -38,8 +44,8 @@ interface Situation {
   readonly live?: Uploaded;
   readonly attached?: readonly string[];
   /** The responses through Meridian to requests for a page, and to the check, for hosts that begin with `failing`. */
-  readonly page?: HostAnswer | ((url: URL) => HostAnswer);
-  readonly check?: HostAnswer;
+  readonly page?: HostResponse | ((url: URL) => HostResponse);
+  readonly check?: HostResponse;
   readonly failing?: string;
   /** The page from the server, or from the version before. */
   readonly earlier?: Situation["page"];
@@ -87,7 +93,7 @@ async function deployed(situation: Situation) {
       wanted.map(({ pattern }) => pattern),
     );
   };
-  const fetchHost = async (url: string, fields: Readonly<Record<string, string>>): Promise<HostAnswer> => {
+  const fetchHost = async (url: string, fields: Readonly<Record<string, string>>): Promise<HostResponse> => {
     const { hostname } = new URL(url);
     const isCheck = "meridian-deployment" in fields;
     if (isCheck) step(`check ${hostname.split(".")[0]}`);
@@ -95,9 +101,9 @@ async function deployed(situation: Situation) {
     const at = (page: Situation["page"]) => (typeof page === "function" ? page(new URL(url)) : page);
     const isRouted = patternsIn(cloud).some((pattern) => hostname.endsWith(pattern.replace(/^\*|\/\*$/g, "")));
     if (!isRouted || !steps.includes("upload") || (!isCheck && spreading-- > 0))
-      return at(situation.earlier) ?? answer(200);
+      return at(situation.earlier) ?? hostResponse(200);
     const { check, page } = hostname.startsWith(failing) && hostname !== CONTROL ? situation : {};
-    return isCheck ? (check ?? answer(409, { "meridian-deployment": "same" })) : (at(page) ?? ofOrigin(200));
+    return isCheck ? (check ?? hostResponse(409, { "meridian-deployment": "same" })) : (at(page) ?? ofOrigin(200));
   };
   const ports: PublishPorts = {
     openAccount: async () => account,
@@ -126,7 +132,7 @@ async function deployed(situation: Situation) {
       purge: async () => step("purge"),
       async request() {
         step("request");
-        return situation.rehearsed ?? { kind: "answered", status: 200 };
+        return situation.rehearsed ?? { kind: "responded", status: 200 };
       },
     }),
     seekHit: async (site) => (situation.hit === undefined ? [] : [`${site} ${situation.hit}`]),
@@ -186,20 +192,20 @@ describe("a first deployment", () => {
     ["the origin fails after them", { page: NO_ORIGIN }, "connection_refused"],
     [
       "the origin is too slow for Meridian",
-      { page: answer(504, { "proxy-status": "meridian;error=http_response_timeout" }) },
+      { page: hostResponse(504, { "proxy-status": "meridian;error=http_response_timeout" }) },
       "504",
     ],
     ["the first page times out", { page: TIMEOUT }, "not for its first page"],
     ["the check times out", { check: TIMEOUT }, "it answered before"],
-    ["the Worker throws", { page: answer(500) }, "with 200 before, and with 500"],
+    ["the Worker throws", { page: hostResponse(500) }, "with 200 before, and with 500"],
     [
       "the rehearsal and the check get a 404",
-      { rehearsed: { kind: "answered", status: 404 }, page: ofOrigin(404) },
+      { rehearsed: { kind: "responded", status: 404 }, page: ofOrigin(404) },
       "with 200 before, and with 404",
     ],
     [
       "the origin fails while a region is silent",
-      { check: answer(409, { "meridian-deployment": "regions-silent" }), page: NO_ORIGIN },
+      { check: hostResponse(409, { "meridian-deployment": "regions-silent" }), page: NO_ORIGIN },
       "connection_refused",
     ],
     ["the origin refuses Meridian", { page: ofOrigin(403) }, "with 403.*firewall"],
@@ -209,7 +215,7 @@ describe("a first deployment", () => {
     ["two pages redirect to each other", { page: behindRedirect(ofOrigin(302, { location: "/" })) }, "SSL mode"],
     ["no route matches the host", { page: own(404, { "meridian-error": "no-route" }) }, "no route"],
     ["the login ends during a check that fails", { page: NO_ORIGIN, loginEnds: "check www" }, "connection_refused"],
-    ["the page redirects to itself", { page: answer(301, { location: "/" }) }, "SSL mode"],
+    ["the page redirects to itself", { page: hostResponse(301, { location: "/" }) }, "SSL mode"],
     ["one of two zones' sites fails", { routes: [WWW, SHOP, CONTROL], failing: "shop", page: NO_ORIGIN }, "shop"],
     ["a custom domain fails", { routes: ["new.example.com", CONTROL], page: NO_ORIGIN }, "new.example.com"],
     ...["upload", "check cdn-control", "request", "routes", "check www"].map(
@@ -237,7 +243,7 @@ describe("a first deployment", () => {
     expect((await deployed({ page: NO_ORIGIN, loginEnds: "check cdn-control" })).atLastPause).toEqual([CONTROL]);
   });
 
-  const missing = { kind: "answered", status: 404 } as const;
+  const missing = { kind: "responded", status: 404 } as const;
   const redirecting = { name: "all", origin: "site", actions: { redirect: { paths: [{ from: "/", to: "/en/" }] } } };
 
   test("only warns of a status in the rehearsal that a rule of the zone keeps from visitors", async () => {
@@ -246,7 +252,8 @@ describe("a first deployment", () => {
   });
 
   test("does not take the server's redirect for Meridian's, although Meridian serves its target", async () => {
-    const earlier = ({ pathname }: URL) => (pathname === "/" ? answer(302, { location: "/en/" }) : answer(200));
+    const earlier = ({ pathname }: URL) =>
+      pathname === "/" ? hostResponse(302, { location: "/en/" }) : hostResponse(200);
     const page = ({ pathname }: URL) => ofOrigin(pathname === "/" ? 500 : 200);
     expect(await deployed({ spreading: 1, earlier, page })).toMatchObject({ outcome: "failed", hosts: [CONTROL] });
   });
@@ -255,7 +262,10 @@ describe("a first deployment", () => {
     ["a redirect that sets a cookie", { page: own(302, { location: "/", "set-cookie": "a=1" }) }],
     ["a route that spreads for a minute", { spreading: 20 }],
     ["a 404 from which the configuration redirects", { rehearsed: missing, config: { routes: [redirecting] } }],
-    ["a 404 from which the zone redirects", { rehearsed: missing, earlier: answer(301, { location: "https://a/" }) }],
+    [
+      "a 404 from which the zone redirects",
+      { rehearsed: missing, earlier: hostResponse(301, { location: "https://a/" }) },
+    ],
   ])("passes in spite of %s", async (_, situation) => {
     expect(await deployed(situation)).toMatchObject({ outcome: "done", last: expect.stringContaining("undeploy") });
   });
@@ -265,17 +275,21 @@ describe("a first deployment", () => {
     ["an access rule", { page: own(403, { "meridian-error": "forbidden" }) }, "answers with 403"],
     [
       "an API without a first page",
-      { earlier: answer(404), rehearsed: missing, page: ofOrigin(404) },
+      { earlier: hostResponse(404), rehearsed: missing, page: ofOrigin(404) },
       "404, as before",
     ],
     [
       "a redirect to a login",
-      { earlier: behindRedirect(answer(401)), page: behindRedirect(ofOrigin(401)) },
+      { earlier: behindRedirect(hostResponse(401)), page: behindRedirect(ofOrigin(401)) },
       "401, as before",
     ],
     ["an error at a new name", { routes: ["new.example.com", CONTROL], page: ofOrigin(403) }, "answers with 403"],
-    ["a challenge", { check: answer(403, { "cf-mitigated": "challenge" }) }, "www.example.com is not verified. Open"],
-    ["a page that never comes through Meridian", { page: answer(200) }, "www.example.com is not verified"],
+    [
+      "a challenge",
+      { check: hostResponse(403, { "cf-mitigated": "challenge" }) },
+      "www.example.com is not verified. Open",
+    ],
+    ["a page that never comes through Meridian", { page: hostResponse(200) }, "www.example.com is not verified"],
     ["a control API that refuses", { rehearsed: { kind: "skipped", cause: "401" } }, "rehearsal could not run .401"],
     ["a missing control host", { routes: [WWW], config: { controlHost: undefined } }, "rehearsal.*no controlHost"],
   ])("is not undone because of %s, which its last line reports", async (_, situation, doubt) => {
@@ -284,7 +298,7 @@ describe("a first deployment", () => {
   });
 
   test("waits only briefly for a page that the team's own code may serve", async () => {
-    const { outcome, checkedFor } = await deployed({ page: answer(200), settings: { hasOwnWorker: true } });
+    const { outcome, checkedFor } = await deployed({ page: hostResponse(200), settings: { hasOwnWorker: true } });
     expect([outcome, checkedFor]).toEqual(["done", 15_000]);
   });
 

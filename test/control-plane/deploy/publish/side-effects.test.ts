@@ -18,7 +18,7 @@ const UNLISTED: AccountHosts = { ...READ, gaps: [{ kind: "domain", where: "anywh
 const NO_CHANGE = { updated: [], conflicting: [] };
 
 /** An account that responds to every call with `result`, or refuses it. */
-const answering = (result: object | undefined): Account => ({
+const accountReturning = (result: object | undefined): Account => ({
   id: "1",
   call: async (_, shape) =>
     result ? { kind: "value", value: shape.parse(result) } : { kind: "failed", codes: [10000], detail: "refused" },
@@ -50,7 +50,7 @@ test.each<[string, AccountHosts, object | undefined, RegExp]>([
   ],
 ])("a pipeline's custom domain %s", async (_, hosts, preview, said) => {
   const settings = { name: "cdn", routes: ["example.com/*", { pattern: hostname, custom_domain: true }] };
-  expect((await whyDomainsAreUnsafe(answering(preview), settings, hosts)).join()).toMatch(said);
+  expect((await whyDomainsAreUnsafe(accountReturning(preview), settings, hosts)).join()).toMatch(said);
 });
 
 test("only a terminal outside a pipeline leaves the question to wrangler", () => {
@@ -70,6 +70,6 @@ test.each<[string, PlatformSettings, object | undefined, AccountHosts, boolean]>
   ["counts as off if it cannot be read and the Worker has hosts", {}, undefined, OWN, true],
   ["counts as on if it cannot be read and the Worker has no host", {}, undefined, NOTHING, false],
 ])("workers.dev %s", async (_, settings, worker, hosts, isRefused) => {
-  const lines = await whyWorkersDevOpens(answering(worker), { name: "cdn", ...settings }, hosts);
+  const lines = await whyWorkersDevOpens(accountReturning(worker), { name: "cdn", ...settings }, hosts);
   expect(lines.join().includes("workers_dev = false")).toBe(isRefused);
 });

@@ -17,7 +17,7 @@ async function needed(files: Readonly<Record<string, string>>, environment?: str
   return (await localSecrets(settings, join(folder, "meridian.worker.ts"), [folder])).map(({ name }) => name);
 }
 
-const answering = (value: string, before = ""): Record<string, string> => ({
+const workerReturning = (value: string, before = ""): Record<string, string> => ({
   "meridian.worker.ts": `${before}\nexport default { fetch: (request, env) => new Response(${value}) };`,
 });
 const LOCAL = { ".dev.vars": "KEY=a\nURL=b\nCLUSTER_KEY=c\n" };
@@ -34,7 +34,7 @@ test.each([
   ["read(env)", 'import { read } from "./guard.ts";'],
 ])("code that responds with %s after %j needs the secret", async (value, before) => {
   const guard = { "guard.ts": "export const read = (all) => all.KEY;" };
-  expect(await needed({ ...LOCAL, ...guard, ...answering(value, before) })).toEqual(["KEY"]);
+  expect(await needed({ ...LOCAL, ...guard, ...workerReturning(value, before) })).toEqual(["KEY"]);
 });
 
 test.each([
@@ -46,14 +46,14 @@ test.each([
   ['"The KEY is wrong"', ""],
   ["meridian.fetch(request, env)", 'import meridian from "meridian/worker";'],
 ])("code that responds with %s after %j needs none", async (value, before) => {
-  const code = answering(`${value} + env.OTHER`, before);
+  const code = workerReturning(`${value} + env.OTHER`, before);
   expect(await needed({ ...LOCAL, ".env": "OTHER=1", ...code })).toEqual(["OTHER"]);
 });
 
 test.each([".dev.vars", ".dev.vars.staging", ".env", ".env.local", ".env.staging", ".env.staging.local"])(
   "a value in %s counts for every environment",
   async (file) => {
-    const files = { [file]: "KEY=a", ...answering("env.KEY") };
+    const files = { [file]: "KEY=a", ...workerReturning("env.KEY") };
     expect([await needed(files), await needed(files, "staging")]).toEqual([["KEY"], ["KEY"]]);
   },
 );
@@ -61,7 +61,11 @@ test.each([".dev.vars", ".dev.vars.staging", ".env", ".env.local", ".env.staging
 test.each(['vars.KEY = ""', 'kv_namespaces = [{ binding = "KEY", id = "1" }]'])(
   "%s provides the name, but only in its own environment",
   async (line) => {
-    const files = { ...LOCAL, ...answering("env.KEY"), "wrangler.toml": `name = "cdn"\n${line}\n[env.staging]\n` };
+    const files = {
+      ...LOCAL,
+      ...workerReturning("env.KEY"),
+      "wrangler.toml": `name = "cdn"\n${line}\n[env.staging]\n`,
+    };
     expect([await needed(files), await needed(files, "staging")]).toEqual([[], ["KEY"]]);
   },
 );

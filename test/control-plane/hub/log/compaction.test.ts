@@ -135,7 +135,7 @@ describe("a purge whose event is gone", () => {
   test("still becomes applied and complete for waiting clients", async () => {
     const network = await met(THREE, 1, { events: 6, bytes: 1_000_000 });
     await network.sync("apac", 0);
-    shard(network, "apac", 0).answering = false;
+    shard(network, "apac", 0).isResponding = false;
     const waiting = network.startPurge("weur", { wait: "complete", timeoutSeconds: 30 });
     await network.run(300);
     await purgeMany(network, ["weur", "enam"], 30);
@@ -214,7 +214,7 @@ describe("a hub that was away", () => {
     const [first] = (await purgeMany(network, ["weur", "enam"], 60)) as [Dot];
     await network.run(20_000);
     network.isolate("apac", false);
-    for (const index of [0, 1]) shard(network, "apac", index).answering = false;
+    for (const index of [0, 1]) shard(network, "apac", index).isResponding = false;
     while (network.notes.length === 0) await network.run(10);
     const pending = network.hub("apac").await({ v: 1, dots: [first], timeoutMillis: millis(0) });
     const [state] = (await network.finish(pending)).states;
@@ -228,7 +228,7 @@ describe("a hub that was away", () => {
     const network = await met(FOUR, 1, SHORT);
     await network.sync("apac", 0);
     await network.sync("apac", 1);
-    shard(network, "apac", 1).answering = false;
+    shard(network, "apac", 1).isResponding = false;
     const { hub, vector } = network.hub("apac").state();
     const logged = { v: 1, at: 5, region: "oc" } as const;
     const events = [

@@ -21,7 +21,7 @@ class World {
   readonly log = new MemoryLog();
   readonly sent: { readonly region: RegionId; readonly request: ExchangeRequest }[] = [];
   readonly received: string[] = [];
-  answer: (region: RegionId, request: ExchangeRequest) => ExchangeResponse | undefined = () => undefined;
+  respond: (region: RegionId, request: ExchangeRequest) => ExchangeResponse | undefined = () => undefined;
   now: EpochMillis = epochMillis(1_000_000);
   alarmAt: EpochMillis | undefined;
   #draws = 0;
@@ -37,9 +37,9 @@ class World {
       peers: {
         exchange: async (region, request) => {
           this.sent.push({ region, request });
-          const answer = this.answer(region, request);
-          if (answer === undefined) throw new Error("unreachable");
-          return answer;
+          const response = this.respond(region, request);
+          if (response === undefined) throw new Error("unreachable");
+          return response;
         },
         await: () => Promise.reject(new Error("not asked here")),
       },
@@ -150,7 +150,7 @@ describe("an event", () => {
 describe("a push", () => {
   test("sends each other hub the new event, and sends it once", async () => {
     const world = new World();
-    world.answer = (region, request) => ({
+    world.respond = (region, request) => ({
       v: 1,
       hub: `${region}.one`,
       region,
@@ -179,7 +179,7 @@ describe("a push", () => {
     expect(world.peers.isSilent("enam")).toBe(true);
     expect(world.alarmAt).toBeGreaterThan(world.now);
     world.now = epochMillis(world.alarmAt ?? 0);
-    world.answer = (region, request) => ({
+    world.respond = (region, request) => ({
       v: 1,
       hub: `${region}.one`,
       region,
@@ -206,7 +206,7 @@ describe("a message from another hub", () => {
       region: "oc",
       by: "t",
     } as const;
-    const answer = world.peers.receive({
+    const response = world.peers.receive({
       v: 1,
       from: "enam.one",
       region: "enam",
@@ -216,7 +216,7 @@ describe("a message from another hub", () => {
     });
     expect(world.received).toEqual(["drain"]);
     expect(world.ledger.vector["enam.one"]).toBe(1);
-    expect(answer.events.map((sent) => sent.dot)).toContainEqual(dot);
+    expect(response.events.map((sent) => sent.dot)).toContainEqual(dot);
   });
 
   test("with more of this hub's events than its own log reveals an old copy: the hub begins a new log", () => {

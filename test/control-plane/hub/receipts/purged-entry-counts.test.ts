@@ -25,7 +25,7 @@ describe("a shard", () => {
       ["/c", "hats"],
     ] as const) {
       const visit = world.send(path);
-      (await world.only()).answer(200, { "cache-control": "max-age=600", "cache-tag": tag }, "page");
+      (await world.only()).respond(200, { "cache-control": "max-age=600", "cache-tag": tag }, "page");
       await visit;
     }
     await world.settle();

@@ -42,7 +42,7 @@ describe("a shard", () => {
     const network = await met(THREE);
     await network.sync("apac", 0);
     await network.sync("apac", 1);
-    shard(network, "apac", 1).answering = false;
+    shard(network, "apac", 1).isResponding = false;
     const early = receiptOf(await network.purge("weur", { wait: "applied", timeoutSeconds: 1 }));
     const apac = early.regions.find((region) => region.region === "apac");
     expect(early.state).toBe("accepted");
@@ -59,7 +59,7 @@ describe("a shard", () => {
   test("that does not respond does not delay the report of `complete`", async () => {
     const network = await met(THREE);
     await network.sync("apac", 1);
-    shard(network, "apac", 1).answering = false;
+    shard(network, "apac", 1).isResponding = false;
     const requestedAt = network.now;
     const { state } = receiptOf(await network.purge("weur", { wait: "complete" }));
     expect(state).toBe("complete");
@@ -68,7 +68,7 @@ describe("a shard", () => {
 
   test("that is idle delays `complete` if it does not respond, because it may be fetching without a lease", async () => {
     const network = await met(THREE);
-    shard(network, "apac", 1).answering = false;
+    shard(network, "apac", 1).isResponding = false;
     const { acceptedAt, completeAt } = receiptOf(await network.purge("weur", { wait: "complete" }));
     expect((completeAt as number) - acceptedAt).toBeGreaterThan(LEASES_EXPIRE_AFTER - 100);
   });
@@ -76,7 +76,7 @@ describe("a shard", () => {
   test("whose lease is about to expire delays `complete` as long as an idle one", async () => {
     const network = await met(THREE);
     await network.sync("apac", 1);
-    shard(network, "apac", 1).answering = false;
+    shard(network, "apac", 1).isResponding = false;
     await network.run(LEASES_EXPIRE_AFTER - 300);
     const { acceptedAt, completeAt } = receiptOf(await network.purge("weur", { wait: "complete" }));
     expect((completeAt as number) - acceptedAt).toBeGreaterThan(LEASES_EXPIRE_AFTER);
@@ -92,7 +92,7 @@ describe("a shard", () => {
     async (each) => {
       const network = await met(THREE);
       if (each.hasLease) await network.sync(each.region, 1);
-      shard(network, each.region, 1).answering = false;
+      shard(network, each.region, 1).isResponding = false;
       for (let second = 1; second <= 8; second++) network.at(second * 1000, () => void network.startPurge("enam"));
       const dot = dotOf(receiptOf(await network.purge("weur")));
       await network.run(LEASES_EXPIRE_AFTER + 500);

@@ -12,7 +12,7 @@ import type { Network } from "../network.ts";
 async function withSilentShard(): Promise<Network> {
   const network = await met(THREE);
   await network.sync("weur", 0);
-  shard(network, "weur", 0).answering = false;
+  shard(network, "weur", 0).isResponding = false;
   return network;
 }
 
@@ -36,7 +36,7 @@ describe("after a restart of its hub, a purge", () => {
 
   test("from just before it waits for an idle shard that does not respond", async () => {
     const network = await met(THREE);
-    shard(network, "weur", 0).answering = false;
+    shard(network, "weur", 0).isResponding = false;
     const dot = dotOf(receiptOf(await network.purge("enam")));
     await network.run(100);
     network.kill("weur");
@@ -58,7 +58,7 @@ describe("after a restart of its hub, a purge", () => {
 
   test("is applied at once if the hub had granted no leases for a while before", async () => {
     const network = await withSilentShard();
-    shard(network, "weur", 0).answering = true;
+    shard(network, "weur", 0).isResponding = true;
     await network.run(HUB_LIMITS.leasesNotedMillis + LEASES_EXPIRE_AFTER + HUB_LIMITS.restartSkewMillis);
     network.kill("weur");
     network.start("weur");
@@ -73,7 +73,7 @@ describe("after a restart of its hub, a purge", () => {
 
   test("is applied at once if the platform has only evicted the idle hub", async () => {
     const network = await withSilentShard();
-    shard(network, "weur", 0).answering = true;
+    shard(network, "weur", 0).isResponding = true;
     await network.run(IDLE);
     network.evict("weur");
     const startedAt = network.now;

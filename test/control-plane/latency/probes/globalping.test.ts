@@ -14,7 +14,7 @@ interface ApiRequest {
   readonly url: string;
   readonly body: unknown;
 }
-type Answer = readonly [status: number, body: unknown, headers?: Readonly<Record<string, string>>];
+type ApiReply = readonly [status: number, body: unknown, headers?: Readonly<Record<string, string>>];
 
 let server: Server | undefined;
 afterEach(() => server?.close());
@@ -40,7 +40,7 @@ const accepted = z.strictObject({
   }),
 });
 
-function refusalOf(body: unknown): Answer | undefined {
+function refusalOf(body: unknown): ApiReply | undefined {
   const errors = accepted.safeParse(body).error?.issues.map(({ path, message }) => [path.join("."), message]);
   if (errors === undefined) return undefined;
   return [
@@ -50,7 +50,7 @@ function refusalOf(body: unknown): Answer | undefined {
 }
 
 /** Starts a fake API that refuses invalid measurements, and else sends these responses, the last one repeatedly. */
-async function fakeApi(...answers: Answer[]): Promise<{ api: string; requests: ApiRequest[] }> {
+async function fakeApi(...responses: ApiReply[]): Promise<{ api: string; requests: ApiRequest[] }> {
   const requests: ApiRequest[] = [];
   server = createServer(async (request, response) => {
     const chunks: Buffer[] = [];
@@ -62,14 +62,14 @@ async function fakeApi(...answers: Answer[]): Promise<{ api: string; requests: A
       body: text === "" ? undefined : JSON.parse(text),
     });
     const refusal = request.method === "POST" ? refusalOf(JSON.parse(text)) : undefined;
-    const [status, body, headers] = refusal ?? (answers[Math.min(requests.length, answers.length) - 1] as Answer);
+    const [status, body, headers] = refusal ?? (responses[Math.min(requests.length, responses.length) - 1] as ApiReply);
     response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body));
   });
   await new Promise<void>((resolve) => server?.listen(0, "127.0.0.1", resolve));
   return { api: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
 }
 
-const created = (id: string): Answer => [202, { id, probesCount: 3 }, { location: `/v1/measurements/${id}` }];
+const created = (id: string): ApiReply => [202, { id, probesCount: 3 }, { location: `/v1/measurements/${id}` }];
 const probe = (country: string, latitude: number, longitude: number) => ({
   continent: "AS",
   region: "Eastern Asia",
@@ -83,7 +83,7 @@ const probe = (country: string, latitude: number, longitude: number) => ({
   tags: ["eyeball-network"],
   resolvers: ["private"],
 });
-const answered = (firstByte: number) => ({
+const finishedResult = (firstByte: number) => ({
   status: "finished",
   rawOutput: "HTTP/1.1 200\n...",
   rawHeaders: "...",
@@ -96,7 +96,7 @@ const answered = (firstByte: number) => ({
   timings: { total: firstByte + 42, dns: 5, tcp: 12, tls: 20, firstByte, download: 5 },
   tls: null,
 });
-const measurementOf = (status: string, results: unknown[]): Answer => [
+const measurementOf = (status: string, results: unknown[]): ApiReply => [
   200,
   { id: "second", type: "http", target: "cdn.example", status, probesCount: results.length, results },
 ];
@@ -126,8 +126,8 @@ it("fills the caches with a first measurement, and reports a second one with the
     measurementOf("finished", []),
     created("second"),
     measurementOf("finished", [
-      { probe: probe("DE", 52.5, 13.4), result: answered(30) },
-      { probe: probe("JP", 35.7, 139.7), result: answered(9) },
+      { probe: probe("DE", 52.5, 13.4), result: finishedResult(30) },
+      { probe: probe("JP", 35.7, 139.7), result: finishedResult(9) },
       { probe: probe("JP", 34.7, 135.5), result: { status: "offline", rawOutput: "" } },
     ]),
   );
@@ -189,7 +189,7 @@ it("shows which field the server refuses, and why", async () => {
   });
 });
 
-it.each<[string, Answer[], string]>([
+it.each<[string, ApiReply[], string]>([
   [
     "its limit is reached",
     [
@@ -212,8 +212,8 @@ it.each<[string, Answer[], string]>([
     [created("slow"), measurementOf("in-progress", [])],
     "has not finished measurement slow in time",
   ],
-])("says so if %s", async (_name, answers, words) => {
-  const { api } = await fakeApi(...answers);
+])("says so if %s", async (_name, responses, words) => {
+  const { api } = await fakeApi(...responses);
   expect(await measure(api)).toMatchObject({ kind: "refused", detail: expect.stringContaining(words) });
 });
 

@@ -17,11 +17,11 @@ test.each([
   const choose = () => ({ targets: [{ host: "127.0.0.1", port, roundTrip: millis(0) }] });
   const door = createDoor({ name: "door", barrier, choose });
   onTestFinished(async () => void (await Promise.all([door, after].map(closeDoor))));
-  const answer = fetch(`http://127.0.0.1:${await openOn(door, 0)}/`, init);
+  const pending = fetch(`http://127.0.0.1:${await openOn(door, 0)}/`, init);
   await once(before, "request");
   await barrier.close(timeoutMillis);
   port = await openOn(after, 0);
   await closeDoor(before);
   barrier.open();
-  expect((await answer).status).toBe(status);
+  expect((await pending).status).toBe(status);
 });

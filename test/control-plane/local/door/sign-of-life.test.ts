@@ -4,43 +4,47 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { answersProbe, noteAnswer, untilCaughtUp } from "../../../../control-plane/local/door/sign-of-life.node.ts";
+import {
+  noteResponse,
+  respondsToProbe,
+  untilCaughtUp,
+} from "../../../../control-plane/local/door/sign-of-life.node.ts";
 
 /** Long enough that no probe times out. A probe fails here when its connection is closed. */
 const TIMEOUT = 60_000;
 
 /** A target that handles each probe by the next of `steps`. */
-async function targetThat(...steps: ((response: ServerResponse, answerClient: () => void) => void)[]) {
-  const server = createServer((_request, response) => steps.shift()?.(response, () => noteAnswer(target)));
+async function targetThat(...steps: ((response: ServerResponse, respondToClient: () => void) => void)[]) {
+  const server = createServer((_request, response) => steps.shift()?.(response, () => noteResponse(target)));
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close().closeAllConnections());
   const target = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
   return target;
 }
 
-const answers = (response: ServerResponse) => void response.end();
+const responds = (response: ServerResponse) => void response.end();
 const fails = (response: ServerResponse) => void response.destroy();
-const servesOthers = (response: ServerResponse, answerClient: () => void) => {
-  answerClient();
+const servesOthers = (response: ServerResponse, respondToClient: () => void) => {
+  respondToClient();
   fails(response);
 };
 
 test("a target that responds to the probe is alive", async () => {
-  expect(await answersProbe(await targetThat(answers), TIMEOUT)).toBe(true);
+  expect(await respondsToProbe(await targetThat(responds), TIMEOUT)).toBe(true);
 });
 
 test("a target that responds to nothing in time is not, even if it responded before", async () => {
   const target = await targetThat();
-  noteAnswer(target);
-  expect(await answersProbe(target, 20)).toBe(false);
+  noteResponse(target);
+  expect(await respondsToProbe(target, 20)).toBe(false);
 });
 
 test("a target that responds to clients instead of the probe is probed again", async () => {
-  expect(await answersProbe(await targetThat(servesOthers, servesOthers, answers), TIMEOUT)).toBe(true);
+  expect(await respondsToProbe(await targetThat(servesOthers, servesOthers, responds), TIMEOUT)).toBe(true);
 });
 
 test("a target that was busy is given up once it stops responding to clients", async () => {
-  expect(await answersProbe(await targetThat(servesOthers, fails, answers), TIMEOUT)).toBe(false);
+  expect(await respondsToProbe(await targetThat(servesOthers, fails, responds), TIMEOUT)).toBe(false);
 });
 
 test("a target has caught up only after a second probe, because the first may overtake requests", async () => {

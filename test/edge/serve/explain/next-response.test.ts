@@ -71,8 +71,8 @@ test("the shield decides about a comparison, and the region about a private requ
 });
 
 test("no region serves what the edge responds to by itself", () => {
-  const edgeAnswer = { status: 403, reason: "country-denied", text: "" };
-  const { outcome, text } = nextResponse("enam", report("fresh"), { ...BEYOND, edgeAnswer });
+  const edgeResponse = { status: 403, reason: "country-denied", text: "" };
+  const { outcome, text } = nextResponse("enam", report("fresh"), { ...BEYOND, edgeAnswer: edgeResponse });
   expect([outcome, text]).toEqual(["edge", "Nothing: the edge answers with 403 (country-denied)."]);
 });
 

@@ -6,7 +6,7 @@ import { once, sourceOf } from "../../../../edge/body/body-parts.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import { OversizedResponses, UNSEGMENTED_MILLIS } from "../../../../edge/shard/encoding/oversized.ts";
-import type { UpstreamAnswer, UpstreamRequest } from "../../../../edge/tier/tier.ts";
+import type { UpstreamRequest, UpstreamResponse } from "../../../../edge/tier/tier.ts";
 
 const LARGE = new Uint8Array(EDGE_LIMITS.entryBytes + 1);
 const FITTING = LARGE.subarray(1);
@@ -21,11 +21,11 @@ function shard() {
   async function pass(fields: Record<string, string>, bytes = LARGE, request = FILL): Promise<boolean> {
     const length = "content-length" in fields ? bytes.length : undefined;
     const body = { kind: "stream", length, open: () => once(bytes) };
-    const given = { status: 200, fields: Fields.from(Object.entries(fields)), body } as UpstreamAnswer;
-    const answer = oversized.watch(request, given, oversized.needsPlain(request) ? "plain" : "as-given");
-    const source = sourceOf(answer.body);
+    const given = { status: 200, fields: Fields.from(Object.entries(fields)), body } as UpstreamResponse;
+    const response = oversized.watch(request, given, oversized.needsPlain(request) ? "plain" : "as-given");
+    const source = sourceOf(response.body);
     while ((await source.read()) !== undefined);
-    return answer.wasTooLarge === true;
+    return response.wasTooLarge === true;
   }
   return { clock, pass, needsPlain: (request = FILL) => oversized.needsPlain(request) };
 }

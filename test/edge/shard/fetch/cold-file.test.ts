@@ -29,8 +29,8 @@ describe("a cold file with a strong ETag", () => {
         : { fields: { ...FILE, "content-length": "4" }, body: "ours" },
     );
     expect((await world.get("/a.png", scout)).text).toBe("mine");
-    const { text, cache, answer } = await world.get("/a.png", IMAGE);
-    expect([text, cache.includes("shard;hit"), answer.fields.has("content-disposition")]).toEqual([
+    const { text, cache, response } = await world.get("/a.png", IMAGE);
+    expect([text, cache.includes("shard;hit"), response.fields.has("content-disposition")]).toEqual([
       "ours",
       true,
       false,
@@ -51,9 +51,9 @@ test("a member's large download is cancelled at the origin once it has turned ou
   const world = new ShardWorld();
   const body = "x".repeat(COMPARED_FILE_BYTES + 1);
   const first = world.send("/a.zip");
-  (await world.only()).answer(200, FILE, body);
+  (await world.only()).respond(200, FILE, body);
   await textOf(await first);
-  const answer = world.send("/a.zip", { cookie: "PHPSESSID=1" });
+  const response = world.send("/a.zip", { cookie: "PHPSESSID=1" });
   const pipe = (await world.only()).stream(200, FILE, body.length);
-  expect([statusOf(await answer), pipe.cancelled]).toEqual([expect.stringContaining(";hit"), true]);
+  expect([statusOf(await response), pipe.cancelled]).toEqual([expect.stringContaining(";hit"), true]);
 });

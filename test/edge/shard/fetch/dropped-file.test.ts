@@ -92,8 +92,8 @@ describe("a file that the origin has encoded", () => {
 
   test("is decoded for a client that does not accept its encoding", async () => {
     const { tiers, get } = await deployed({ fields });
-    const { text, answer } = await tiers.get("/app.js", { "user-agent": "curl" });
-    expect([text, answer.fields.get("content-encoding"), answer.fields.get("etag")]).toEqual([
+    const { text, response } = await tiers.get("/app.js", { "user-agent": "curl" });
+    expect([text, response.fields.get("content-encoding"), response.fields.get("etag")]).toEqual([
       "code",
       undefined,
       'W/"a"',
@@ -157,7 +157,7 @@ test("a reload gets a large file", async () => {
   origin.fields = { "cache-control": FOR_EVER };
   await untilDone(world, origin, world.send("/film").then(bodyOf));
   const reload = world.send("/film", { "cache-control": "no-cache" });
-  (await world.only()).answer(404, {});
+  (await world.only()).respond(404, {});
   expect((await untilDone(world, origin, reload.then(bodyOf))).byteLength).toBe(origin.total);
   expect(origin.requests).toEqual(["whole"]);
 });
@@ -169,12 +169,12 @@ test("a shard without a lease does not take its file for the origin's response",
     routes: [{ name: "pages", origin: "shop", whenCutOff: "revalidate" }],
   });
   const first = world.send("/app.js");
-  (await world.only()).answer(200, FILE, "code");
+  (await world.only()).respond(200, FILE, "code");
   await textOf(await first);
   world.hubReachable = false;
   await world.pass(30_000);
   const second = world.send("/app.js");
-  (await world.only()).answer(404, {});
+  (await world.only()).respond(404, {});
   expect((await second).status).toBe(503);
 });
 

@@ -63,7 +63,7 @@ describe("a request", () => {
     const [first, second] = [join(requestFor("/a")), join(requestFor("/a"))];
     expect([first.isLeader, second.isLeader]).toEqual([true, false]);
     expect(second.flight).toBe(first.flight);
-    (await world.only()).answer(200, { "cache-control": "max-age=60" }, "body");
+    (await world.only()).respond(200, { "cache-control": "max-age=60" }, "body");
     const results = await Promise.all([first, second].map((joined) => flights.wait(joined, TIMEOUT)));
     expect(results.map((result) => result?.kind)).toEqual(["stored", "stored"]);
   });
@@ -95,7 +95,7 @@ describe("a request", () => {
     flights.invalidate({ urls: ["http://site.test/a"], site: "http://site.test/", groups: [] });
     expect(join(requestFor("/a")).isLeader).toBe(true);
     await world.settle();
-    world.requests[0]?.answer(200, { "cache-control": "max-age=60" }, "old");
+    world.requests[0]?.respond(200, { "cache-control": "max-age=60" }, "old");
     await flights.wait(first, TIMEOUT);
     await world.settle();
     expect([...world.entries.of("shard:weur:0")]).toEqual([]);
@@ -169,11 +169,11 @@ test.each(["the last scout", "a bounded time"])("in a burst of cold pages, fills
   await world.settle();
   const [last, ...others] = world.requests.splice(0);
   for (const scout of others) {
-    scout.answer(200, { "cache-control": "max-age=60" });
+    scout.respond(200, { "cache-control": "max-age=60" });
     await world.settle();
   }
   expect(world.requests).toHaveLength(0);
-  if (end === "the last scout") last?.answer(200, { "cache-control": "private" });
+  if (end === "the last scout") last?.respond(200, { "cache-control": "private" });
   await world.pass(end === "the last scout" ? 0 : POSTPONED_MILLIS);
   expect(world.requests).toHaveLength(others.length);
 });

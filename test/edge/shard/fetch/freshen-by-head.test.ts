@@ -13,7 +13,7 @@ const FRESH = { "cache-control": "max-age=60", etag: '"a"' };
 async function worldWith(fields: Record<string, string>, age = 61_000): Promise<ShardWorld> {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).answer(200, fields, LARGE);
+  (await world.only()).respond(200, fields, LARGE);
   await first;
   await world.pass(age);
   return world;
@@ -21,17 +21,17 @@ async function worldWith(fields: Record<string, string>, age = 61_000): Promise<
 
 /** Sends a HEAD request that bypasses the store, and responds to it with these headers. */
 async function head(world: ShardWorld, status: number, fields: Record<string, string>, more = {}): Promise<void> {
-  const answer = world.send("/a", { "cache-control": "no-cache", ...more }, {}, "HEAD");
-  (await world.only()).answer(status, fields);
-  await answer;
+  const response = world.send("/a", { "cache-control": "no-cache", ...more }, {}, "HEAD");
+  (await world.only()).respond(status, fields);
+  await response;
   await world.settle();
 }
 
 async function isHit(world: ShardWorld): Promise<boolean> {
-  const answer = world.send("/a");
+  const pending = world.send("/a");
   await world.settle();
-  for (const call of world.requests.splice(0)) call.answer(200, FRESH, "new");
-  const response = await answer;
+  for (const call of world.requests.splice(0)) call.respond(200, FRESH, "new");
+  const response = await pending;
   await textOf(response);
   return statusOf(response).includes(";hit");
 }
@@ -43,10 +43,10 @@ describe("a HEAD with the stored validators", () => {
   ])("makes the stored GET fresh by %s, with its headers", async (_name, validator) => {
     const world = await worldWith({ "cache-control": "max-age=60", ...validator });
     await head(world, 200, { "cache-control": "max-age=60", ...validator, "x-new": "1" });
-    const answer = await world.send("/a");
-    expect(statusOf(answer)).toContain(";hit;ttl=60");
-    expect(answer.fields.get("x-new")).toBe("1");
-    expect(await textOf(answer)).toBe(LARGE);
+    const response = await world.send("/a");
+    expect(statusOf(response)).toContain(";hit;ttl=60");
+    expect(response.fields.get("x-new")).toBe("1");
+    expect(await textOf(response)).toBe(LARGE);
   });
 
   test("deletes the entry if it must no longer be stored", async () => {
@@ -57,12 +57,12 @@ describe("a HEAD with the stored validators", () => {
 
   test("does not revive a response that a purge known only to the shield has invalidated", async () => {
     const world = await worldWith({ "cache-control": "max-age=60", "last-modified": DATE });
-    const answer = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
+    const response = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
     const call = await world.only();
     const seen = world.purge({ kind: "url", url: "http://site.test/a" });
     const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, seen } as const;
-    call.answer(200, { "cache-control": "max-age=60", "last-modified": DATE }, "", { meta });
-    await answer;
+    call.respond(200, { "cache-control": "max-age=60", "last-modified": DATE }, "", { meta });
+    await response;
     await world.settle();
     world.push();
     expect(await isHit(world)).toBe(false);
@@ -70,12 +70,12 @@ describe("a HEAD with the stored validators", () => {
 
   test("does not revive a response that a purge has invalidated in the meantime", async () => {
     const world = await worldWith(FRESH);
-    const answer = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
+    const response = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
     const call = await world.only();
     world.purge({ kind: "url", url: "http://site.test/a" });
     world.push();
-    call.answer(200, FRESH);
-    await answer;
+    call.respond(200, FRESH);
+    await response;
     expect(await isHit(world)).toBe(false);
   });
 });
@@ -129,10 +129,10 @@ test.each([
 ] as const)("the length %s", async (_, body, status, length) => {
   const world = new ShardWorld();
   void world.send("/a");
-  (await world.only()).answer(status, FRESH, body);
+  (await world.only()).respond(status, FRESH, body);
   await world.settle();
-  const answer = await world.send("/a", {}, {}, "HEAD");
-  expect([statusOf(answer), answer.fields.get("content-length"), answer.body.kind]).toEqual([
+  const response = await world.send("/a", {}, {}, "HEAD");
+  expect([statusOf(response), response.fields.get("content-length"), response.body.kind]).toEqual([
     expect.stringContaining(";hit"),
     length,
     "none",

@@ -13,9 +13,9 @@ async function withPart(range: string, contentRange: string, body: string, field
   const first = world.send("/a", { range });
   const call = await world.only();
   expect(call.request.fields.get("range")).toBe(range);
-  call.answer(206, { ...FRESH, "content-range": contentRange, ...fields }, body);
-  const answer = await first;
-  expect([answer.status, await textOf(answer)]).toEqual([206, body]);
+  call.respond(206, { ...FRESH, "content-range": contentRange, ...fields }, body);
+  const response = await first;
+  expect([response.status, await textOf(response)]).toEqual([206, body]);
   await world.settle();
   return world;
 }
@@ -28,8 +28,8 @@ describe("a stored part", () => {
     ["bytes=-6", "456789", "bytes 4-9/10"],
   ])("serves %s", async (range, text, contentRange) => {
     const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
-    const answer = await world.send("/a", { range });
-    expect([answer.status, answer.fields.get("content-range"), await textOf(answer)]).toEqual([
+    const response = await world.send("/a", { range });
+    expect([response.status, response.fields.get("content-range"), await textOf(response)]).toEqual([
       206,
       contentRange,
       text,
@@ -85,7 +85,7 @@ describe("a stored part", () => {
 async function withWhole() {
   const world = new ShardWorld();
   const first = world.send("/a", { range: "bytes=2-3" });
-  (await world.only()).answer(206, { ...FRESH, "content-range": "bytes 0-9/10" }, "0123456789");
+  (await world.only()).respond(206, { ...FRESH, "content-range": "bytes 0-9/10" }, "0123456789");
   expect(await textOf(await first)).toBe("23");
   await world.settle();
   return world;
@@ -100,9 +100,9 @@ describe("the missing bytes", () => {
     const whole = world.send("/a");
     const call = await world.only();
     expect([call.request.fields.get("range"), call.request.fields.get("if-range")]).toEqual([rest, '"1"']);
-    call.answer(206, { ...FRESH, "content-range": whereRest, etag: '"1"' }, came);
-    const answer = await whole;
-    expect([answer.status, await textOf(answer), answer.fields.has("content-range")]).toEqual([
+    call.respond(206, { ...FRESH, "content-range": whereRest, etag: '"1"' }, came);
+    const response = await whole;
+    expect([response.status, await textOf(response), response.fields.has("content-range")]).toEqual([
       200,
       "0123456789",
       false,
@@ -121,25 +121,25 @@ describe("the missing bytes", () => {
   ])("is not joined to what has %s: everything is fetched", async (_name, fields) => {
     const world = await withPart("bytes=0-4", "bytes 0-4/10", "01234", { etag: '"1"' });
     const whole = world.send("/a");
-    (await world.only()).answer(206, { ...FRESH, ...fields } as Record<string, string>, "abcde");
+    (await world.only()).respond(206, { ...FRESH, ...fields } as Record<string, string>, "abcde");
     const all = await world.only();
     expect(all.request.fields.has("range")).toBe(false);
-    all.answer(200, { ...FRESH, etag: '"2"' }, "abcdefghij");
+    all.respond(200, { ...FRESH, etag: '"2"' }, "abcdefghij");
     expect(await textOf(await whole)).toBe("abcdefghij");
   });
 
   test("are not joined if they are truncated", async () => {
     const world = await withPart("bytes=0-4", "bytes 0-4/10", "01234", { etag: '"1"' });
     const whole = world.send("/a");
-    (await world.only()).answer(206, { ...FRESH, etag: '"1"', "content-range": "bytes 5-9/10" }, "567");
-    (await world.only()).answer(200, { ...FRESH, etag: '"1"' }, "0123456789");
+    (await world.only()).respond(206, { ...FRESH, etag: '"1"', "content-range": "bytes 5-9/10" }, "567");
+    (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "0123456789");
     expect(await textOf(await whole)).toBe("0123456789");
   });
 
   test("of another version are fetched as a whole object, which replaces the part", async () => {
     const world = await withPart("bytes=0-4", "bytes 0-4/10", "01234", { etag: '"1"' });
     const whole = world.send("/a");
-    (await world.only()).answer(200, { ...FRESH, etag: '"2"' }, "abcdefghij");
+    (await world.only()).respond(200, { ...FRESH, etag: '"2"' }, "abcdefghij");
     expect(await textOf(await whole)).toBe("abcdefghij");
     await world.settle();
     expect(await textOf(await world.send("/a", { range: "bytes=0-4" }))).toBe("abcde");

@@ -12,9 +12,9 @@ async function withStoredPage(): Promise<ShardWorld> {
   const world = new ShardWorld();
   const scout = world.send("/a", GUEST);
   const headers = { "cache-control": "max-age=600", "content-type": "text/html" };
-  (await world.only()).answer(200, headers, "news");
+  (await world.only()).respond(200, headers, "news");
   await textOf(await scout);
-  (await world.only()).answer(200, headers, "news");
+  (await world.only()).respond(200, headers, "news");
   await world.settle();
   return world;
 }

@@ -191,7 +191,7 @@ describe("a request header that responses vary by and that shared fills do not s
     const got = await world.get("/a", RSC);
     expect(got.text).toBe("data for tree");
     expect(got.cache).toMatch(/meridian-shield;.*detail=vary-withheld.*, meridian-shard;.*detail=vary-withheld/);
-    expect(got.answer.meta.withheld).toEqual(["next-router-state-tree", "rsc"]);
+    expect(got.response.meta.withheld).toEqual(["next-router-state-tree", "rsc"]);
     expect((await world.get("/a")).text).toBe("page");
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
   });
@@ -229,7 +229,7 @@ describe("a request header that responses vary by and that shared fills do not s
     }));
     await world.get("/a");
     const head = await world.get("/a", RSC, "HEAD");
-    expect([head.answer.fields.get("etag"), head.cache.includes("vary-withheld")]).toEqual(['"data"', true]);
+    expect([head.response.fields.get("etag"), head.cache.includes("vary-withheld")]).toEqual(['"data"', true]);
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
   });
 
@@ -276,7 +276,7 @@ describe("a request header that responses vary by and that shared fills do not s
       body: fields.get("user-agent")?.includes("Mobi") ? "narrow" : "wide",
     }));
     const visit = (agent: string) => world.get("/a", { "user-agent": agent });
-    expect((await visit("curl")).answer.meta.withheld).toEqual(["user-agent"]);
+    expect((await visit("curl")).response.meta.withheld).toEqual(["user-agent"]);
     for (const agent of ["wget", "lynx"]) expect((await visit(agent)).cache).toContain("detail=compared");
     expect((await visit("links")).cache).toContain("meridian-shard;hit");
     expect(world.values("user-agent")).toEqual(["curl", FILL_AGENT, "wget", "lynx"]);
@@ -306,9 +306,9 @@ describe("a request header that responses vary by and that shared fills do not s
       return { fields: { ...PUBLIC, vary: ["Accept", "Accept-Language", "Origin"].slice(0, requestCount).join() } };
     });
     const fields = { accept: "text/css", "accept-language": "de", origin: "http://site.test" };
-    const answer = world.shield.send("/a.css", fields, { tier: "shield", fill: { cookies: [] } });
+    const response = world.shield.send("/a.css", fields, { tier: "shield", fill: { cookies: [] } });
     await world.shield.settle();
-    expect((await answer).status).toBe(200);
+    expect((await response).status).toBe(200);
     expect(world.seen).toHaveLength(3);
   });
 });

@@ -9,7 +9,7 @@ import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 async function revalidating(directive: string) {
   const world = new ShardWorld();
   const first = world.send("/page");
-  (await world.only()).answer(200, { "cache-control": `max-age=1, ${directive}`, "cache-tag": "a" }, "old");
+  (await world.only()).respond(200, { "cache-control": `max-age=1, ${directive}`, "cache-tag": "a" }, "old");
   await textOf(await first);
   await world.pass(2_000);
   const again = world.send("/page", {}, { budgetMillis: millis(LIMITS.requestBudgetMillis) });
@@ -22,7 +22,7 @@ test("the client gets the stale response after ten seconds, and the fill is stil
   expect(await textOf(await again)).toBe("old");
   await world.pass(30_000);
   expect(call.request.signal?.aborted).toBe(false);
-  call.answer(200, { "cache-control": "max-age=600" }, "new");
+  call.respond(200, { "cache-control": "max-age=600" }, "new");
   await world.settle();
   expect(await textOf(await world.send("/page"))).toBe("new");
 });
@@ -34,6 +34,6 @@ test.each([
   const { world, again, call } = await revalidating(directive);
   world.purge({ kind: "tag", tag });
   await world.pass(STALE_AFTER_MILLIS);
-  call.answer(200, { "cache-control": "max-age=600" }, "new");
+  call.respond(200, { "cache-control": "max-age=600" }, "new");
   expect(await textOf(await again)).toBe("new");
 });

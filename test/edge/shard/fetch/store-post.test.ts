@@ -9,9 +9,9 @@ const KEEPING = { ...CONFIG, routes: [{ ...ROUTE, name: "pages", origin: "shop",
 const OF_ITS_URL = { "cache-control": "max-age=60", "content-location": "/a" };
 
 async function post(world: ShardWorld, fields: Record<string, string>, status = 200, more = {}): Promise<string> {
-  const answer = world.send("/a", more, {}, "POST");
-  (await world.only()).answer(status, fields, "posted");
-  const response = await answer;
+  const pending = world.send("/a", more, {}, "POST");
+  (await world.only()).respond(status, fields, "posted");
+  const response = await pending;
   expect(await textOf(response)).toBe("posted");
   await world.settle();
   return statusOf(response);
@@ -19,10 +19,10 @@ async function post(world: ShardWorld, fields: Record<string, string>, status = 
 
 /** The body of a GET: `posted` if the response to the POST was stored. */
 async function get(world: ShardWorld): Promise<string> {
-  const answer = world.send("/a");
+  const response = world.send("/a");
   await world.settle();
-  for (const call of world.requests.splice(0)) call.answer(200, { "cache-control": "max-age=60" }, "got");
-  return textOf(await answer);
+  for (const call of world.requests.splice(0)) call.respond(200, { "cache-control": "max-age=60" }, "got");
+  return textOf(await response);
 }
 
 test("a response with a lifetime that names its own URL is stored", async () => {

@@ -18,8 +18,8 @@ test("a later request does not join the fill", async () => {
   const earlier = await world.only();
   const second = world.send("/page");
   const later = await world.only();
-  earlier.answer(200, FRESH, "old");
-  later.answer(200, FRESH, "new");
+  earlier.respond(200, FRESH, "old");
+  later.respond(200, FRESH, "new");
   expect([await textOf(await first), await textOf(await second)]).toEqual(["old", "new"]);
 });
 
@@ -28,10 +28,10 @@ test("the response is not stored, even if it arrives when all edges report chang
   const first = world.send("/page");
   const slow = await world.only();
   world.areChangesReported = true;
-  slow.answer(200, FRESH, "old");
+  slow.respond(200, FRESH, "old");
   await textOf(await first);
   const second = world.send("/page");
-  (await world.only()).answer(200, FRESH, "new");
+  (await world.only()).respond(200, FRESH, "new");
   expect(await textOf(await second)).toBe("new");
 });
 
@@ -41,7 +41,7 @@ test.each([
 ])("a scout is followed by $fills fills if reported is $areChangesReported", async ({ areChangesReported, fills }) => {
   const world = Object.assign(new ShardWorld(), { areChangesReported });
   const visit = world.send("/page", navigationFields(1));
-  (await world.only()).answer(200, FRESH, "page");
+  (await world.only()).respond(200, FRESH, "page");
   await textOf(await visit);
   await world.settle();
   expect(world.requests).toHaveLength(fills);

@@ -11,12 +11,12 @@ async function waitingForFill(route: object = {}) {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ...route }] });
   const send = () => world.send("/a", {}, { fill: { cookies: [] } });
   const first = send();
-  (await world.only()).answer(200, { "cache-control": "s-maxage=1", etag: '"1"' }, "page");
+  (await world.only()).respond(200, { "cache-control": "s-maxage=1", etag: '"1"' }, "page");
   await textOf(await first);
   await world.settle();
   await world.pass(2_000);
   const failed = send();
-  (await world.only()).answer(503, {});
+  (await world.only()).respond(503, {});
   await textOf(await failed);
   const leader = send();
   const fill = await world.only();
@@ -40,8 +40,8 @@ describe("the error of a shared fill", () => {
     pipe.end();
     await world.settle();
     expect(world.requests).toEqual([]);
-    for (const answer of await Promise.all(all)) {
-      expect([answer.status, await textOf(answer)]).toEqual([status, "back soon"]);
+    for (const response of await Promise.all(all)) {
+      expect([response.status, await textOf(response)]).toEqual([status, "back soon"]);
     }
   });
 
@@ -53,7 +53,7 @@ describe("the error of a shared fill", () => {
     await world.settle();
     expect(flightMemory.held - before).toBeGreaterThanOrEqual(SHARED_ERROR_BYTES);
     pipe.end();
-    for (const answer of await Promise.all(all)) expect(await textOf(answer)).toHaveLength(SHARED_ERROR_BYTES);
+    for (const response of await Promise.all(all)) expect(await textOf(response)).toHaveLength(SHARED_ERROR_BYTES);
     await world.settle();
     expect(flightMemory.held).toBe(before);
   });
@@ -81,7 +81,7 @@ describe("the error of a shared fill", () => {
     const pipe = fill.stream(503, {}, length);
     pipe.write("back ");
     pipe[ending]();
-    for (const answer of await Promise.all(all)) expect(await textOf(answer)).toContain("origin-body-broken");
+    for (const response of await Promise.all(all)) expect(await textOf(response)).toContain("origin-body-broken");
   });
 
   test.each([
@@ -90,7 +90,7 @@ describe("the error of a shared fill", () => {
     ["no-store, and made from a client's fields", { forward: "all" }, { "cache-control": "no-store" }],
   ])("reaches no other request if it is %s", async (_, route, fields) => {
     const { world, fill } = await waitingForFill(route);
-    fill.answer(503, fields, "yours");
+    fill.respond(503, fields, "yours");
     await world.settle();
     expect(world.requests.length).toBeGreaterThanOrEqual(2);
   });

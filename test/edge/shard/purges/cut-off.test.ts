@@ -21,7 +21,7 @@ const SHIELDED: ResponseMeta = {
 async function cutOff(cacheControl: string, fields: Record<string, string> = {}) {
   const world = new ShardWorld({ ...CONFIG, routes: [ROUTE] });
   const first = world.send("/page");
-  (await world.only()).answer(200, { "cache-control": cacheControl, ...fields }, "page");
+  (await world.only()).respond(200, { "cache-control": cacheControl, ...fields }, "page");
   await first;
   world.hubReachable = false;
   await world.pass(5_000);
@@ -41,14 +41,14 @@ test("a stale response that is being refreshed reports the missing lease", async
 test("a response that was just fetched reports the missing lease", async () => {
   const world = await cutOff("max-age=1", { etag: '"1"' });
   const again = world.send("/page");
-  (await world.only()).answer(304, { "cache-control": "max-age=60", etag: '"1"' });
+  (await world.only()).respond(304, { "cache-control": "max-age=60", etag: '"1"' });
   expect(statusOf(await again)).toContain("detail=cut-off");
 });
 
 test("a relayed response keeps its own reason", async () => {
   const world = await cutOff("max-age=60");
   const other = world.send("/other");
-  (await world.only()).answer(200, { "cache-control": "private" }, "mine");
+  (await world.only()).respond(200, { "cache-control": "private" }, "mine");
   expect(statusOf(await other)).toContain("detail=private");
 });
 
@@ -56,7 +56,7 @@ describe("a route that revalidates while it is cut off", () => {
   const revalidating = async (fields: Record<string, string>) => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
     const first = world.send("/page");
-    (await world.only()).answer(200, { "cache-control": "max-age=60", ...fields }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=60", ...fields }, "old");
     await first;
     world.hubReachable = false;
     await world.pass(5_000);
@@ -78,7 +78,7 @@ describe("a route that revalidates while it is cut off", () => {
     const { world, again, call } = await revalidating(fields);
     expect(call.request.fields.has("if-modified-since")).toBe(false);
     expect(call.request.fields.has("if-none-match")).toBe(false);
-    call.answer(200, { "cache-control": "max-age=60", ...fields }, "new");
+    call.respond(200, { "cache-control": "max-age=60", ...fields }, "new");
     expect(await textOf(await again)).toBe("new");
     expect(world.requests).toHaveLength(0);
   });
@@ -87,7 +87,7 @@ describe("a route that revalidates while it is cut off", () => {
     const dated = { "last-modified": "Wed, 31 Dec 2025 00:00:00 GMT" };
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
     const first = world.send("/page");
-    (await world.only()).answer(200, { "cache-control": "max-age=0", ...dated }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=0", ...dated }, "old");
     await first;
     // Late enough for the lease to expire before the response, and early enough not to renew it.
     await world.pass(900);
@@ -96,17 +96,17 @@ describe("a route that revalidates while it is cut off", () => {
     expect(call.request.fields.has("if-modified-since")).toBe(true);
     world.hubReachable = false;
     await world.pass(1_200);
-    call.answer(304, { "cache-control": "max-age=60", ...dated });
+    call.respond(304, { "cache-control": "max-age=60", ...dated });
     const anew = await world.only();
     expect(anew.request.fields.has("if-modified-since")).toBe(false);
-    anew.answer(200, { "cache-control": "max-age=60", ...dated }, "new");
+    anew.respond(200, { "cache-control": "max-age=60", ...dated }, "new");
     expect(await textOf(await again)).toBe("new");
   });
 
   test("does not serve stored responses if the lease expired while the next tier failed", async () => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
     const first = world.send("/page");
-    (await world.only()).answer(200, { "cache-control": "max-age=0, stale-if-error=600", etag: '"1"' }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=0, stale-if-error=600", etag: '"1"' }, "old");
     await first;
     await world.pass(900);
     const again = world.send("/page");
@@ -121,7 +121,7 @@ describe("a route that revalidates while it is cut off", () => {
   test("reports for how long a just fetched response may be released", async () => {
     const { world, again, call } = await revalidating({ etag: '"1"' });
     await world.pass(700);
-    call.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new");
+    call.respond(200, { "cache-control": "max-age=60", etag: '"2"' }, "new");
     expect((await again).meta.validFor).toBe(700 + SHARD_LIMITS.sentValidMillis);
   });
 
@@ -129,7 +129,7 @@ describe("a route that revalidates while it is cut off", () => {
     const { world, again, call } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     const validFor = millis(900);
-    call.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "new", { meta: { ...SHIELDED, validFor } });
+    call.respond(200, { "cache-control": "max-age=60", etag: '"2"' }, "new", { meta: { ...SHIELDED, validFor } });
     expect((await again).meta.validFor).toBe(validFor);
   });
 
@@ -137,8 +137,8 @@ describe("a route that revalidates while it is cut off", () => {
     const { world, again, call } = await revalidating({ etag: '"1"' });
     await world.pass(700);
     const validFor = millis(600);
-    call.answer(200, { "cache-control": "max-age=60", etag: '"2"' }, "old", { meta: { ...SHIELDED, validFor } });
-    (await world.only()).answer(200, { "cache-control": "max-age=60", etag: '"3"' }, "new");
+    call.respond(200, { "cache-control": "max-age=60", etag: '"2"' }, "old", { meta: { ...SHIELDED, validFor } });
+    (await world.only()).respond(200, { "cache-control": "max-age=60", etag: '"3"' }, "new");
     expect(await textOf(await again)).toBe("new");
   });
 
@@ -149,7 +149,7 @@ describe("a route that revalidates while it is cut off", () => {
     await again;
     await world.pass(LIMITS.leaseMillis + 1);
     const later = world.send("/page");
-    (await world.only()).answer(200, { "cache-control": "max-age=60", etag: '"3"' }, "newer");
+    (await world.only()).respond(200, { "cache-control": "max-age=60", etag: '"3"' }, "newer");
     expect(await textOf(await later)).toBe("newer");
     pipe.end();
   });
@@ -164,9 +164,9 @@ test("a purge known behind a gap does not invalidate later fetches", async () =>
   const since = world.hub.vector;
   world.purge({ kind: "everything" });
   expect(world.purgeState.apply(world.hub.deltaSince(since))).toBe("gap");
-  const answer = world.send("/page");
-  (await world.only()).answer(200, { "cache-control": "max-age=60" }, "new");
-  expect(await textOf(await answer)).toBe("new");
+  const response = world.send("/page");
+  (await world.only()).respond(200, { "cache-control": "max-age=60" }, "new");
+  expect(await textOf(await response)).toBe("new");
 });
 
 test("purges missing behind a gap are given up once a hub that grants leases has lacked them for long", async () => {
@@ -177,10 +177,10 @@ test("purges missing behind a gap are given up once a hub that grants leases has
   await world.purgeState.ensure({});
   expect(world.purgeState.vector[lost.hub]).toBeUndefined();
   await world.pass(LIMITS.hearingMillis + LIMITS.leaseMillis + 1);
-  const answer = world.send("/page");
+  const response = world.send("/page");
   const call = await world.only();
   expect(call.request.vector[lost.hub]).toBe(lost.counter);
   expect(world.purgeState.vector[lost.hub]).toBe(lost.counter);
-  call.answer(200, { "cache-control": "max-age=60" }, "page");
-  expect(await textOf(await answer)).toBe("page");
+  call.respond(200, { "cache-control": "max-age=60" }, "page");
+  expect(await textOf(await response)).toBe("page");
 });

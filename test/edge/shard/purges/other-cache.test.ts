@@ -17,19 +17,19 @@ const MISS = { ...FRESH, "cf-cache-status": "MISS" };
 /** Sends a request, has the tier above respond with these headers, and returns what came. */
 async function filled(world: ShardWorld, fields: Record<string, string>, body: string, path = "/a") {
   const sent = world.send(path);
-  (await world.only()).answer(body === "" ? 304 : 200, fields, body);
-  const answer = await sent;
-  const text = await textOf(answer);
+  (await world.only()).respond(body === "" ? 304 : 200, fields, body);
+  const response = await sent;
+  const text = await textOf(response);
   await world.settle();
-  return { text, status: statusOf(answer) };
+  return { text, status: statusOf(response) };
 }
 /** Whether a request is served without the tier above. */
 async function isStored(world: ShardWorld, path = "/a"): Promise<boolean> {
-  const answer = world.send(path);
+  const response = world.send(path);
   await world.settle();
   const calls = world.requests.splice(0);
   for (const one of calls) one.fail();
-  await answer;
+  await response;
   return calls.length === 0;
 }
 function purge(world: ShardWorld, ...how: Parameters<ShardWorld["purge"]>): void {
@@ -66,7 +66,7 @@ test("all requests that wait for a purged object share one fetch, however popula
   purge(world, URL);
   for (const round of ["first", "second"]) {
     const waiting = Array.from({ length: 300 }, () => world.send("/a"));
-    (await world.only()).answer(200, HIT, round);
+    (await world.only()).respond(200, HIT, round);
     const texts = await Promise.all((await Promise.all(waiting)).map(textOf));
     expect(new Set(texts)).toEqual(new Set([round]));
     await world.settle();
@@ -78,8 +78,8 @@ test("a purge that arrives during the fetch costs one more fetch, not a loop", a
   const sent = world.send("/a");
   const first = await world.only();
   purge(world, URL);
-  first.answer(200, HIT, "old");
-  (await world.only()).answer(200, HIT, "old");
+  first.respond(200, HIT, "old");
+  (await world.only()).respond(200, HIT, "old");
   expect(statusOf(await sent)).toContain("detail=other-cache");
 });
 
@@ -100,7 +100,7 @@ test("its confirmation does not undo a recent soft purge, by GET or by HEAD", as
   expect((await filled(world, HIT, "")).text).toBe("old");
   expect(await isStored(world)).toBe(false);
   const head = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
-  (await world.only()).answer(200, HIT);
+  (await world.only()).respond(200, HIT);
   await head;
   expect(await isStored(world)).toBe(false);
 });

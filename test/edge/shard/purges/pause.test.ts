@@ -13,7 +13,7 @@ type WhenCutOff = "serve" | "revalidate" | "refuse";
 async function paused(whenCutOff: WhenCutOff, pending: object, cacheControl = "max-age=600") {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", whenCutOff }] });
   const first = world.send("/page");
-  (await world.only()).answer(200, { "cache-control": cacheControl, etag: '"1"' }, "old");
+  (await world.only()).respond(200, { "cache-control": cacheControl, etag: '"1"' }, "old");
   await first;
   await world.pass(50_000);
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -25,17 +25,17 @@ async function paused(whenCutOff: WhenCutOff, pending: object, cacheControl = "m
   return { world, heard };
 }
 
-async function isAnswered(world: ShardWorld, answer: Promise<unknown>): Promise<boolean> {
-  return Promise.race([answer.then(() => true), world.settle().then(() => false)]);
+async function hasResponded(world: ShardWorld, response: Promise<unknown>): Promise<boolean> {
+  return Promise.race([response.then(() => true), world.settle().then(() => false)]);
 }
 
 describe("under a provisional lease", () => {
   test("a route that serves while cut off returns an ordinary hit, which expires on its way like any other", async () => {
     const { world } = await paused("serve", PROVISIONAL);
-    const answer = await world.send("/page");
-    expect(statusOf(answer)).toContain("hit");
-    expect(statusOf(answer)).not.toContain("detail");
-    expect(answer.meta.validFor).toBe(SHARD_LIMITS.sentValidMillis);
+    const response = await world.send("/page");
+    expect(statusOf(response)).toContain("hit");
+    expect(statusOf(response)).not.toContain("detail");
+    expect(response.meta.validFor).toBe(SHARD_LIMITS.sentValidMillis);
   });
 
   test("a burst costs two questions, and the second brings a real lease", async () => {
@@ -56,60 +56,60 @@ describe.each([
 ] as const)("a route with %s whose hub returns %j", (whenCutOff, pending) => {
   test("waits for the lease before a hit", async () => {
     const { world, heard } = await paused(whenCutOff, pending);
-    const answer = world.send("/page");
-    expect(await isAnswered(world, answer)).toBe(false);
+    const response = world.send("/page");
+    expect(await hasResponded(world, response)).toBe(false);
     heard();
-    expect(statusOf(await answer)).toMatch(/hit;ttl=\d+$/);
+    expect(statusOf(await response)).toMatch(/hit;ttl=\d+$/);
   });
 
   test("applies a purge that comes with the lease", async () => {
     const { world, heard } = await paused(whenCutOff, pending);
-    const answer = world.send("/page");
+    const response = world.send("/page");
     await world.settle();
     world.purge({ kind: "everything" });
     heard();
-    (await world.only()).answer(200, { "cache-control": "max-age=600" }, "new");
-    expect(await textOf(await answer)).toBe("new");
+    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "new");
+    expect(await textOf(await response)).toBe("new");
   });
 });
 
 describe("while the lease is pending", () => {
   test.each(["/page", "/other"])("the fill of %s begins, and its response waits for the lease", async (path) => {
     const { world, heard } = await paused("revalidate", {}, "max-age=1");
-    const answer = world.send(path);
-    (await world.only()).answer(200, { "cache-control": "max-age=600" }, "new");
-    expect(await isAnswered(world, answer)).toBe(false);
+    const response = world.send(path);
+    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "new");
+    expect(await hasResponded(world, response)).toBe(false);
     heard();
-    expect(statusOf(await answer)).not.toContain("cut-off");
-    expect(await textOf(await answer)).toBe("new");
+    expect(statusOf(await response)).not.toContain("cut-off");
+    expect(await textOf(await response)).toBe("new");
   });
 
   test("a fill is repeated if the lease brings a purge that it did not know", async () => {
     const { world, heard } = await paused("serve", {});
-    const answer = world.send("/other");
-    (await world.only()).answer(200, { "cache-control": "max-age=600" }, "old");
+    const response = world.send("/other");
+    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "old");
     await world.settle();
     world.purge({ kind: "everything" });
     heard();
-    (await world.only()).answer(200, { "cache-control": "max-age=600" }, "new");
-    expect(await textOf(await answer)).toBe("new");
+    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "new");
+    expect(await textOf(await response)).toBe("new");
   });
 
   test("a stale response waits too, even if its client has no time for a fill", async () => {
     const { world, heard } = await paused("serve", {}, "max-age=1, stale-if-error=600");
-    const answer = world.send("/page", {}, { budgetMillis: millis(0) });
-    expect(await isAnswered(world, answer)).toBe(false);
+    const response = world.send("/page", {}, { budgetMillis: millis(0) });
+    expect(await hasResponded(world, response)).toBe(false);
     heard();
-    expect(await textOf(await answer)).toBe("old");
+    expect(await textOf(await response)).toBe("old");
   });
 
   test("a route that refuses does not contact the origin", async () => {
     const { world, heard } = await paused("refuse", {});
-    const answer = world.send("/other");
+    const response = world.send("/other");
     await world.settle();
     world.leases = false;
     heard();
-    expect((await answer).status).toBe(503);
+    expect((await response).status).toBe(503);
     expect(world.requests).toEqual([]);
   });
 });

@@ -84,8 +84,8 @@ describe("a lease", () => {
   ])("that expires on its way is requested again: after %i such leases, the shard is %s", async (expired, kind) => {
     const world = new World();
     const ensured = world.purgeState.ensure({});
-    for (let answer = 0; answer <= expired; answer += 1) {
-      if (answer < expired) world.pass(LIMITS.leaseMillis);
+    for (let attempt = 0; attempt <= expired; attempt += 1) {
+      if (attempt < expired) world.pass(LIMITS.leaseMillis);
       world.questions.pop()?.grant();
       await new Promise(setImmediate);
     }

@@ -14,7 +14,7 @@ const young = { "cache-control": "max-age=600", etag: '"v2"' };
 async function purged(wishes: Parameters<ShardWorld["purge"]>[2], severity: "soft" | "hard" = "hard") {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).answer(200, old, "old");
+  (await world.only()).respond(200, old, "old");
   await textOf(await first);
   world.purge(URL, severity, wishes);
   world.push();
@@ -29,18 +29,18 @@ async function filled(
 ) {
   const sent = world.send("/a", {}, { tier });
   const call = await world.only();
-  call.answer(body === "" ? 304 : 200, fields, body);
-  const answer = await sent;
-  const text = await textOf(answer);
+  call.respond(body === "" ? 304 : 200, fields, body);
+  const response = await sent;
+  const text = await textOf(response);
   await world.settle();
-  return { answer, text, status: statusOf(answer), call };
+  return { response, text, status: statusOf(response), call };
 }
 const isStored = async (world: ShardWorld): Promise<boolean> => {
-  const answer = world.send("/a");
+  const response = world.send("/a");
   await world.settle();
   const calls = world.requests.splice(0);
   for (const one of calls) one.fail();
-  await answer;
+  await response;
   return calls.length === 0;
 };
 
@@ -54,8 +54,8 @@ test.each(["shard", "shield"] as const)("with one, a %s releases them without st
   const world = await purged({ settleSeconds: 10 });
   const got = await filled(world, old, "old", tier);
   expect([got.text, got.status]).toEqual(["old", `meridian-${tier};fwd=uri-miss;fwd-status=200;detail=settling`]);
-  expect(got.answer.meta).toMatchObject({ settling: true });
-  expect(got.answer.meta).not.toHaveProperty("personal");
+  expect(got.response.meta).toMatchObject({ settling: true });
+  expect(got.response.meta).not.toHaveProperty("personal");
   expect(await isStored(world)).toBe(false);
 });
 
@@ -65,7 +65,7 @@ test("a response is stored if it was fetched after the settle time, and not if i
   const sent = world.send("/a");
   const late = await world.only();
   await world.pass(1);
-  late.answer(200, old, "old");
+  late.respond(200, old, "old");
   expect(statusOf(await sent)).toContain("detail=settling");
   expect((await filled(world, young, "new")).status).toContain("stored");
   expect(await textOf(await world.send("/a"))).toBe("new");
@@ -75,12 +75,12 @@ test("all waiting requests share the one fetch, and requests that arrive after i
   const world = await purged({ settleSeconds: 10 });
   const waiting = Array.from({ length: 300 }, () => world.send("/a"));
   const pipe = (await world.only()).stream(200, old, 6);
-  const answers = await Promise.all(waiting);
-  expect(answers.map(({ meta }) => meta.settling)).toEqual(new Array(300).fill(true));
-  const texts = Promise.all(answers.map(textOf));
+  const responses = await Promise.all(waiting);
+  expect(responses.map(({ meta }) => meta.settling)).toEqual(new Array(300).fill(true));
+  const texts = Promise.all(responses.map(textOf));
   pipe.write("old");
   const later = world.send("/a");
-  (await world.only()).answer(200, young, "new");
+  (await world.only()).respond(200, young, "new");
   expect(await textOf(await later)).toBe("new");
   pipe.write("old");
   pipe.end();
@@ -93,8 +93,8 @@ test("a shard whose own settle time is over, or that does not know the purge, fo
   const sent = world.send("/a");
   const call = await world.only();
   const shield = await purged({ settleSeconds: 10 });
-  const above = (await filled(shield, old, "old", "shield")).answer;
-  call.answer(200, old, "old", { meta: above.meta });
+  const above = (await filled(shield, old, "old", "shield")).response;
+  call.respond(200, old, "old", { meta: above.meta });
   expect(statusOf(await sent)).toContain("detail=settling");
   expect((await sent).meta).toMatchObject({ settling: true });
   expect(await isStored(world)).toBe(false);
@@ -127,7 +127,7 @@ test("an origin that confirms old bytes after a soft purge does not make them fr
 test("neither does its response to a HEAD", async () => {
   const world = await purged({ settleSeconds: 10 }, "soft");
   const head = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
-  (await world.only()).answer(200, old);
+  (await world.only()).respond(200, old);
   await head;
   expect((await filled(world, young, "new")).text).toBe("new");
 });
@@ -146,14 +146,14 @@ test("nothing of a large object is stored either, whole or in part", async () =>
   world.purge(URL, "hard", { settleSeconds: 10 });
   world.push();
   const get = async (fields: Record<string, string>) => {
-    const answer = await untilDone(world, origin, world.send("/a", fields));
-    return { answer, bytes: await untilDone(world, origin, bodyOf(answer)) };
+    const response = await untilDone(world, origin, world.send("/a", fields));
+    return { response, bytes: await untilDone(world, origin, bodyOf(response)) };
   };
   const part = await get({ range: "bytes=100-199" });
   expect(Buffer.from(part.bytes).equals(bytesOf(1, 100, 199))).toBe(true);
-  expect(part.answer.meta).toMatchObject({ settling: true });
+  expect(part.response.meta).toMatchObject({ settling: true });
   const whole = await get({});
-  expect([whole.bytes.byteLength, whole.answer.meta.settling]).toEqual([5 * MiB, true]);
+  expect([whole.bytes.byteLength, whole.response.meta.settling]).toEqual([5 * MiB, true]);
   origin.version = 2;
   expect(Buffer.from((await get({ range: "bytes=100-199" })).bytes).equals(bytesOf(2, 100, 199))).toBe(true);
   expect(Buffer.from((await get({})).bytes).equals(bytesOf(2, 0, 5 * MiB - 1))).toBe(true);

@@ -17,7 +17,7 @@ const SPARING = { keepImmutable: true } as const;
 
 async function stored(world: ShardWorld, path: string, fields: Record<string, string>, status = 200): Promise<void> {
   const response = world.send(path);
-  (await world.only()).answer(status, fields, "text");
+  (await world.only()).respond(status, fields, "text");
   await textOf(await response);
   await world.settle();
 }
@@ -83,8 +83,8 @@ describe("the disk", () => {
     const origin = new LargeOrigin(total);
     origin.fields = FILE;
     const download = async (world: ShardWorld): Promise<number> => {
-      const answer = await untilDone(world, origin, world.send("/file"));
-      const { byteLength } = await untilDone(world, origin, bodyOf(answer));
+      const response = await untilDone(world, origin, world.send("/file"));
+      const { byteLength } = await untilDone(world, origin, bodyOf(response));
       await world.settle();
       return byteLength;
     };
@@ -119,7 +119,7 @@ test("a file that a revalidation has found to be no longer immutable is purged, 
   await stored(world, "/file", { ...FILE, etag: '"a"' });
   world.diskCache.write();
   const reload = world.send("/file", { "cache-control": "no-cache" });
-  (await world.only()).answer(304, { etag: '"a"', "cache-control": "public, max-age=31536000" });
+  (await world.only()).respond(304, { etag: '"a"', "cache-control": "public, max-age=31536000" });
   await reload;
   purge(world, SPARING);
   expect(await isHit(restarted(world), "/file")).toBe(false);

@@ -21,11 +21,11 @@ function tiers(): { readonly shard: ShardWorld; readonly shield: ShardWorld } {
   const shard = new ShardWorld();
   shard.upstream = async (request) => {
     const context = { ...request.context, tier: "shield" as const, vector: request.vector };
-    const answer = await shield.shard.handle({ ...request, context } satisfies TierRequest);
-    if (!("status" in answer)) throw new Error("the shield is behind");
-    const { status, fields, body, meta } = answer;
+    const response = await shield.shard.handle({ ...request, context } satisfies TierRequest);
+    if (!("status" in response)) throw new Error("the shield is behind");
+    const { status, fields, body, meta } = response;
     const at = shard.now;
-    return { kind: "answer", status, fields, body, meta, requestAt: at, responseAt: at, timings: {} };
+    return { kind: "response", status, fields, body, meta, requestAt: at, responseAt: at, timings: {} };
   };
   return { shard, shield };
 }
@@ -39,9 +39,9 @@ function fold({ shard, shield }: ReturnType<typeof tiers>): void {
 }
 
 async function both({ shard, shield }: ReturnType<typeof tiers>, path: string): Promise<string> {
-  const answer = shard.send(path);
-  for (const call of await settled(shield)) call.answer(200, FRESH, "page");
-  const response = await answer;
+  const pending = shard.send(path);
+  for (const call of await settled(shield)) call.respond(200, FRESH, "page");
+  const response = await pending;
   return `${await textOf(response)} ${statusOf(response)}`;
 }
 
@@ -56,9 +56,9 @@ describe("a shard that knows old purges only as a purge of everything", () => {
     expect(await both(world, "/page")).toContain("page");
     world.shield.purge({ kind: "tag", tag: "hats" });
     fold(world);
-    const answer = await world.shard.send("/page");
-    expect(answer.status).toBe(200);
-    expect(await textOf(answer)).toBe("page");
+    const response = await world.shard.send("/page");
+    expect(response.status).toBe(200);
+    expect(await textOf(response)).toBe("page");
     expect(world.shield.requests).toHaveLength(0);
     expect(statusOf(await world.shard.send("/page"))).toContain("hit");
   });
@@ -68,11 +68,11 @@ describe("a shard that knows old purges only as a purge of everything", () => {
     await both(world, "/page");
     world.shield.purge({ kind: "tag", tag: "shoes" });
     fold(world);
-    const answer = world.shard.send("/page");
+    const response = world.shard.send("/page");
     const [call, ...more] = await settled(world.shield);
     expect(more).toHaveLength(0);
-    call?.answer(200, FRESH, "new");
-    expect(await textOf(await answer)).toBe("new");
+    call?.respond(200, FRESH, "new");
+    expect(await textOf(await response)).toBe("new");
     expect(statusOf(await world.shard.send("/page"))).toContain("hit");
   });
 
@@ -85,7 +85,7 @@ describe("a shard that knows old purges only as a purge of everything", () => {
     fold(world);
     const late = world.shard.send("/none");
     expect(await settled(world.shield)).toHaveLength(0);
-    call?.answer(503, { "cache-control": "max-age=0" }, "sorry");
+    call?.respond(503, { "cache-control": "max-age=0" }, "sorry");
     await world.shield.settle();
     expect([(await early).status, (await late).status]).toEqual([503, 503]);
   });
@@ -94,7 +94,7 @@ describe("a shard that knows old purges only as a purge of everything", () => {
 test("an edge gets the original stamp, because it stores nothing", async () => {
   const world = new ShardWorld();
   const first = world.send("/page");
-  (await world.only()).answer(200, FRESH, "page");
+  (await world.only()).respond(200, FRESH, "page");
   await first;
   const vector = world.purge({ kind: "tag", tag: "hats" });
   world.push();

@@ -20,12 +20,12 @@ function large(total = 4 * SIZE + 1) {
   const world = new ShardWorld();
   const get = async (range?: string, fields: Record<string, string> = {}) => {
     const sent = world.send("/a", range === undefined ? fields : { range, ...fields });
-    const answer = await untilDone(world, origin, sent);
-    const read = answer.body.kind === "none" ? Promise.resolve(new Uint8Array()) : bodyOf(answer);
+    const response = await untilDone(world, origin, sent);
+    const read = response.body.kind === "none" ? Promise.resolve(new Uint8Array()) : bodyOf(response);
     read.catch(() => undefined);
     const bytes = await untilDone(world, origin, read);
     await world.settle();
-    return { answer, bytes, status: answer.status, contentRange: answer.fields.get("content-range") };
+    return { response, bytes, status: response.status, contentRange: response.fields.get("content-range") };
   };
   return { origin, world, get };
 }
@@ -46,7 +46,7 @@ describe("the fetched bytes", () => {
   test("fetched segments are stored, and an adjacent range costs only the missing ones", async () => {
     const { origin, get } = large();
     await get(`bytes=${SIZE}-${SIZE}`);
-    expect(statusOf((await get(`bytes=${SIZE + 7}-${SIZE + 8}`)).answer)).toMatch(/hit/);
+    expect(statusOf((await get(`bytes=${SIZE + 7}-${SIZE + 8}`)).response)).toMatch(/hit/);
     expect(origin.requests).toHaveLength(1);
     const over = await get(`bytes=${2 * SIZE - 2}-${2 * SIZE + 1}`);
     expect(sameBytes(over.bytes, 1, 2 * SIZE - 2, 2 * SIZE + 1)).toBe(true);
@@ -56,7 +56,7 @@ describe("the fetched bytes", () => {
   test("a stored head is not a hit if bytes had to be fetched", async () => {
     const { get } = large();
     await get("bytes=0-0");
-    expect(statusOf((await get(`bytes=${SIZE}-${SIZE}`)).answer)).toMatch(/fwd=partial;fwd-status=206/);
+    expect(statusOf((await get(`bytes=${SIZE}-${SIZE}`)).response)).toMatch(/fwd=partial;fwd-status=206/);
   });
 
   test("the whole object is fetched once, split as it streams through, and read from the store by the next client", async () => {
@@ -66,7 +66,7 @@ describe("the fetched bytes", () => {
     expect(origin.requests).toEqual(["whole"]);
     const second = await get();
     expect(sameBytes(second.bytes, 1, 0, origin.total - 1)).toBe(true);
-    expect(statusOf(second.answer)).toMatch(/hit;ttl=600/);
+    expect(statusOf(second.response)).toMatch(/hit;ttl=600/);
     expect(origin.requests).toEqual(["whole"]);
     // The head and five segments.
     expect(world.entries.held.items).toBe(6);
@@ -86,7 +86,7 @@ describe("the fetched bytes", () => {
     const { origin, get } = large();
     const got = await get(`bytes=${3 * SIZE}-${3 * SIZE + 2},0-1,-1`);
     expect(got.status).toBe(206);
-    expect(got.answer.fields.get("content-type")).toMatch(/^multipart\/byteranges; boundary=/);
+    expect(got.response.fields.get("content-type")).toMatch(/^multipart\/byteranges; boundary=/);
     const text = Buffer.from(got.bytes).toString("latin1");
     expect([...text.matchAll(/Content-Range: (.*)\r/g)].map((match) => match[1])).toEqual([
       `bytes ${3 * SIZE}-${3 * SIZE + 2}/${origin.total}`,
@@ -94,7 +94,7 @@ describe("the fetched bytes", () => {
       `bytes ${origin.total - 1}-${origin.total - 1}/${origin.total}`,
     ]);
     expect(text).toContain(Buffer.from(bytesOf(1, 3 * SIZE, 3 * SIZE + 2)).toString("latin1"));
-    expect(got.bytes.byteLength).toBe(Number(got.answer.fields.get("content-length")));
+    expect(got.bytes.byteLength).toBe(Number(got.response.fields.get("content-length")));
     expect(new Set(origin.requests)).toEqual(
       new Set([`0-${SIZE - 1}`, `${3 * SIZE}-${4 * SIZE - 1}`, `${4 * SIZE}-${4 * SIZE}`]),
     );
@@ -181,9 +181,9 @@ describe("many at once", () => {
     const { origin, world } = large(8 * SIZE);
     const sent = Array.from({ length: 50 }, (_, index) => {
       const first = (index % 10) * (SIZE / 4);
-      return { first, last: first + SIZE, answer: world.send("/a", { range: `bytes=${first}-${first + SIZE}` }) };
+      return { first, last: first + SIZE, response: world.send("/a", { range: `bytes=${first}-${first + SIZE}` }) };
     });
-    const read = sent.map(async ({ first, last, answer }) => sameBytes(await bodyOf(await answer), 1, first, last));
+    const read = sent.map(async ({ first, last, response }) => sameBytes(await bodyOf(await response), 1, first, last));
     const same = await untilDone(world, origin, Promise.all(read));
     expect(same.every(Boolean)).toBe(true);
     expect(new Set(origin.requests).size).toBe(origin.requests.length);
@@ -205,9 +205,9 @@ describe("many at once", () => {
 
   test("a reader that leaves ends the fetch after the current segment, and the next one continues there", async () => {
     const { origin, world, get } = large(8 * SIZE);
-    const answer = await untilDone(world, origin, world.send("/a"));
-    if (answer.body.kind !== "stream") throw new Error("expected a stream");
-    answer.body.open().cancel();
+    const response = await untilDone(world, origin, world.send("/a"));
+    if (response.body.kind !== "stream") throw new Error("expected a stream");
+    response.body.open().cancel();
     for (let round = 0; round < 20; round += 1) await world.settle();
     expect(origin.bytesTaken).toBeLessThanOrEqual(3 * SIZE);
     const { bytes } = await get();
@@ -218,11 +218,11 @@ describe("many at once", () => {
   test("a reader that stops uses only a few segments of memory, and leaves none behind", async () => {
     const before = flightMemory.held;
     const { origin, world } = large(9 * SIZE);
-    const answer = await untilDone(world, origin, world.send("/a"));
+    const response = await untilDone(world, origin, world.send("/a"));
     for (let round = 0; round < 100; round += 1) await world.settle();
     expect(flightMemory.held - before).toBeLessThanOrEqual(4 * SIZE);
     expect(origin.bytesTaken).toBeLessThanOrEqual(4 * SIZE);
-    if (answer.body.kind === "stream") answer.body.open().cancel();
+    if (response.body.kind === "stream") response.body.open().cancel();
     for (let round = 0; round < 100; round += 1) await world.settle();
     expect(flightMemory.held).toBe(before);
   });
@@ -241,7 +241,7 @@ describe("an object that changes", () => {
     await get("bytes=0-0");
     origin.version = 2;
     const got = await get(`bytes=${SIZE}-${SIZE + 9}`);
-    expect([got.status, got.answer.fields.get("etag"), versionOf(got.bytes, SIZE)]).toEqual([206, '"v2"', 2]);
+    expect([got.status, got.response.fields.get("etag"), versionOf(got.bytes, SIZE)]).toEqual([206, '"v2"', 2]);
     // The old set is dropped, so its first segment is no longer served.
     expect(versionOf((await get("bytes=0-9")).bytes, 0)).toBe(2);
   });
@@ -254,7 +254,7 @@ describe("an object that changes", () => {
     await get("bytes=0-99");
     origin.version = 2;
     expect(sameBytes((await get(range)).bytes, 2, 0, last)).toBe(true);
-    expect(statusOf((await get(range)).answer)).toContain(";hit");
+    expect(statusOf((await get(range)).response)).toContain(";hit");
   });
 
   test("is looked for without fetching a byte twice", async () => {
@@ -283,10 +283,10 @@ describe("an object that changes", () => {
   test("between two segments: after the first byte, the response fails, and the next reader gets the new version", async () => {
     const { origin, get, world } = large();
     await get("bytes=0-0");
-    const answer = await untilDone(world, origin, world.send("/a"));
+    const response = await untilDone(world, origin, world.send("/a"));
     origin.version = 2;
-    expect(answer.fields.get("etag")).toBe('"v1"');
-    const got = await untilDone(world, origin, taken(answer));
+    expect(response.fields.get("etag")).toBe('"v1"');
+    const got = await untilDone(world, origin, taken(response));
     expect([got.broke, versionOf(got.bytes, 0)]).toEqual([true, 1]);
     expect(got.bytes.byteLength).toBeLessThan(origin.total);
     expect(versionOf((await get()).bytes, 0)).toBe(2);
@@ -304,9 +304,9 @@ describe("an object that changes", () => {
       },
     });
     const sent = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 9}` });
-    const answer = await untilDone(world, origin, sent);
-    const got = await untilDone(world, origin, taken(answer));
-    expect([answer.status, got.broke]).toEqual([206, false]);
+    const response = await untilDone(world, origin, sent);
+    const got = await untilDone(world, origin, taken(response));
+    expect([response.status, got.broke]).toEqual([206, false]);
     versionOf(got.bytes, SIZE);
   });
 
@@ -323,15 +323,15 @@ describe("an object that changes", () => {
             world.push();
           } else {
             const first = what === "read" ? 0 : (index % 4) * SIZE;
-            const answer = await untilDone(
+            const response = await untilDone(
               world,
               origin,
               world.send("/a", what === "read" ? {} : { range: `bytes=${first}-` }),
             );
             reading.push(
-              taken(answer).then(({ bytes, broke }) => {
+              taken(response).then(({ bytes, broke }) => {
                 const version = versionOf(bytes, first);
-                expect(answer.fields.get("etag")).toBe(`"v${version}"`);
+                expect(response.fields.get("etag")).toBe(`"v${version}"`);
                 if (!broke) expect(bytes.byteLength).toBe(origin.total - first);
               }),
             );
@@ -349,11 +349,11 @@ describe("purges", () => {
   test("a purge between two segments invalidates head and segments; a current reader gets one version or an error", async () => {
     const { origin, get, world } = large();
     await get("bytes=0-0");
-    const answer = await untilDone(world, origin, world.send("/a"));
+    const response = await untilDone(world, origin, world.send("/a"));
     world.purge(URL_A);
     world.push();
     origin.version = 2;
-    const got = await untilDone(world, origin, taken(answer));
+    const got = await untilDone(world, origin, taken(response));
     expect(versionOf(got.bytes, 0)).toBe(1);
     expect(got.broke || got.bytes.byteLength === origin.total).toBe(true);
     expect(versionOf((await get()).bytes, 0)).toBe(2);
@@ -363,13 +363,13 @@ describe("purges", () => {
     const { origin, get, world } = large();
     await get("bytes=0-0");
     const sent = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 9}` });
-    origin.answer(await world.only());
+    origin.respond(await world.only());
     // The origin keeps its entity tag, so only the purge says that the response is outdated.
     Object.assign(origin, { version: 2, fields: { etag: '"v1"', "x-new": "yes" } });
     world.purge(URL_A);
     world.push();
-    const answer = await untilDone(world, origin, sent);
-    expect([answer.fields.get("x-new"), versionOf(await bodyOf(answer), SIZE)]).toEqual(["yes", 2]);
+    const response = await untilDone(world, origin, sent);
+    expect([response.fields.get("x-new"), versionOf(await bodyOf(response), SIZE)]).toEqual(["yes", 2]);
   });
 
   test("a purge that completes while the edge looks for a change keeps the stored start from the client", async () => {
@@ -405,7 +405,7 @@ describe("purges", () => {
     const sent = world.send("/a", { range: "bytes=7-9" });
     const call = await world.only();
     expect(call.request.fields.get("if-none-match")).toBe('"v1"');
-    call.answer(304, { etag: '"v1"', "cache-control": "max-age=600" });
+    call.respond(304, { etag: '"v1"', "cache-control": "max-age=600" });
     const got = await bodyOf(await sent);
     expect(sameBytes(got, 1, 7, 9)).toBe(true);
     expect(origin.requests).toEqual(["whole"]);
@@ -418,8 +418,8 @@ describe("a truncated body", () => {
     async (truncation) => {
       const { origin, get, world } = large();
       Object.assign(origin, { truncation, truncateAfter: SIZE / 2 });
-      const answer = await untilDone(world, origin, world.send("/a"));
-      const got = await untilDone(world, origin, taken(answer));
+      const response = await untilDone(world, origin, world.send("/a"));
+      const got = await untilDone(world, origin, taken(response));
       expect([got.broke, versionOf(got.bytes, 0)]).toEqual([true, 1]);
       expect(got.bytes.byteLength).toBeLessThanOrEqual(SIZE / 2);
       origin.truncateAfter = Number.POSITIVE_INFINITY;
@@ -433,8 +433,8 @@ describe("a truncated body", () => {
       const { origin, get, world } = large();
       await get("bytes=0-0");
       Object.assign(origin, { truncation, truncateAfter: SIZE / 2 });
-      const answer = await untilDone(world, origin, world.send("/a", { range: `bytes=${SIZE}-` }));
-      expect((await untilDone(world, origin, taken(answer))).broke).toBe(true);
+      const response = await untilDone(world, origin, world.send("/a", { range: `bytes=${SIZE}-` }));
+      expect((await untilDone(world, origin, taken(response))).broke).toBe(true);
       origin.truncateAfter = Number.POSITIVE_INFINITY;
       expect(sameBytes((await get(`bytes=${SIZE}-`)).bytes, 1, SIZE, origin.total - 1)).toBe(true);
     },
@@ -444,8 +444,8 @@ describe("a truncated body", () => {
     const before = flightMemory.held;
     const { origin, world } = large();
     Object.assign(origin, { truncation: "breaks", truncateAfter: SIZE + SIZE / 2 });
-    const answer = await untilDone(world, origin, world.send("/a"));
-    await untilDone(world, origin, taken(answer));
+    const response = await untilDone(world, origin, world.send("/a"));
+    await untilDone(world, origin, taken(response));
     for (let round = 0; round < 20; round += 1) await world.settle();
     expect(flightMemory.held).toBe(before);
   });
@@ -471,7 +471,7 @@ describe("tiers", () => {
   test("a shard requests segments from its shield by their own keys, and both store them", async () => {
     const { origin, world } = large();
     const shield = new ShardWorld(CONFIG);
-    const answer = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 3}` });
+    const pending = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 3}` });
     const relay = async () => {
       for (let round = 0; round < 200; round += 1) {
         await world.settle();
@@ -486,7 +486,7 @@ describe("tiers", () => {
         await shield.settle();
       }
     };
-    const read = answer.then(bodyOf);
+    const read = pending.then(bodyOf);
     await relay();
     expect(sameBytes(await read, 1, SIZE, SIZE + 3)).toBe(true);
     expect(origin.requests).toEqual([`${SIZE}-${2 * SIZE - 1}`]);

@@ -12,7 +12,7 @@ test("pages of a route are stored even if the route's first request was for a se
   await segment;
 
   const first = world.send("/page");
-  (await world.only()).answer(200, { "cache-control": "max-age=60" }, "hello");
+  (await world.only()).respond(200, { "cache-control": "max-age=60" }, "hello");
   await first;
   await world.settle();
   expect(statusOf(await world.send("/page"))).toMatch(/hit/);
@@ -23,7 +23,7 @@ test.each([503, 429])(
   async (status) => {
     const world = new ShardWorld();
     const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
-    (await world.only()).answer(status, {}, "later");
+    (await world.only()).respond(status, {}, "later");
     expect(await segment).toMatchObject({ status: 502 });
   },
 );
@@ -36,9 +36,9 @@ test("if the route forwards everything, the requests that waited for a refused s
   const first = getSegment();
   await world.settle();
   const others = [getSegment(), getSegment()];
-  (await world.only()).answer(429, {}, "later");
+  (await world.only()).respond(429, {}, "later");
   expect(await first).toMatchObject({ status: 502 });
-  (await world.only()).answer(429, {}, "later");
+  (await world.only()).respond(429, {}, "later");
   expect(await Promise.all(others)).toMatchObject([{ status: 502 }, { status: 502 }]);
   expect(world.requests).toEqual([]);
 });

@@ -27,11 +27,11 @@ function large(tiers: "shard" | "shield", total = 4 * SIZE + 1) {
   const until = <Outcome>(outcome: Promise<Outcome>): Promise<Outcome> =>
     tiers === "shard" ? untilDone(world, origin, outcome) : untilDoneBehind(world, shield, origin, outcome);
   const get = async (range?: string, fields: Record<string, string> = {}) => {
-    const answer = await until(world.send("/a", range === undefined ? fields : { range, ...fields }));
-    const got = await until(taken(answer));
+    const response = await until(world.send("/a", range === undefined ? fields : { range, ...fields }));
+    const got = await until(taken(response));
     await world.settle();
     await shield.settle();
-    return { answer, ...got };
+    return { response, ...got };
   };
   return { origin, world, shield, until, get };
 }
@@ -63,8 +63,8 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
       const { origin, get } = large(behind);
       origin.manner = () => "ignores";
       origin.fields = { "accept-ranges": said };
-      const { answer, bytes, broke } = await get(`bytes=${range}`);
-      expect([announced(answer, origin.total), broke]).toEqual([[first, last], false]);
+      const { response, bytes, broke } = await get(`bytes=${range}`);
+      expect([announced(response, origin.total), broke]).toEqual([[first, last], false]);
       expect(Buffer.compare(bytes, bytesOf(1, first, last))).toBe(0);
       expect(origin.requests).toHaveLength(1);
     },
@@ -73,8 +73,12 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
   test("several ranges in one body have their bytes, in any order", async () => {
     const { origin, get } = large(behind);
     origin.manner = () => "ignores";
-    const { answer, bytes, broke } = await get(`bytes=${3 * SIZE}-${3 * SIZE + 2},5-6`);
-    expect([answer.status, broke, bytes.byteLength]).toEqual([206, false, Number(answer.fields.get("content-length"))]);
+    const { response, bytes, broke } = await get(`bytes=${3 * SIZE}-${3 * SIZE + 2},5-6`);
+    expect([response.status, broke, bytes.byteLength]).toEqual([
+      206,
+      false,
+      Number(response.fields.get("content-length")),
+    ]);
     for (const [first, last] of [
       [3 * SIZE, 3 * SIZE + 2],
       [5, 6],
@@ -155,8 +159,8 @@ describe.each(tiers)("from an origin that stops honouring ranges, behind a %s", 
       const { origin, get } = large(behind, 8 * SIZE);
       await get("bytes=0-0");
       origin.manner = () => manner;
-      const { answer, bytes, broke } = await get("bytes=0-");
-      expect([announced(answer, origin.total), broke]).toEqual([[0, origin.total - 1], false]);
+      const { response, bytes, broke } = await get("bytes=0-");
+      expect([announced(response, origin.total), broke]).toEqual([[0, origin.total - 1], false]);
       expect(Buffer.compare(bytes, bytesOf(1, 0, origin.total - 1))).toBe(0);
       expect(origin.requests.length).toBeLessThanOrEqual(behind === "shard" ? 6 : 8);
     },
@@ -167,9 +171,9 @@ describe.each(tiers)("from an origin that stops honouring ranges, behind a %s", 
     await get("bytes=0-0");
     origin.manner = () => "ignores";
     origin.version = 2;
-    const answer = await until(world.send("/a", { range: "bytes=0-" }));
-    const got = await until(taken(answer));
-    expect([answer.fields.get("etag"), got.broke]).toEqual(['"v1"', true]);
+    const response = await until(world.send("/a", { range: "bytes=0-" }));
+    const got = await until(taken(response));
+    expect([response.fields.get("etag"), got.broke]).toEqual(['"v1"', true]);
     expect(Buffer.compare(got.bytes, bytesOf(1, 0, got.bytes.byteLength - 1))).toBe(0);
     const next = await get();
     expect(Buffer.compare(next.bytes, bytesOf(2, 0, origin.total - 1))).toBe(0);
@@ -199,10 +203,10 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
           origin.manner = () => manners[turn++ % manners.length] as RangeManner;
           origin.fields = { "accept-ranges": said };
           for (const field of ranges) {
-            const { answer, bytes, broke } = await get(field);
+            const { response, bytes, broke } = await get(field);
             // If an origin refuses a range that it could serve, its client gets that response.
-            if (answer.status === 416) continue;
-            const [first, last] = announced(answer, total);
+            if (response.status === 416) continue;
+            const [first, last] = announced(response, total);
             expect([broke, bytes.byteLength]).toEqual([false, last - first + 1]);
             expect(Buffer.compare(bytes, bytesOf(1, first, last))).toBe(0);
           }
@@ -226,10 +230,10 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
             return next;
           };
           for (const field of ranges) {
-            const { answer, bytes, broke } = await get(field);
-            if (answer.status !== 200 && answer.status !== 206) continue;
-            const version = Number(/\d/.exec(answer.fields.get("etag") ?? "")?.[0]);
-            const [first, last] = announced(answer, origin.total);
+            const { response, bytes, broke } = await get(field);
+            if (response.status !== 200 && response.status !== 206) continue;
+            const version = Number(/\d/.exec(response.fields.get("etag") ?? "")?.[0]);
+            const [first, last] = announced(response, origin.total);
             expect(Buffer.compare(bytes, bytesOf(version, first, first + bytes.byteLength - 1))).toBe(0);
             if (!broke) expect(bytes.byteLength).toBe(last - first + 1);
           }

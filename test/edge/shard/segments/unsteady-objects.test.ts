@@ -20,11 +20,11 @@ function site(servers: number) {
   const begin = (first: number) => run(world.send("/a", { range: `bytes=${first}-` }));
   /** Plays the object from an offset. Whatever arrives must be of the version that the response names. */
   const play = async (first = 0): Promise<string> => {
-    const answer = await begin(first);
-    const { bytes, broke } = await run(taken(answer));
-    const version = Number(answer.fields.get("etag")?.slice(2, -1));
+    const response = await begin(first);
+    const { bytes, broke } = await run(taken(response));
+    const version = Number(response.fields.get("etag")?.slice(2, -1));
     expect(Buffer.compare(bytes, bytesOf(version, first, first + bytes.length - 1))).toBe(0);
-    return broke ? "broke" : statusOf(answer);
+    return broke ? "broke" : statusOf(response);
   };
   return { origin, world, shield, run, begin, play };
 }

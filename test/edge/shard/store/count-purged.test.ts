@@ -12,7 +12,7 @@ async function holdingTwo() {
   const world = new ShardWorld();
   for (const path of ["/page", "/other"]) {
     const response = world.send(path);
-    (await world.only()).answer(200, { "cache-control": "max-age=60" }, "text");
+    (await world.only()).respond(200, { "cache-control": "max-age=60" }, "text");
     await response;
   }
   const count = () =>

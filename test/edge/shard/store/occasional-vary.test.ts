@@ -8,9 +8,9 @@ const SITES = ["https://shop.test", "https://blog.test"];
 
 /** The responses to one request for each value of a header. */
 async function round(world: TwoTiers, name: string, values: readonly (string | undefined)[]) {
-  const answers = [];
-  for (const value of values) answers.push(await world.get("/a", value === undefined ? {} : { [name]: value }));
-  return answers;
+  const responses = [];
+  for (const value of values) responses.push(await world.get("/a", value === undefined ? {} : { [name]: value }));
+  return responses;
 }
 
 describe("a Vary that the origin sends only sometimes survives a purge", () => {
@@ -27,8 +27,8 @@ describe("a Vary that the origin sends only sometimes survives a purge", () => {
     const origins = [first, ...SITES, first];
     for (const _ of [1, 2, 3]) {
       for (const _ of [1, 2]) {
-        const answers = await round(world, "origin", origins);
-        const allowed = answers.map(({ answer }) => answer.fields.get("access-control-allow-origin"));
+        const responses = await round(world, "origin", origins);
+        const allowed = responses.map(({ response }) => response.fields.get("access-control-allow-origin"));
         expect(allowed).toEqual([undefined, ...SITES, undefined]);
       }
       world.purge({ kind: "everything" });
@@ -62,7 +62,7 @@ describe("a Vary that the origin sends only sometimes survives a purge", () => {
     );
     await round(world, "accept-language", ["fr", "fr", "fr", "en", "en"]);
     world.purge({ kind: "everything" });
-    const answers = await round(world, "accept-language", ["en", "en", "de", "fr", "fr"]);
-    expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 302, 302]);
+    const responses = await round(world, "accept-language", ["en", "en", "de", "fr", "fr"]);
+    expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 302, 302]);
   });
 });

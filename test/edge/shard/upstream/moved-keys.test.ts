@@ -34,17 +34,17 @@ class Region {
     this.requests.push(request.context.askedAs);
     if (this.reply !== undefined) return this.reply;
     const { shard, now } = this.shards[to] as ShardWorld;
-    const answer = await shard.handle(request);
-    if (!("status" in answer)) return { kind: "lost" };
-    const { timings } = answer.meta;
-    const upstream = { ...answer, body: streamed(answer.body), requestAt: now, responseAt: now, timings };
-    return { kind: "answer", answer: { kind: "answer", ...upstream } };
+    const response = await shard.handle(request);
+    if (!("status" in response)) return { kind: "lost" };
+    const { timings } = response.meta;
+    const upstream = { ...response, body: streamed(response.body), requestAt: now, responseAt: now, timings };
+    return { kind: "response", response: { kind: "response", ...upstream } };
   }
 
   /** Stores a page in the first shard, which then loses all its keys. */
   async moveWith(path: string, fields: Record<string, string> = PAGE): Promise<void> {
     const first = this.shards[0].send(path);
-    (await this.shards[0].only()).answer(200, fields, "page");
+    (await this.shards[0].only()).respond(200, fields, "page");
     await textOf(await first);
     await this.shards[0].settle();
     this.ring = MOVED;
@@ -71,9 +71,9 @@ test("a response moves to the new owner with its age when it is requested, and i
   const region = new Region();
   await region.moveWith("/a");
   await region.pass(100_000);
-  const answer = await stored(region.shards[1], "/a");
-  expect(await textOf(answer)).toBe("page");
-  expect(answer.meta.cacheStatus).toEqual([
+  const response = await stored(region.shards[1], "/a");
+  expect(await textOf(response)).toBe("page");
+  expect(response.meta.cacheStatus).toEqual([
     "meridian-shard;hit;ttl=500;detail=earlier-owner",
     "meridian-shard;fwd=uri-miss;fwd-status=200;stored;ttl=500",
   ]);
@@ -88,26 +88,26 @@ test("a purge invalidates a response that has not moved yet, or is on its way", 
   region.purge({ kind: "tag", tag: "news" });
   await region.pass(3_000);
   const sent = region.shards[1].send("/a");
-  (await region.shards[1].only()).answer(200, PAGE, "new page");
+  (await region.shards[1].only()).respond(200, PAGE, "new page");
   expect(await textOf(await sent)).toBe("new page");
 
   const late = new Region();
   await late.moveWith("/a");
-  const answered = Promise.withResolvers<void>();
+  const released = Promise.withResolvers<void>();
   const { shard } = late.shards[0];
   const handle = shard.handle.bind(shard);
   shard.handle = async (request) => {
-    const answer = await handle(request);
-    await answered.promise;
-    return answer;
+    const response = await handle(request);
+    await released.promise;
+    return response;
   };
   const moving = late.shards[1].send("/a");
   await late.shards[1].settle();
   late.purge({ kind: "tag", tag: "news" });
   late.shards[1].push();
-  answered.resolve();
+  released.resolve();
   await late.shards[1].settle();
-  (await late.shards[1].only()).answer(200, PAGE, "new page");
+  (await late.shards[1].only()).respond(200, PAGE, "new page");
   expect(await textOf(await moving)).toBe("new page");
 });
 
@@ -117,7 +117,7 @@ test("an earlier owner gives away nothing that is stale, and fetches nothing", a
   await region.pass(700_000);
   for (const path of ["/a", "/never-stored"]) {
     const sent = region.shards[1].send(path);
-    (await region.shards[1].only()).answer(200, PAGE, "new page");
+    (await region.shards[1].only()).respond(200, PAGE, "new page");
     expect(await textOf(await sent)).toBe("new page");
   }
   expect(region.shards[0].requests).toHaveLength(0);
@@ -126,10 +126,10 @@ test("an earlier owner gives away nothing that is stale, and fetches nothing", a
 test("a request for a key that the shard does not own any more gets the owner's response, with the new ring", async () => {
   const region = new Region();
   await region.moveWith("/a");
-  const answer = await stored(region.shards[0], "/a");
+  const response = await stored(region.shards[0], "/a");
   expect(region.requests).toEqual(["owner", "earlier-owner"]);
-  expect(answer.meta.ring).toEqual([0, 1]);
-  expect(await textOf(answer)).toBe("page");
+  expect(response.meta.ring).toEqual([0, 1]);
+  expect(await textOf(response)).toBe("page");
 });
 
 test("a shard serves requests for an owner that is lost, but not for one that is overloaded", async () => {
@@ -152,7 +152,7 @@ test("a shard that has waited for a lost owner beyond its lease renews that befo
   region.purge({ kind: "tag", tag: "news" });
   await region.pass(3_000);
   lost.resolve({ kind: "lost" });
-  (await world.only()).answer(200, PAGE, "new");
+  (await world.only()).respond(200, PAGE, "new");
   expect(await textOf(await sent)).toBe("new");
 });
 
@@ -164,7 +164,7 @@ test("the segments of a large object move like objects", async () => {
   const bytes = "s".repeat(size);
   const context = { segment: { ...set, index: 0 } };
   const first = region.shards[0].send("/film", {}, context);
-  (await region.shards[0].only()).answer(206, fields, bytes);
+  (await region.shards[0].only()).respond(206, fields, bytes);
   await textOf(await first);
   await region.shards[0].settle();
   region.ring = MOVED;
@@ -175,7 +175,7 @@ test("the segments of a large object move like objects", async () => {
   expect((await textOf(await moved)).length).toBe(size);
   const next = region.shards[1].send("/film", {}, { segment: { ...set, index: 1 } });
   const range = { ...fields, "content-range": `bytes ${size}-${2 * size - 1}/${3 * size}` };
-  (await region.shards[1].only()).answer(206, range, bytes);
+  (await region.shards[1].only()).respond(206, range, bytes);
   expect((await next).status).toBe(206);
   expect(region.shards[0].requests).toHaveLength(0);
 });

@@ -51,9 +51,9 @@ class World extends ShardWorld {
   }
 
   /** The origin responds to the only pending request. */
-  async answer(status: number, fields: Record<string, string>, body = TEXT): Promise<void> {
+  async respond(status: number, fields: Record<string, string>, body = TEXT): Promise<void> {
     const call = await this.only();
-    call.answer(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
+    call.respond(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
     await this.settle();
   }
 
@@ -105,7 +105,7 @@ test("the head of a large plain text is not encoded in place of its body", async
   const world = new World();
   const large = "x".repeat(3 * 1024 * 1024);
   const first = world.get("");
-  await world.answer(200, PAGE, large);
+  await world.respond(200, PAGE, large);
   await textOf(await first);
   await world.settle();
   void world.get("br");
@@ -129,8 +129,8 @@ describe("requests in other encodings that wait for a fetch", () => {
       world.get("zstd", { [name]: "b" }),
       world.get("", { [name]: "b" }),
     ];
-    await world.answer(200, { ...PAGE, vary }, `a ${TEXT}`);
-    await world.answer(200, { ...PAGE, vary }, `b ${TEXT}`);
+    await world.respond(200, { ...PAGE, vary }, `a ${TEXT}`);
+    await world.respond(200, { ...PAGE, vary }, `b ${TEXT}`);
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual([`<br>a ${TEXT}</br>`, `<gzip>a ${TEXT}</gzip>`, `<zstd>b ${TEXT}</zstd>`, `b ${TEXT}`]);
     expect(world.requests).toEqual([]);
@@ -141,9 +141,9 @@ describe("requests in other encodings that wait for a fetch", () => {
     const first = world.get("br");
     await world.settle();
     const all = [first, world.get("gzip")];
-    await world.answer(200, { "content-type": "application/json", etag: 'W/"1"' }, `1 ${TEXT}`);
+    await world.respond(200, { "content-type": "application/json", etag: 'W/"1"' }, `1 ${TEXT}`);
     await world.pass(1);
-    await world.answer(200, { "content-type": "application/json", etag: 'W/"2"' }, `2 ${TEXT}`);
+    await world.respond(200, { "content-type": "application/json", etag: 'W/"2"' }, `2 ${TEXT}`);
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual([`<br>1 ${TEXT}</br>`, `<gzip>2 ${TEXT}</gzip>`]);
   });
@@ -153,9 +153,9 @@ describe("requests in other encodings that wait for a fetch", () => {
     const first = world.get("br");
     await world.settle();
     const all = [first, world.get("gzip")];
-    await world.answer(200, { ...PAGE, vary: "Meridian-Country" }, `first ${TEXT}`);
+    await world.respond(200, { ...PAGE, vary: "Meridian-Country" }, `first ${TEXT}`);
     await world.pass(1);
-    await world.answer(200, { ...PAGE, vary: "Meridian-Country" }, `second ${TEXT}`);
+    await world.respond(200, { ...PAGE, vary: "Meridian-Country" }, `second ${TEXT}`);
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual([`first ${TEXT}`, `second ${TEXT}`]);
   });
@@ -165,7 +165,7 @@ describe("one plain object in several encodings", () => {
   test("costs the origin one request if the clients arrive one after the other", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     expect(await textOf(await first)).toBe(IN.br);
     expect((await first).fields.get("content-encoding")).toBe("br");
     expect(await textOf(await world.get("gzip"))).toBe(IN.gzip);
@@ -185,7 +185,7 @@ describe("one plain object in several encodings", () => {
   test("costs the origin one request if they all arrive at once", async () => {
     const world = new World();
     const all = ["br, gzip", "gzip", "", "zstd", "br"].map((accepts) => world.get(accepts));
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual([IN.br, IN.gzip, TEXT, IN.zstd, IN.br]);
     expect(world.requests).toEqual([]);
@@ -196,7 +196,7 @@ describe("one plain object in several encodings", () => {
     const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
     const call = await world.only();
     await world.pass(LIMITS.leaseMillis + 1);
-    call.answer(200, { ...PAGE, "content-type": type, "content-length": `${TEXT.length}` }, TEXT);
+    call.respond(200, { ...PAGE, "content-type": type, "content-length": `${TEXT.length}` }, TEXT);
     await world.settle();
     expect(world.requests).toEqual([]);
     for (const response of all) expect(await textOf(await response)).toContain(TEXT);
@@ -238,7 +238,7 @@ describe("one plain object in several encodings", () => {
     await world.settle();
     world.negotiation.invalidate({ site: SITE, urls: [`${SITE}cart`], groups: [] });
     const second = world.get("gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
   });
 
@@ -271,7 +271,7 @@ describe("one plain object in several encodings", () => {
     const world = new World();
     const first = world.get("br, gzip");
     const joined = world.get("zstd");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     const told = [statusOf(await first), statusOf(await joined)].sort();
     expect(told).toEqual([
       "meridian-shield;fwd=uri-miss;fwd-status=200;stored;collapsed;ttl=60",
@@ -287,7 +287,7 @@ describe("one plain object in several encodings", () => {
   test("is encoded once for each: a hit encodes nothing", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     const hit = await world.get("br, gzip");
     expect([statusOf(hit), await textOf(hit)]).toEqual([expect.stringContaining("hit"), IN.br]);
@@ -298,7 +298,7 @@ describe("one plain object in several encodings", () => {
     const world = new World();
     const picture = { ...PAGE, "content-type": "image/png" };
     const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
-    await world.answer(200, picture);
+    await world.respond(200, picture);
     for (const response of all) expect(await textOf(await response)).toBe(TEXT);
     expect((await all[0])?.fields.get("vary")).toBe(undefined);
     expect([world.requests, world.worked]).toEqual([[], []]);
@@ -310,7 +310,7 @@ describe("one plain object in several encodings", () => {
     for (let question = 1; question <= 2; question += 1) {
       const call = await world.only();
       const encoding = call.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
-      call.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": encoding }, `its own ${encoding}`);
+      call.respond(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": encoding }, `its own ${encoding}`);
     }
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual(["its own br", "its own gzip"]);
@@ -322,30 +322,30 @@ describe("responses that must not be shared", () => {
   test("a stale sibling is not converted", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     await world.pass(61_000);
     const second = world.get("gzip");
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     expect((await second).fields.get("etag")).toBe('W/"v2"');
   });
 
   test.each(["hard", "soft"] as const)("a sibling that a %s purge matches is not converted", async (severity) => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     world.purge({ kind: "url", url: "http://site.test/page" }, severity);
     world.push();
     const second = world.get("gzip");
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     expect((await second).fields.get("etag")).toBe('W/"v2"');
   });
 
   test("a sibling does not serve a request that demands the origin", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     void world.get("gzip", { "cache-control": "no-cache" });
     expect((await world.only()).request.fields.get("accept-encoding")).toBe("gzip");
@@ -356,12 +356,12 @@ describe("responses that must not be shared", () => {
   test.each(["br, gzip", "gzip"])("a sibling does not replace the origin without a lease (%s)", async (accepts) => {
     const world = new World({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     world.hubReachable = false;
     await world.pass(LIMITS.leaseMillis + 1);
     const again = world.get(accepts);
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     expect((await again).fields.get("etag")).toBe('W/"v2"');
   });
 
@@ -369,13 +369,13 @@ describe("responses that must not be shared", () => {
     const world = new World();
     const first = world.get("br, gzip");
     const { request } = await world.only().then((call) => {
-      call.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+      call.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
       return call;
     });
     await textOf(await first);
     await world.pass(LIMITS.leaseMillis - 300);
-    const answer = await world.negotiation.fetch(request, routeOf(world.config, "pages"));
-    expect(answer).toMatchObject({ status: 200, meta: { validFor: 300 } });
+    const result = await world.negotiation.fetch(request, routeOf(world.config, "pages"));
+    expect(result).toMatchObject({ status: 200, meta: { validFor: 300 } });
   });
 
   test("a fetch older than a purge is not joined after it, and neither is its response", async () => {
@@ -385,9 +385,9 @@ describe("responses that must not be shared", () => {
     world.purge({ kind: "url", url: "http://site.test/page" });
     world.push();
     const second = world.get("gzip");
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     expect((await second).fields.get("etag")).toBe('W/"v2"');
-    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     expect((await first).fields.get("etag")).toBe('W/"v2"');
   });
 
@@ -400,10 +400,10 @@ describe("responses that must not be shared", () => {
     const old = await world.only();
     await world.pass(LIMITS.leaseMillis + 1);
     const second = world.get("gzip");
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     expect((await second).fields.get("etag")).toBe('W/"v2"');
-    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
-    await world.answer(200, { ...PAGE, etag: '"v3"' });
+    old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.respond(200, { ...PAGE, etag: '"v3"' });
     expect((await first).fields.get("etag")).toBe('W/"v3"');
   });
 
@@ -413,8 +413,8 @@ describe("responses that must not be shared", () => {
     const old = await world.only();
     world.hubReachable = false;
     await world.pass(LIMITS.leaseMillis + 1);
-    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
   });
 
@@ -424,8 +424,8 @@ describe("responses that must not be shared", () => {
     const old = await world.only();
     await world.pass(LIMITS.leaseMillis + 1);
     world.purge({ kind: "url", url: "http://site.test/page" });
-    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
   });
 
@@ -435,8 +435,8 @@ describe("responses that must not be shared", () => {
     const call = await world.only();
     world.purge({ kind: "tag", tag: "a" });
     world.push();
-    call.answer(200, { ...PAGE, "cache-tag": "a", "content-length": `${TEXT.length}` }, TEXT);
-    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    call.respond(200, { ...PAGE, "cache-tag": "a", "content-length": `${TEXT.length}` }, TEXT);
+    await world.respond(200, { ...PAGE, etag: '"v2"' });
     for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
   });
 
@@ -448,7 +448,7 @@ describe("responses that must not be shared", () => {
     world.push();
     const joined = world.get("gzip");
     await world.settle();
-    call.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    call.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     expect((await joined).meta.seen).toEqual({});
     await textOf(await joined);
     const derived = await world.get("zstd");
@@ -458,10 +458,10 @@ describe("responses that must not be shared", () => {
   test("text that the origin may send differently to another client is requested again", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, { ...PAGE, vary: "Accept-Encoding" });
+    await world.respond(200, { ...PAGE, vary: "Accept-Encoding" });
     expect(await textOf(await first)).toBe(IN.br);
     const second = world.get("gzip");
-    await world.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": "gzip" }, "its own gzip");
+    await world.respond(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": "gzip" }, "its own gzip");
     expect(await textOf(await second)).toBe("its own gzip");
   });
 
@@ -496,7 +496,7 @@ describe("responses that must not be shared", () => {
   test("a response that is not stored is not encoded", async () => {
     const world = new World();
     const response = world.get("br, gzip");
-    await world.answer(200, { ...PAGE, "cache-control": "private" });
+    await world.respond(200, { ...PAGE, "cache-control": "private" });
     expect([await textOf(await response), world.worked]).toEqual([TEXT, []]);
   });
 });
@@ -510,7 +510,7 @@ describe("a fetch that fails", () => {
     const second = world.get("gzip");
     await world.settle();
     failing[how]();
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     const third = world.get("zstd");
     const texts = [await textOf(await second), await textOf(await third)];
     expect([texts, world.requests]).toEqual([[IN.gzip, IN.zstd], []]);
@@ -521,14 +521,14 @@ describe("revalidation", () => {
   test("sends the origin its own tag, and one 304 confirms every encoding", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     await textOf(await world.get("gzip"));
     await world.pass(61_000);
     const again = world.get("br, gzip");
     const call = await world.only();
     expect(call.request.fields.get("if-none-match")).toBe('"v1"');
-    call.answer(304, { etag: '"v1"', "cache-control": "max-age=60", vary: "X-Forwarded-Proto" });
+    call.respond(304, { etag: '"v1"', "cache-control": "max-age=60", vary: "X-Forwarded-Proto" });
     const { status, fields } = await again;
     expect([status, fields.get("etag"), fields.get("content-encoding"), fields.get("accept-ranges")]).toEqual([
       200,
@@ -543,12 +543,12 @@ describe("revalidation", () => {
   test("with a new version serves that, in every encoding", async () => {
     const world = new World();
     const first = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     await textOf(await first);
     await textOf(await world.get("gzip"));
     await world.pass(61_000);
     const again = world.get("br, gzip");
-    await world.answer(200, { ...PAGE, etag: '"v2"' }, TEXT.toUpperCase());
+    await world.respond(200, { ...PAGE, etag: '"v2"' }, TEXT.toUpperCase());
     expect(await textOf(await again)).toBe(IN.br.toUpperCase().replaceAll("BR>", "br>"));
     expect(await textOf(await world.get("gzip"))).toBe(IN.gzip.toUpperCase().replaceAll("GZIP>", "gzip>"));
     expect(world.requests).toEqual([]);
@@ -604,7 +604,7 @@ describe("bodies", () => {
     const world = new World();
     world.encoders = 0;
     const response = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     expect([await textOf(await response), (await response).fields.get("vary")]).toEqual([TEXT, "Accept-Encoding"]);
   });
 
@@ -612,7 +612,7 @@ describe("bodies", () => {
     const before = flightMemory.held;
     const world = new World();
     const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     for (const response of all) await textOf(await response);
     await world.settle();
     expect(flightMemory.held).toBe(before);
@@ -626,16 +626,16 @@ describe("requests outside its scope", () => {
     void world.get("br, gzip");
     const { request } = await world.only();
     request.fields.set("range", "bytes=0-9");
-    const answer = world.negotiation.fetch(request, route);
-    (await world.only()).answer(206, { ...PAGE, "content-range": "bytes 0-9/1800" }, "text of th");
-    expect(await answer).toMatchObject({ status: 206, body: { length: 10 } });
+    const result = world.negotiation.fetch(request, route);
+    (await world.only()).respond(206, { ...PAGE, "content-range": "bytes 0-9/1800" }, "text of th");
+    expect(await result).toMatchObject({ status: 206, body: { length: 10 } });
     expect(world.worked).toEqual([]);
   });
 
   test("a route may turn off compression", async () => {
     const world = new World({ ...CONFIG, routes: [{ ...ROUTE, compress: "off" }] });
     const response = world.get("br, gzip");
-    await world.answer(200, PAGE);
+    await world.respond(200, PAGE);
     expect([await textOf(await response), (await response).fields.get("vary"), world.worked]).toEqual([
       TEXT,
       undefined,
@@ -652,7 +652,7 @@ describe("requests outside its scope", () => {
   test("HEAD gets the same headers as GET", async () => {
     const world = new World();
     const response = world.send("/page", { "accept-encoding": "br, gzip" }, { tier: "shield" }, "HEAD");
-    await world.answer(200, { ...PAGE, "content-length": "1800" }, "");
+    await world.respond(200, { ...PAGE, "content-length": "1800" }, "");
     const { fields } = await response;
     expect([fields.get("content-encoding"), fields.get("etag"), fields.get("vary")]).toEqual([
       "br",
@@ -667,11 +667,11 @@ test("a download resumes with a 206 although only its compressed form is stored"
   const [text, segment] = ["0123456789".repeat(150_000), 2 ** 20];
   const file = { ...PAGE, "content-type": "text/csv", "accept-ranges": "bytes" };
   const first = world.get("br");
-  await world.answer(200, file, text);
+  await world.respond(200, file, text);
   await textOf(await first);
   await world.pass(1);
   const resumed = world.get("", { range: "bytes=1000003-" });
-  await world.answer(206, { ...file, "content-range": `bytes 0-${segment - 1}/1500000` }, text.slice(0, segment));
+  await world.respond(206, { ...file, "content-range": `bytes 0-${segment - 1}/1500000` }, text.slice(0, segment));
   const rest = await resumed;
   expect([rest.status, rest.fields.get("accept-ranges")]).toEqual([206, "bytes"]);
   expect((await textOf(rest)) === text.slice(1_000_003)).toBe(true);

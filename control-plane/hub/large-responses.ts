@@ -26,7 +26,7 @@ const TRANSIT_CHARACTERS = 20 * MiB;
 /** A table counts as in transit until its sync would time out. */
 const TRANSIT_MILLIS = 2 * LOST_AFTER_MILLIS;
 
-interface SentAnswer {
+interface SentResponse {
   readonly shard: number;
   /** This shard, and those of its isolate whose tables had not arrived before. */
   readonly tried: readonly number[];
@@ -35,9 +35,9 @@ interface SentAnswer {
   readonly characters: number;
 }
 
-export class LargeAnswers {
+export class LargeResponses {
   /** The latest one to each isolate. */
-  readonly #sent = new Map<string, SentAnswer>();
+  readonly #sent = new Map<string, SentResponse>();
   readonly #transitCharacters: number;
 
   constructor(transitCharacters: number = TRANSIT_CHARACTERS) {
@@ -87,7 +87,7 @@ export class LargeAnswers {
   }
 }
 
-const isLost = ({ at }: SentAnswer, now: EpochMillis): boolean => Math.abs(now - at) >= LOST_AFTER_MILLIS;
+const isLost = ({ at }: SentResponse, now: EpochMillis): boolean => Math.abs(now - at) >= LOST_AFTER_MILLIS;
 
 const withoutHashes = (purges: PurgeSet, since: Vector): PurgeDelta => ({
   v: 1,

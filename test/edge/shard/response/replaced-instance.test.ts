@@ -9,7 +9,7 @@ test("an instance that was replaced while a request waited lets no edge keep its
   await world.fetched("old");
   await world.pass(LIMITS.leaseMillis);
   const hub = Promise.withResolvers<void>();
-  world.hubAnswers = hub.promise;
+  world.hubGate = hub.promise;
   const waiting = world.visit();
   await world.settle();
   world.isReplaced = true;

@@ -9,7 +9,7 @@ const FRESH = { "cache-control": "max-age=60" };
 test("headers that a response's Connection names are neither stored nor forwarded", async () => {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).answer(200, { ...FRESH, connection: "x-hop", "x-hop": "1", "x-end": "2" }, "body");
+  (await world.only()).respond(200, { ...FRESH, connection: "x-hop", "x-hop": "1", "x-end": "2" }, "body");
   expect((await first).fields.has("x-hop")).toBe(false);
   await world.settle();
   const second = await world.send("/a");
@@ -20,9 +20,9 @@ test("headers that a response's Connection names are neither stored nor forwarde
 
 test("the same applies to responses without the cache", async () => {
   const world = new ShardWorld();
-  const answer = world.send("/a", {}, {}, "POST");
-  (await world.only()).answer(200, { connection: "x-hop", "x-hop": "1" });
-  expect((await answer).fields.has("x-hop")).toBe(false);
+  const response = world.send("/a", {}, {}, "POST");
+  (await world.only()).respond(200, { connection: "x-hop", "x-hop": "1" });
+  expect((await response).fields.has("x-hop")).toBe(false);
 });
 
 test.each([undefined, "yesterday"])(
@@ -32,7 +32,7 @@ test.each([undefined, "yesterday"])(
     const first = world.send("/a");
     const call = await world.only();
     const receivedAt = new Date(world.now).toUTCString();
-    call.answer(200, { ...FRESH, ...(date === undefined ? { date: "" } : { date }) }, "body");
+    call.respond(200, { ...FRESH, ...(date === undefined ? { date: "" } : { date }) }, "body");
     expect((await first).fields.get("date")).toBe(receivedAt);
     await world.pass(30_000);
     expect((await world.send("/a")).fields.get("date")).toBe(receivedAt);
@@ -43,7 +43,7 @@ test("the origin's Date is not changed", async () => {
   const world = new ShardWorld();
   const given = new Date(world.now - 5_000).toUTCString();
   const first = world.send("/a");
-  (await world.only()).answer(200, { ...FRESH, date: given }, "body");
+  (await world.only()).respond(200, { ...FRESH, date: given }, "body");
   expect((await first).fields.get("date")).toBe(given);
 });
 
@@ -51,7 +51,7 @@ test("a shield's response is not changed", async () => {
   const world = new ShardWorld();
   const first = world.send("/a");
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, seen: {} } as const;
-  (await world.only()).answer(200, { ...FRESH, date: "" }, "body", { meta });
+  (await world.only()).respond(200, { ...FRESH, date: "" }, "body", { meta });
   expect((await first).fields.get("date")).toBe("");
 });
 
@@ -64,7 +64,7 @@ describe("a response that does not fit the request", () => {
   ] as const)("is a 502 where it is a 304, to %s (%j), and nothing is stored of it", async (method, context) => {
     const world = new ShardWorld();
     const first = world.send("/a", {}, context, method);
-    (await world.only()).answer(304, { ...FRESH, etag: '"a"' });
+    (await world.only()).respond(304, { ...FRESH, etag: '"a"' });
     expect((await first).status).toBe(502);
     if (method === "GET") expect(await textOf(await first)).toContain("origin-not-modified-unasked");
     await world.settle();
@@ -76,7 +76,7 @@ describe("a response that does not fit the request", () => {
     async (fields) => {
       const world = new ShardWorld();
       const first = world.send("/a");
-      (await world.only()).answer(206, { ...FRESH, ...fields }, "body");
+      (await world.only()).respond(206, { ...FRESH, ...fields }, "body");
       expect(await textOf(await first)).toContain("origin-part-unasked");
     },
   );
@@ -84,9 +84,13 @@ describe("a response that does not fit the request", () => {
   test("becomes a 200 if the part is the whole object", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(206, { ...FRESH, "content-range": "bytes 0-3/4" }, "body");
-    const answer = await first;
-    expect([answer.status, answer.fields.has("content-range"), await textOf(answer)]).toEqual([200, false, "body"]);
+    (await world.only()).respond(206, { ...FRESH, "content-range": "bytes 0-3/4" }, "body");
+    const response = await first;
+    expect([response.status, response.fields.has("content-range"), await textOf(response)]).toEqual([
+      200,
+      false,
+      "body",
+    ]);
     await world.settle();
     expect((await world.send("/a")).status).toBe(200);
   });
@@ -94,24 +98,24 @@ describe("a response that does not fit the request", () => {
   test("is accepted if the client sent the conditions or range itself", async () => {
     const world = new ShardWorld();
     const confirmed = world.send("/a", { "if-none-match": '"a"' }, passing);
-    (await world.only()).answer(304, { etag: '"a"' });
+    (await world.only()).respond(304, { etag: '"a"' });
     expect((await confirmed).status).toBe(304);
     const dated = world.send("/a", { "if-modified-since": new Date(world.now).toUTCString() }, passing);
-    (await world.only()).answer(304, {});
+    (await world.only()).respond(304, {});
     expect((await dated).status).toBe(304);
     const part = world.send("/a", { range: "bytes=0-3" }, passing);
-    (await world.only()).answer(206, { "content-range": "bytes 0-3/10" }, "body");
+    (await world.only()).respond(206, { "content-range": "bytes 0-3/10" }, "body");
     expect((await part).status).toBe(206);
   });
 
   test("does not replace stored responses that may be served stale", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "max-age=60, stale-if-error=600" }, "body");
+    (await world.only()).respond(200, { "cache-control": "max-age=60, stale-if-error=600" }, "body");
     await first;
     await world.pass(61_000);
     const second = world.send("/a");
-    (await world.only()).answer(304, FRESH);
+    (await world.only()).respond(304, FRESH);
     expect(await textOf(await second)).toBe("body");
   });
 });

@@ -27,24 +27,24 @@ const COMPARED_FIELDS = ["location", "content-range", "access-control-allow-orig
 
 /** How a response differs from the right one, if it does. */
 export function differenceIn(run: Run, exchange: Exchange): Difference | undefined {
-  const { request, answer } = exchange;
+  const { request, response } = exchange;
   const right = rightResponse(run.site, exchange);
   if (run.site.isDownload) return differenceInDownload(run.site, exchange, right);
-  const detail = mismatch(request, answer, right);
+  const detail = mismatch(request, response, right);
   if (detail !== undefined) {
-    const isAnonymous = mismatch(request, answer, anonymousResponse(run.site, exchange)) === undefined;
+    const isAnonymous = mismatch(request, response, anonymousResponse(run.site, exchange)) === undefined;
     const limit = isAnonymous ? limitFor(run, exchange) : undefined;
     return limit === undefined ? { kind: "wrong", detail } : { kind: "excepted", detail, limit };
   }
   if (run.site.route === "same-for-all" && right.fields["set-cookie"] !== undefined) {
     // A new guest's request may be a fill, and then gets the cookie that the origin has made for that.
-    const isOfFill = answer.fields["set-cookie"] === anonymousResponse(run.site, exchange).fields["set-cookie"];
-    if (isOfFill && !/;(?:hit|collapsed)/.test(answer.fields["cache-status"] ?? "")) return undefined;
+    const isOfFill = response.fields["set-cookie"] === anonymousResponse(run.site, exchange).fields["set-cookie"];
+    if (isOfFill && !/;(?:hit|collapsed)/.test(response.fields["cache-status"] ?? "")) return undefined;
   }
-  const foreign = ["set-cookie", ECHO].find((name) => ![undefined, right.fields[name]].includes(answer.fields[name]));
-  if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${answer.fields[foreign]}` };
+  const foreign = ["set-cookie", ECHO].find((name) => ![undefined, right.fields[name]].includes(response.fields[name]));
+  if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${response.fields[foreign]}` };
   // An echoed value may be absent, because a fill is anonymous (docs/reference/caching.md, "Who shares a response").
-  if (answer.fields["set-cookie"] !== right.fields["set-cookie"]) {
+  if (response.fields["set-cookie"] !== right.fields["set-cookie"]) {
     return { kind: isPrivate(right) ? "wrong" : "cookieless", detail: "the visitor's own cookie is missing" };
   }
   return undefined;
@@ -55,29 +55,29 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
  * representation. If the origin sends no length, a cache may ignore a range, because `Content-Range` needs one. If it
  * stores nothing, it may ignore `If-Modified-Since`, because a date does not say whose response the client has.
  */
-function differenceInDownload(site: Site, { request, answer }: Exchange, whole: Response): Difference | undefined {
+function differenceInDownload(site: Site, { request, response }: Exchange, whole: Response): Difference | undefined {
   const { "if-modified-since": _date, ...undated } = request.fields;
   // Only the tier nearest to the client sees the date.
-  const nearest = answer.fields["cache-status"]?.split(",").at(-1) ?? "";
+  const nearest = response.fields["cache-status"]?.split(",").at(-1) ?? "";
   const isCached = /;hit|;stored/.test(nearest);
   const rights = (isCached ? [request.fields] : [request.fields, undated]).flatMap((fields) => {
     const { range: _range, ...unranged } = fields;
     const served = [negotiate(site, request, whole), whole].map((held) => serve({ ...request, fields }, held));
     return site.framing === "chunks" ? [...served, serve({ ...request, fields: unranged }, whole)] : served;
   });
-  const details = rights.map((right) => firstDifference(answer, right));
+  const details = rights.map((right) => firstDifference(response, right));
   const [detail] = details;
   return detail === undefined || details.includes(undefined) ? undefined : { kind: "wrong", detail };
 }
 
 /** The first aspect in which a cache's response differs from this one. */
-function mismatch(request: Request, answer: Response, whole: Response): string | undefined {
-  const right = serve(answer.status === 200 ? { ...request, fields: {} } : request, whole);
-  return firstDifference(answer, right);
+function mismatch(request: Request, received: Response, whole: Response): string | undefined {
+  const right = serve(received.status === 200 ? { ...request, fields: {} } : request, whole);
+  return firstDifference(received, right);
 }
 
-function firstDifference(answer: Response, right: Response): string | undefined {
-  const [seen, expected] = [aspectsOf(answer), aspectsOf(right)];
+function firstDifference(received: Response, right: Response): string | undefined {
+  const [seen, expected] = [aspectsOf(received), aspectsOf(right)];
   const aspect = Object.keys(expected).find((name) => seen[name] !== expected[name]);
   return aspect && `${aspect} is ${excerpt(seen[aspect])}, not ${excerpt(expected[aspect])}`;
 }

@@ -18,7 +18,7 @@ import {
   statsSchema,
 } from "../api/schemas.ts";
 
-export const answersSchema = z.object({
+export const responsesSchema = z.object({
   regions: regionListSchema,
   region: regionSchema,
   stats: statsSchema,
@@ -35,5 +35,5 @@ export const answersSchema = z.object({
   tailLine: tailLineSchema,
 });
 
-export type Answers = z.output<typeof answersSchema>;
-export type AnswerName = keyof Answers;
+export type Responses = z.output<typeof responsesSchema>;
+export type ResponseName = keyof Responses;

@@ -14,7 +14,7 @@ import type { OtherShards } from "../../ring/own-ring.ts";
 import { isDisagreement } from "../../sharing/reasons.ts";
 import { bodyOf, type Entry, isManifest } from "../../store/entry.ts";
 import { metaOf, type ReleaseMeta, releaseEntry, releaseFailure } from "../../store/release.ts";
-import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
+import type { TierRequest, TierResponse, UpstreamFailure, UpstreamResponse } from "../../tier/tier.ts";
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { StoredResult, UnstoredResult } from "../fetch/flight.ts";
 import { selectionMeta } from "../fetch/selection.ts";
@@ -27,7 +27,7 @@ import type { LargeObjects } from "../segments/large-objects.ts";
 
 /** The upstream answer behind a response, and until when it may be served if the shard has no lease. */
 interface From {
-  readonly answer: UpstreamAnswer;
+  readonly response: UpstreamResponse;
   readonly until?: EpochMillis | undefined;
 }
 
@@ -53,27 +53,27 @@ export class Responder {
 
   /** The response from a fill that has been stored or is being stored; its body may still be arriving. */
   fromFill(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
-    const { entry, buffer, answer, settling, withheld } = result;
-    const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, answer);
+    const { entry, buffer, response, settling, withheld } = result;
+    const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, response);
     if (settling) {
-      const outcome = forwarded(why, answer, isFromOtherCache(answer) ? "other-cache" : "settling");
+      const outcome = forwarded(why, response, isFromOtherCache(response) ? "other-cache" : "settling");
       const released = this.#release(shardRequest, entry, { outcome, body, result });
       return { ...released, meta: { ...released.meta, settling: true } };
     }
     if (result.isTooLarge || result.isInvalidated) {
-      const outcome = forwarded(why, answer, result.isTooLarge ? "too-large" : "invalidated");
+      const outcome = forwarded(why, response, result.isTooLarge ? "too-large" : "invalidated");
       const released = this.#release(shardRequest, entry, { outcome, body, result });
       return result.isTooLarge ? { ...released, meta: { ...released.meta, isTooLarge: true } } : released;
     }
     const detail = withheld === undefined ? {} : { detail: "vary-withheld" };
-    return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, answer), ...detail }, body, result });
+    return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, response), ...detail }, body, result });
   }
 
   /** The response from a fill that a purge has overtaken. */
   overtaken(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
-    const { entry, buffer, answer } = result;
-    const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, answer);
-    return this.#release(shardRequest, entry, { outcome: forwarded(why, answer, "overtaken"), body, result });
+    const { entry, buffer, response } = result;
+    const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, response);
+    return this.#release(shardRequest, entry, { outcome: forwarded(why, response, "overtaken"), body, result });
   }
 
   /** A response that is not stored. `detail` is the reason, for `Cache-Status`. */
@@ -83,24 +83,24 @@ export class Responder {
     why: ForwardReason,
     detail = result.reason,
   ): TierResponse {
-    const { answer, reason } = result;
+    const { response, reason } = result;
     const { tier } = shardRequest.request.context;
-    const outcome = withDetails(forwarded(why, answer, detail), shardRequest);
+    const outcome = withDetails(forwarded(why, response, detail), shardRequest);
     const releasing = this.releasing(shardRequest, outcome, {
-      answer,
+      response,
       until: this.#reuseCheck.releasableUntil(shardRequest, result),
     });
     const chosen = selectionMeta(this.#ports, shardRequest, result);
     const seen = this.#reuseCheck.stampOfUnstored(shardRequest, result);
-    const meta = metaOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.meta?.bornAt });
-    const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : answer.body;
+    const meta = metaOf(tier, { ...releasing, chosen }, { seen, bornAt: response.meta?.bornAt });
+    const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : response.body;
     // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
     const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
-    const fields = isEncodedLater ? announcingEncodings(answer) : answer.fields;
-    return { status: answer.status, fields, body, meta: { ...meta, ...marks } };
+    const fields = isEncodedLater ? announcingEncodings(response) : response.fields;
+    return { status: response.status, fields, body, meta: { ...meta, ...marks } };
   }
 
   /** Tells the edge to forward the request itself, because it is private or the shard has no free connection. */
@@ -119,13 +119,13 @@ export class Responder {
   releasing({ request, arrivedAt, route }: ShardArrival, outcome: Outcome, from?: From): ReleaseMeta {
     const { purgeState, now, others } = this.#ports;
     const took = millis(Math.max(0, between(arrivedAt, now())));
-    const below = lastOf(from?.answer.timings ?? {}, took);
+    const below = lastOf(from?.response.timings ?? {}, took);
     const own = millis(took - timeSpent(below));
     const timings: Timings = { ...below, [request.context.tier]: own };
     const { vector, drained } = purgeState.isolate;
     const validFor = this.#reuseCheck.validFor(arrivedAt, from?.until, route);
     const ring = others?.ring.weightsUnless(request.context.ring);
-    return { outcome, vector, drained, ring, upstream: from?.answer.meta, timings, validFor };
+    return { outcome, vector, drained, ring, upstream: from?.response.meta, timings, validFor };
   }
 
   #release(
@@ -134,7 +134,7 @@ export class Responder {
     { outcome, body, result }: { readonly outcome: Outcome; readonly body: Body; readonly result?: StoredResult },
   ): TierResponse {
     const { request } = shardRequest;
-    const from = result && { answer: result.answer, until: this.#reuseCheck.releasableUntil(shardRequest, result) };
+    const from = result && { response: result.response, until: this.#reuseCheck.releasableUntil(shardRequest, result) };
     const ttl = ttlOf(entry.response.freshness, this.#ports.now());
     const releasing = this.releasing(shardRequest, withDetails(outcome, shardRequest, ttl), from);
     const chosen = selectionMeta(this.#ports, shardRequest, result);

@@ -33,7 +33,7 @@ export function grantLease(
   // mutant: provisional-for-every-copy
   const isProvisional = purgeState.leaseLeftFor(ANY_LEASE) > purgeState.leaseLeft;
   // The edge counts the lease from when it sent its request. So add the time spent here, less a margin for clock drift.
-  // mutant: slow-answers-without-drift, with between(arrivedAt, now())
+  // mutant: slow-responses-without-drift, with between(arrivedAt, now())
   const waited = Math.floor(between(arrivedAt, now()) * (1 - PURGE_LIMITS.driftMargin));
   return {
     provisional: isProvisional || undefined,

@@ -15,7 +15,7 @@ import type { Admitted } from "../request/admit.ts";
 import { wholeStatus } from "../sharing/outline.ts";
 import { type ResponseMeta, timeSpent } from "../tier/wire.ts";
 
-export interface Answering {
+export interface ResponseContext {
   /** Absent if neither a region nor an origin has made the response. */
   readonly meta?: ResponseMeta | undefined;
   readonly region: RegionId | undefined;
@@ -26,21 +26,21 @@ export interface Answering {
   readonly regionTook?: Millis;
 }
 
-export function answerFields(fields: Fields, answering: Answering): Fields {
-  const { meta, now } = answering;
+export function answerFields(fields: Fields, context: ResponseContext): Fields {
+  const { meta, now } = context;
   const isForwarded = isEndToEnd(fields);
-  const answer = fields.only((name) => isForwarded(name) && !isInternal(name) && !isControlField(name));
+  const outgoing = fields.only((name) => isForwarded(name) && !isInternal(name) && !isControlField(name));
   if (meta !== undefined) {
     // Members are in the order of RFC 9211 section 2: the cache nearest to the origin comes first.
-    answer.set("cache-status", listed(answer.get("cache-status"), meta.cacheStatus.join(", ")));
-    if (meta.bornAt !== undefined) answer.set("age", `${Math.floor(ageAt(now, meta.bornAt) / 1000)}`);
+    outgoing.set("cache-status", listed(outgoing.get("cache-status"), meta.cacheStatus.join(", ")));
+    if (meta.bornAt !== undefined) outgoing.set("age", `${Math.floor(ageAt(now, meta.bornAt) / 1000)}`);
   }
-  if (!answer.has("date")) answer.set("date", new Date(now).toUTCString());
-  answer.set("via", via(answer.get("via")));
-  answer.set("server-timing", listed(answer.get("server-timing"), serverTiming(timingsOf(answering))));
-  if (answering.region !== undefined) answer.set("meridian-region", answering.region);
-  answer.set("meridian-request-id", answering.requestId);
-  return answer;
+  if (!outgoing.has("date")) outgoing.set("date", new Date(now).toUTCString());
+  outgoing.set("via", via(outgoing.get("via")));
+  outgoing.set("server-timing", listed(outgoing.get("server-timing"), serverTiming(timingsOf(context))));
+  if (context.region !== undefined) outgoing.set("meridian-region", context.region);
+  outgoing.set("meridian-request-id", context.requestId);
+  return outgoing;
 }
 
 /**
@@ -48,7 +48,7 @@ export function answerFields(fields: Fields, answering: Answering): Fields {
  * host's cache would make the browser's copy stale on arrival.
  */
 export function discountOriginAge(
-  answer: Fields,
+  outgoing: Fields,
   { status, fields }: Pick<StoredResponse, "status" | "fields">,
   { route, config, url }: Admitted,
   now: EpochMillis,
@@ -58,7 +58,7 @@ export function discountOriginAge(
   const response = { status: wholeStatus(status), fields, bornAt: now };
   const lifetime = lifetimeOf(response, selectDirectives(fields, policy.targets), policy, url);
   if (!isFromRoute(lifetime) || lifetime.freshFor === 0 || ageField(fields) === 0) return;
-  setAge(answer, Math.max(0, ageField(answer) - ageField(fields)), now);
+  setAge(outgoing, Math.max(0, ageField(outgoing) - ageField(fields)), now);
 }
 
 /**
@@ -66,21 +66,21 @@ export function discountOriginAge(
  * cached, keep their age, so that browsers soon ask again. Removing `Age` would leave the earlier one in place after a 304.
  */
 export function resetAge(
-  answer: Fields,
-  { status, meta }: { readonly status: number } & Pick<Answering, "meta">,
+  headers: Fields,
+  { status, meta }: { readonly status: number } & Pick<ResponseContext, "meta">,
   now: EpochMillis,
 ): void {
   if (status >= 400 || meta === undefined || meta.answered.outcome === "stale") return;
   // A shield's expired page counts as a miss, so only its TTL shows that it is stale.
   const ttl = reportedTtl(meta.cacheStatus);
-  if (ttl !== undefined && ttl >= 0) setAge(answer, 0, now);
+  if (ttl !== undefined && ttl >= 0) setAge(headers, 0, now);
 }
 
 /** Sets the age that a client computes, in seconds. */
-function setAge(answer: Fields, age: number, now: EpochMillis): void {
-  answer.set("age", `${age}`);
+function setAge(headers: Fields, age: number, now: EpochMillis): void {
+  headers.set("age", `${age}`);
   // Some hosts keep the first `Date` too, and a browser takes the greater of both ages (RFC 9111 section 4.2.3).
-  answer.set("date", new Date(now - age * 1000).toUTCString());
+  headers.set("date", new Date(now - age * 1000).toUTCString());
 }
 
 /** Our own members of a list, after those that the field has already. */
@@ -90,7 +90,7 @@ const listed = (before: string | undefined, own: string): string =>
 /**
  * Each tier's own time, so that the parts add up to the total. The rest of the region's time is the network in between.
  */
-function timingsOf({ meta, arrivedAt, now, regionTook = millis(0) }: Answering): Record<string, Millis> {
+function timingsOf({ meta, arrivedAt, now, regionTook = millis(0) }: ResponseContext): Record<string, Millis> {
   const tiers = meta?.timings ?? {};
   return {
     edge: millis(Math.max(0, now - arrivedAt - regionTook)),

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { LargeAnswers } from "../../../control-plane/hub/large-answers.ts";
+import { LargeResponses } from "../../../control-plane/hub/large-responses.ts";
 import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -77,10 +77,10 @@ test("while too many tables are in transit, a further isolate gets its purges wi
   const request = { v: 1, shard: 0, isolate: "a", vector: {}, takesHashes: true } as const;
   const ofHub = new PurgeSet();
   ofHub.merge(await network.finish(network.hub("weur").sync(request)));
-  const answers = new LargeAnswers(100_000);
+  const largeResponses = new LargeResponses(100_000);
   const verdicts = [0, 0, 1_499, 1_500].map((at, shard) => {
     const purges = new PurgeSet();
-    purges.merge(answers.deltaFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
+    purges.merge(largeResponses.deltaFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
     return ["p-7", "p-9999"].map((tag) => verdictOn(tag, purges)).join();
   });
   expect(verdicts).toEqual(["hard,alive", "hard,alive", "hard,hard", "hard,alive"]);
@@ -109,8 +109,8 @@ test("a shard whose table has arrived also gets that of the next import", async 
 test("a shard that repeats its request while its table is on its way does not get its purges widened", async () => {
   const { network, verdictOn } = await imported(6_500);
   const request = { v: 1, shard: 0, isolate: "a", vector: {}, takesHashes: true } as const;
-  const answers = await network.finish(Promise.all([request, request].map((each) => network.hub("weur").sync(each))));
+  const responses = await network.finish(Promise.all([request, request].map((each) => network.hub("weur").sync(each))));
   const purges = new PurgeSet();
-  for (const delta of answers) purges.merge(delta);
+  for (const delta of responses) purges.merge(delta);
   expect(["p-7", "p-9999"].map((tag) => verdictOn(tag, purges))).toEqual(["hard", "alive"]);
 });

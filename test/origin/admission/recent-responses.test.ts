@@ -2,12 +2,12 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { Answers } from "../../../origin/admission/answers.ts";
+import { RecentResponses } from "../../../origin/admission/recent-responses.ts";
 
 /** Adds 600 responses, one in each `interval`. */
-function addSteady(answers: Answers, interval: number, took: number): Answers {
-  for (let one = 1; one <= 600; one++) answers.add({ at: epochMillis(one * interval), took });
-  return answers;
+function addSteady(recent: RecentResponses, interval: number, took: number): RecentResponses {
+  for (let one = 1; one <= 600; one++) recent.add({ at: epochMillis(one * interval), took });
+  return recent;
 }
 
 test.each([
@@ -16,5 +16,5 @@ test.each([
   ["twelve answers of a quiet origin", 5_000, 10, 12],
   ["at most 512 answers of a busy origin", 1, 10, 512],
 ])("a shard keeps %s", (_name, interval, took, retained) => {
-  expect(addSteady(new Answers(), interval, took).slowerThan(0)).toBe(retained);
+  expect(addSteady(new RecentResponses(), interval, took).slowerThan(0)).toBe(retained);
 });

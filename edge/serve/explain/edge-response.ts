@@ -16,7 +16,7 @@ export const countingNobody = (ports: BeforePorts): BeforePorts => ({
 });
 
 /** The edge's answer; undefined if the request goes on to a region or to the origin. */
-export function edgeAnswer(before: Before): Explanation["edgeAnswer"] {
+export function edgeResponse(before: Before): Explanation["edgeAnswer"] {
   switch (before.kind) {
     case "on":
       return undefined;
@@ -24,7 +24,7 @@ export function edgeAnswer(before: Before): Explanation["edgeAnswer"] {
       const { status, code, detail } = before.refusal;
       return { status, reason: code, text: detail };
     }
-    case "answered": {
+    case "responded": {
       const { what: reason, status, fields } = before;
       const text = reason === "redirect" ? `Redirects to ${fields.get("location")}` : "Answers the preflight.";
       return { status, reason, text };

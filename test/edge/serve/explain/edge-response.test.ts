@@ -5,17 +5,17 @@ import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { BeforePorts } from "../../../../edge/action/before.ts";
 import { RateTable } from "../../../../edge/action/rate-limit.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { countingNobody, edgeAnswer } from "../../../../edge/serve/explain/edge-answer.ts";
+import { countingNobody, edgeResponse } from "../../../../edge/serve/explain/edge-response.ts";
 
 test("a refusal is explained by its code and detail, and a redirect by its target", () => {
   const refusal = { kind: "refused", status: 403, code: "country-denied", title: "", detail: "No.", proxyError: "" };
-  expect(edgeAnswer({ kind: "refused", refusal, said: [] } as Parameters<typeof edgeAnswer>[0])).toEqual({
+  expect(edgeResponse({ kind: "refused", refusal, said: [] } as Parameters<typeof edgeResponse>[0])).toEqual({
     status: 403,
     reason: "country-denied",
     text: "No.",
   });
   const fields = Fields.from([["location", "/new"]]);
-  expect(edgeAnswer({ kind: "answered", what: "redirect", status: 301, fields, said: [] })).toEqual({
+  expect(edgeResponse({ kind: "responded", what: "redirect", status: 301, fields, said: [] })).toEqual({
     status: 301,
     reason: "redirect",
     text: "Redirects to /new",

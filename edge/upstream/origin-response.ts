@@ -18,61 +18,65 @@ import { readContentRange } from "../http/range.ts";
 import { bornAt } from "../http/stored-response.ts";
 import { routeNamed } from "../route/match-route.ts";
 import { ORIGIN_FAILURES } from "../tier/failures.ts";
-import type { Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type { Upstream, UpstreamFailure, UpstreamRequest, UpstreamResponse, UpstreamResult } from "../tier/tier.ts";
 
 /** When the response had age 0, by the shield's metadata or by the response's headers, whichever is earlier. */
-export function bornAtOfAnswer(
-  answer: Pick<UpstreamAnswer, "fields" | "meta" | "requestAt" | "responseAt">,
+export function bornAtOfResponse(
+  response: Pick<UpstreamResponse, "fields" | "meta" | "requestAt" | "responseAt">,
 ): EpochMillis {
-  const byFields = bornAt({ fields: answer.fields, requestAt: answer.requestAt, responseAt: answer.responseAt });
+  const byFields = bornAt({ fields: response.fields, requestAt: response.requestAt, responseAt: response.responseAt });
   // mutant: age-lost-between-tiers, with byFields
-  return answer.meta?.bornAt === undefined ? byFields : epochMillis(Math.min(answer.meta.bornAt, byFields));
+  return response.meta?.bornAt === undefined ? byFields : epochMillis(Math.min(response.meta.bornAt, byFields));
 }
 
 /** The next tier, with an origin's responses normalized. */
-export const normalizeAnswers =
+export const normalizeResponses =
   (upstream: Upstream, config: Config): Upstream =>
   async (request) => {
-    const answer = await upstream(request);
-    if (answer.kind === "failure") return answer;
+    const result = await upstream(request);
+    if (result.kind === "failure") return result;
     // A request that has joined the fetch of another encoding gets the origin's response, with that fetch's metadata.
-    const isNormalized = answer.meta !== undefined && answer.madeOf !== "under-way";
-    return isNormalized ? answer : fitting(request, received(answer), config);
+    const isNormalized = result.meta !== undefined && result.madeOf !== "under-way";
+    return isNormalized ? result : fitting(request, received(result), config);
   };
 
 /** Whether Cloudflare has responded with a challenge, instead of the origin ("Detect a Challenge Page response"). */
 export const isChallenge = (fields: Fields): boolean => fields.get("cf-mitigated") === "challenge";
 
 /** The response, if it fits this request. */
-function fitting({ method, fields, context }: UpstreamRequest, answer: UpstreamAnswer, config: Config): UpstreamResult {
+function fitting(
+  { method, fields, context }: UpstreamRequest,
+  response: UpstreamResponse,
+  config: Config,
+): UpstreamResult {
   const isForCache = context.tier !== "edge" && !context.passes;
-  if (isForCache && isChallenge(answer.fields)) return rejected(answer, ORIGIN_FAILURES.challenged);
+  if (isForCache && isChallenge(response.fields)) return rejected(response, ORIGIN_FAILURES.challenged);
   const isRead = method === "GET" || method === "HEAD";
   const isConditional = fields.has("if-none-match") || fields.has("if-modified-since");
-  if (answer.status === 304 && isRead && !isConditional) {
+  if (response.status === 304 && isRead && !isConditional) {
     // Requests on a cached route pass too, but the rules of sharing would count their 304 as a cacheable 200.
     const isBypassed = context.passes && routeNamed(config, context.route)?.mode === "bypass";
-    return isBypassed ? answer : rejected(answer, ORIGIN_FAILURES.unsolicitedNotModified);
+    return isBypassed ? response : rejected(response, ORIGIN_FAILURES.unsolicitedNotModified);
   }
-  if (answer.status !== 206 || method !== "GET" || fields.has("range")) return answer;
-  const contentRange = readContentRange(answer.fields.get("content-range"));
+  if (response.status !== 206 || method !== "GET" || fields.has("range")) return response;
+  const contentRange = readContentRange(response.fields.get("content-range"));
   if (contentRange?.first !== 0 || contentRange.last !== contentRange.total - 1)
-    return rejected(answer, ORIGIN_FAILURES.unsolicitedPart);
-  const whole = withoutHopByHop(answer.fields);
+    return rejected(response, ORIGIN_FAILURES.unsolicitedPart);
+  const whole = withoutHopByHop(response.fields);
   whole.delete("content-range");
-  return { ...answer, status: 200, fields: whole };
+  return { ...response, status: 200, fields: whole };
 }
 
-function rejected({ body }: UpstreamAnswer, failure: UpstreamFailure): UpstreamFailure {
+function rejected({ body }: UpstreamResponse, failure: UpstreamFailure): UpstreamFailure {
   if (body.kind === "stream") body.open().cancel();
   return failure;
 }
 
-function received(answer: UpstreamAnswer): UpstreamAnswer {
-  const sent = withoutHopByHop(answer.fields);
-  const fields = answer.status === 304 ? sent.only((name) => !isNoncePolicy(sent, name)) : sent;
+function received(response: UpstreamResponse): UpstreamResponse {
+  const sent = withoutHopByHop(response.fields);
+  const fields = response.status === 304 ? sent.only((name) => !isNoncePolicy(sent, name)) : sent;
   if (parseHttpDate(fields.get("date")) === undefined) {
-    fields.set("date", new Date(answer.responseAt).toUTCString());
+    fields.set("date", new Date(response.responseAt).toUTCString());
   }
-  return { ...answer, fields };
+  return { ...response, fields };
 }

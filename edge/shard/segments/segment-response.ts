@@ -10,18 +10,18 @@ import { Fields } from "../../http/fields.ts";
 import { rangeOf, SEGMENT_ABSENT, SEGMENT_REPLACED } from "../../segments/segments.ts";
 import type { Entry } from "../../store/entry.ts";
 import { metaOf, type ReleaseMeta, releaseFailure } from "../../store/release.ts";
-import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
+import type { TierRequest, TierResponse, UpstreamFailure, UpstreamResponse } from "../../tier/tier.ts";
 import { stampFor } from "../purges/stamp.ts";
 import type { WantedSegment } from "./wanted-segment.ts";
 
-export type SegmentAnswer =
+export type SegmentResult =
   | {
       readonly kind: "segment";
       readonly entry: Entry;
       readonly body: Body;
       readonly outcome: Outcome;
       /** The response that brought it; absent if it was stored. */
-      readonly answer?: UpstreamAnswer;
+      readonly response?: UpstreamResponse;
     }
   | NoSegment;
 
@@ -61,30 +61,33 @@ export function segmentEntry(
 
 /** The answer as a response. `releasing` gives the facts to release for an outcome. */
 export function segmentResponse(
-  answer: SegmentAnswer,
+  result: SegmentResult,
   request: TierRequest,
   purges: PurgeSet,
-  releasing: (outcome: Outcome, upstream?: UpstreamAnswer) => ReleaseMeta,
+  releasing: (outcome: Outcome, upstream?: UpstreamResponse) => ReleaseMeta,
 ): TierResponse {
   const { tier } = request.context;
-  switch (answer.kind) {
+  switch (result.kind) {
     case "failed":
-      return releaseFailure(request, answer.failure, releasing({ kind: "failed", detail: answer.failure.code }));
+      return releaseFailure(request, result.failure, releasing({ kind: "failed", detail: result.failure.code }));
     case "replaced":
     case "absent": {
-      const meta = metaOf(tier, releasing({ kind: "failed", detail: answer.kind }));
+      const meta = metaOf(tier, releasing({ kind: "failed", detail: result.kind }));
       return {
-        status: answer.kind === "replaced" ? SEGMENT_REPLACED : SEGMENT_ABSENT,
+        status: result.kind === "replaced" ? SEGMENT_REPLACED : SEGMENT_ABSENT,
         fields: new Fields(),
         body: { kind: "none" },
         meta: { ...meta, personal: true },
       };
     }
     case "segment": {
-      const { target, response } = answer.entry;
-      const seen = stampFor(request.context, purges, target, answer.entry.seen);
-      const meta = metaOf(tier, releasing(answer.outcome, answer.answer), { seen, bornAt: response.freshness.bornAt });
-      return { status: 206, fields: response.fields, body: answer.body, meta };
+      const { target, response } = result.entry;
+      const seen = stampFor(request.context, purges, target, result.entry.seen);
+      const meta = metaOf(tier, releasing(result.outcome, result.response), {
+        seen,
+        bornAt: response.freshness.bornAt,
+      });
+      return { status: 206, fields: response.fields, body: result.body, meta };
     }
   }
 }

@@ -5,26 +5,26 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
 /** The fewest and the most answers that are kept. */
-const KEPT_ANSWERS = { min: 12, max: 512 } as const;
+const SAMPLE_COUNT = { min: 12, max: 512 } as const;
 /** The shortest time that they cover: one pause must not look like a slow origin. */
 const MIN_SPAN_MILLIS = 1_000;
 
 /** A response's header, or the failure to get one. `took` is in milliseconds. */
-export interface Answer {
+export interface ResponseSample {
   readonly at: EpochMillis;
   readonly took: number;
 }
 
-export class Answers {
-  readonly #samples: Answer[] = [];
+export class RecentResponses {
+  readonly #samples: ResponseSample[] = [];
   /** The longest time that one of them took; 0 without any. */
   slowest = 0;
 
-  add(answer: Answer): void {
+  add(sample: ResponseSample): void {
     const samples = this.#samples;
-    samples.push(answer);
-    const old = samples.findIndex(({ at }) => answer.at - at <= this.#span);
-    samples.splice(0, Math.max(samples.length - KEPT_ANSWERS.max, Math.min(old, samples.length - KEPT_ANSWERS.min)));
+    samples.push(sample);
+    const old = samples.findIndex(({ at }) => sample.at - at <= this.#span);
+    samples.splice(0, Math.max(samples.length - SAMPLE_COUNT.max, Math.min(old, samples.length - SAMPLE_COUNT.min)));
     this.slowest = samples.reduce((max, { took }) => Math.max(max, took), 0);
   }
 
@@ -46,7 +46,7 @@ export class Answers {
   /** The mean number of requests at the origin, by Little's law, if each stays there for the time that `stayOf` gives. */
   loadAt(now: EpochMillis, stayOf: (took: number) => number): number {
     const [oldest] = this.#samples;
-    const isFull = oldest !== undefined && this.#samples.length === KEPT_ANSWERS.max;
+    const isFull = oldest !== undefined && this.#samples.length === SAMPLE_COUNT.max;
     const span = isFull ? Math.max(1, Math.min(this.#span, now - oldest.at)) : this.#span;
     return this.#samples.reduce((sum, { at, took }) => sum + (now - at <= span ? stayOf(took) : 0), 0) / span;
   }

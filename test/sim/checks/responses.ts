@@ -66,19 +66,19 @@ const hasCredentials = ({ visitor }: Journey): boolean => visitor === "session" 
 /** A page for a login passes no shard, just like a bypassed one. */
 const isUncached = ({ visitor, lastReply }: Journey): boolean => visitor === "session" && lastReply === undefined;
 
-type AnswersPlan = Partial<Pick<Plan, "residency" | "whenCutOff" | "closed" | "edges" | "maxDelay">>;
+type ResponsesPlan = Partial<Pick<Plan, "residency" | "whenCutOff" | "closed" | "edges" | "maxDelay">>;
 
-export class AnswerChecks {
+export class ResponseChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
   readonly #origin: Origin;
-  readonly #plan: AnswersPlan;
+  readonly #plan: ResponsesPlan;
   readonly #load: LoadChecks | undefined;
   /** Whether data centres have a store that returns what was last written. */
   readonly isStoreReliable: boolean;
   #shardLostAt = Number.NEGATIVE_INFINITY;
 
-  constructor(findings: Findings, scheduler: Scheduler, origin: Origin, plan: AnswersPlan, load?: LoadChecks) {
+  constructor(findings: Findings, scheduler: Scheduler, origin: Origin, plan: ResponsesPlan, load?: LoadChecks) {
     this.#load = load;
     this.#findings = findings;
     this.#scheduler = scheduler;
@@ -111,7 +111,7 @@ export class AnswerChecks {
   }
 
   /** A client gets the header of a response that the origin has made. */
-  answered(journey: Journey): void {
+  responded(journey: Journey): void {
     if (this.#isClosed(journey)) this.#report("closed-path-open", journey, "is let in");
     const delay = this.#scheduler.now - journey.requestedAt - (this.#origin.timeFor(journey.object) ?? 0);
     if (delay > (this.#plan.maxDelay ?? delay)) this.#report("answered-late", journey, `is delayed by ${delay} ms`);

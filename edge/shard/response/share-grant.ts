@@ -23,13 +23,13 @@ export interface SharedSource {
 /** A response to an edge, with the permission to share it if it may be. */
 export function withShare(
   { request, visitor, policy, personal, arrivedAt, roundBeganAt }: ShardRequest,
-  answer: TierResponse,
+  outgoing: TierResponse,
   { response, vary, joinableAt, cleared }: SharedSource,
 ): TierResponse {
-  if (request.context.referable !== true || request.context.tier !== "shard" || personal) return answer;
-  if (response !== undefined && !suits(response, visitor, policy)) return answer;
+  if (request.context.referable !== true || request.context.tier !== "shard" || personal) return outgoing;
+  if (response !== undefined && !suits(response, visitor, policy)) return outgoing;
   const cookies = response === undefined ? [] : guestCookiesOf(response.fields);
   const joinableFor = millis(Math.max(0, between(arrivedAt, roundBeganAt ?? joinableAt)));
   const share = { vary, joinableFor, cookies: cookies.length === 0 ? undefined : cookies, cleared };
-  return { ...answer, meta: { ...answer.meta, share } };
+  return { ...outgoing, meta: { ...outgoing.meta, share } };
 }

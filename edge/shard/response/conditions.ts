@@ -11,21 +11,21 @@ import type { TierResponse } from "../../tier/tier.ts";
 import type { UnstoredResult } from "../fetch/flight.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
-/** The 304 or 412 in place of `answer`, or else `answer`. A 304 keeps its `Set-Cookie`. */
+/** The 304 or 412 in place of `response`, or else `response`. A 304 keeps its `Set-Cookie`. */
 export function underConditions(
   { whole }: ShardRequest,
-  answer: TierResponse,
+  response: TierResponse,
   { content }: UnstoredResult,
   sent: "whole" | "fill",
 ): TierResponse {
   const conditions = whole.context.tier === "shard" ? whole.fields : conditionsForOrigin(whole.fields);
-  const verdict = evaluateUnstored(conditions, answer, sent);
-  if (verdict === "proceed") return answer;
-  if (content === undefined) discard(answer.body);
-  else void drain(answer.body);
-  const bodiless = { body: NO_BODY, meta: { ...answer.meta, personal: true } } as const;
+  const verdict = evaluateUnstored(conditions, response, sent);
+  if (verdict === "proceed") return response;
+  if (content === undefined) discard(response.body);
+  else void drain(response.body);
+  const bodiless = { body: NO_BODY, meta: { ...response.meta, personal: true } } as const;
   if (verdict === "precondition-failed") return { ...bodiless, status: 412, fields: new Fields() };
-  return { ...bodiless, status: 304, fields: notModifiedFields(answer.fields) };
+  return { ...bodiless, status: 304, fields: notModifiedFields(response.fields) };
 }
 
 /** Reads a body for the sake of its digest, which a comparison needs. Never rejects. */

@@ -17,7 +17,7 @@ export function readOnAfterFailedWrite(socket: Socket): Socket {
 }
 
 /** Lets a client finish its upload after the response, for a limited time. Many clients read only when they have. */
-export function lingerAfterAnswer(request: IncomingMessage, response: ServerResponse): void {
+export function lingerAfterResponse(request: IncomingMessage, response: ServerResponse): void {
   const { socket } = request;
   // Node's own listener closes a connection that is not kept alive, so this one has to come first.
   response.prependOnceListener("finish", () => {
