@@ -23,7 +23,7 @@ async function serveFrom(bucket: R2Bucket, url: string, init: RequestInit): Prom
   const requestHeaders = new Headers(init.headers);
   if (init.method === "HEAD") {
     const found = await bucket.head(key);
-    return found === null ? notFound() : new Response(null, { headers: fieldsOf(found) });
+    return found === null ? notFound() : new Response(null, { headers: headersOf(found) });
   }
   if (init.method !== "GET") return new Response(null, { status: 405, headers: { allow: "GET, HEAD" } });
   const ifRange = requestHeaders.get("if-range");
@@ -42,7 +42,7 @@ async function serveFrom(bucket: R2Bucket, url: string, init: RequestInit): Prom
   if (found === null) return notFound();
   if (hasBody(found)) return responseOf(found);
   const isUnchanged = requestHeaders.has("if-none-match") || requestHeaders.has("if-modified-since");
-  return new Response(null, { status: isUnchanged ? 304 : 412, headers: fieldsOf(found) });
+  return new Response(null, { status: isUnchanged ? 304 : 412, headers: headersOf(found) });
 }
 
 /** Without a body, a condition was not met. */
@@ -60,30 +60,30 @@ function keyOf(url: string): string {
   }
 }
 
-function fieldsOf(object: R2Object): Headers {
-  const fields = new Headers({
+function headersOf(object: R2Object): Headers {
+  const headers = new Headers({
     etag: object.httpEtag,
     "last-modified": object.uploaded.toUTCString(),
     "accept-ranges": "bytes",
   });
-  object.writeHttpMetadata(fields);
-  fields.set("content-length", `${object.size}`);
+  object.writeHttpMetadata(headers);
+  headers.set("content-length", `${object.size}`);
   // R2 has no metadata for tags, so an upload may set its own.
   const tags = object.customMetadata?.["cache-tag"];
-  if (tags !== undefined) fields.set("cache-tag", tags);
-  return fields;
+  if (tags !== undefined) headers.set("cache-tag", tags);
+  return headers;
 }
 
 function responseOf(object: R2ObjectBody): Response {
-  const fields = fieldsOf(object);
+  const headers = headersOf(object);
   const { size } = object;
   // The platform sets all properties, the unused ones to undefined.
   const range: { readonly offset?: number; readonly length?: number; readonly suffix?: number } = object.range ?? {};
   const length =
     range.suffix === undefined ? (range.length ?? size - (range.offset ?? 0)) : Math.min(range.suffix, size);
   const offset = range.suffix === undefined ? (range.offset ?? 0) : size - length;
-  if (length === size) return new Response(object.body, { headers: fields });
-  fields.set("content-length", `${length}`);
-  fields.set("content-range", `bytes ${offset}-${offset + length - 1}/${size}`);
-  return new Response(object.body, { status: 206, headers: fields });
+  if (length === size) return new Response(object.body, { headers });
+  headers.set("content-length", `${length}`);
+  headers.set("content-range", `bytes ${offset}-${offset + length - 1}/${size}`);
+  return new Response(object.body, { status: 206, headers });
 }

@@ -1,7 +1,7 @@
 // Counts requests to origins in the metrics: answers by status, failures by kind, and the breaker's transitions, and
 // the client's state. One table, so that no new kind of failure is forgotten: the compiler requires its label.
 
-import { type ReadableFields, signOfCache } from "../config/runtime/http/sign-of-cache.ts";
+import { type ReadableHeaders, signOfCache } from "../config/runtime/http/sign-of-cache.ts";
 import type { Counters } from "../config/runtime/metrics/counters.ts";
 import { BREAKER_STATES, type LABEL_VALUES } from "../config/runtime/metrics/metric-catalogue.ts";
 import type { Millis } from "../config/runtime/units.ts";
@@ -48,13 +48,13 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
 export function countReply(
   counters: Counters,
   origin: string,
-  { status, fields }: { readonly status: number; readonly fields: ReadableFields },
+  { status, headers }: { readonly status: number; readonly headers: ReadableHeaders },
   bodyBytes: number | undefined,
 ): void {
   counters.count("meridian_origin_requests_total", { origin, status: `${Math.floor(status / 100)}xx` as "2xx" });
   if (bodyBytes === undefined) counters.count("meridian_origin_unsized_responses_total", { origin });
   else if (bodyBytes > 0) counters.count("meridian_origin_bytes_total", { origin }, bodyBytes);
-  if (signOfCache(fields) !== undefined) counters.count("meridian_origin_answers_from_a_cache_total", { origin });
+  if (signOfCache(headers) !== undefined) counters.count("meridian_origin_answers_from_a_cache_total", { origin });
 }
 
 /** Counts a request that got no answer. */

@@ -111,11 +111,11 @@ export function failureOfStatus(status: number): OriginError | undefined {
 /** Why a reply cannot be used as the origin's response; undefined if it can. */
 export function errorOfReply(reply: {
   readonly status: number;
-  readonly fields: readonly (readonly [string, string])[];
+  readonly headers: readonly (readonly [string, string])[];
 }): OriginError | undefined {
   const byStatus = failureOfStatus(reply.status);
   if (byStatus !== undefined) return byStatus;
   let size = 0;
-  for (const [name, value] of reply.fields) size += name.length + value.length + 4;
+  for (const [name, value] of reply.headers) size += name.length + value.length + 4;
   return size > ORIGIN_HEADER_BYTES ? "http_response_header_section_size" : undefined;
 }

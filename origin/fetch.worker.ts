@@ -13,7 +13,7 @@ import type { After } from "../config/runtime/time/timers.ts";
 import { now } from "../config/runtime/time/timers.worker.ts";
 import { millis, seconds, toMillis } from "../config/runtime/units.ts";
 import { originBinding } from "../config/schema/origin-binding.ts";
-import { readsAs } from "../config/schema/reserved-fields.ts";
+import { readsAs } from "../config/schema/reserved-headers.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Connections } from "./admission/connections.ts";
 import { watchBody } from "./body.worker.ts";
@@ -25,10 +25,10 @@ import { type Addressed, type Content, hookedExchange, type Prepared } from "./h
 import { hasDotSegment, s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
 import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
-import { OWN_FETCH_FIELD, ownFetchMark, RETURNED_FIELD, withKnownHost } from "./own-host.worker.ts";
+import { OWN_FETCH_HEADER, ownFetchMark, RETURNED_HEADER, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
-import { isCachedByPlatform, NEUTRAL_FIELDS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
-import { bucketFields, fetchFromBucket } from "./s3.worker.ts";
+import { isCachedByPlatform, NEUTRAL_HEADERS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
+import { bucketHeaders, fetchFromBucket } from "./s3.worker.ts";
 import { gatherUpload, watchUpload } from "./upload.worker.ts";
 
 /**
@@ -75,8 +75,8 @@ export function originSender(
   if (binding !== undefined && !hasSecrets) return () => notSent("not-configured");
 
   /** The function that sends a request, with the origin's secret and signature. Undefined if that is not allowed. */
-  function prepare({ path: requestedPath, fields, clientHost }: Addressed): Prepared | undefined {
-    const given = headersFor(environment, origin, fields);
+  function prepare({ path: requestedPath, headers: requestHeaders, clientHost }: Addressed): Prepared | undefined {
+    const given = headersFor(environment, origin, requestHeaders);
     const path = origin.s3 ? s3Path(requestedPath) : requestedPath;
     const target = binding
       ? resolveOrigin(origin, path, "binding", clientHost)
@@ -87,7 +87,7 @@ export function originSender(
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return undefined;
     const { url } = target;
     const sendContent = ({ method, body, signal }: Content): Promise<Response> => {
-      const headers = isCachedByPlatform(method) ? withNeutralFields(given) : given;
+      const headers = isCachedByPlatform(method) ? withNeutralHeaders(given) : given;
       const init: RequestInit = {
         ...platformOptions(target, method),
         method,
@@ -101,7 +101,7 @@ export function originSender(
       const send = async () => {
         if (binding) return binding.fetch(url, init);
         const mark = hasSecrets ? await ownFetchMark(environment, method, target, clientHost) : undefined;
-        if (mark !== undefined) headers[OWN_FETCH_FIELD] = mark;
+        if (mark !== undefined) headers[OWN_FETCH_HEADER] = mark;
         return fetch(url, init);
       };
       return origin.s3 ? fetchFromBucket(environment, origin.s3, { method, path, url, headers }, send) : send();
@@ -113,8 +113,8 @@ export function originSender(
     const controller = new AbortController();
     const cancel = () => controller.abort();
     const { path, clientHost } = request;
-    const fields = origin.s3 ? bucketFields(request) : request.fields;
-    const prepared = prepare({ path, fields, clientHost });
+    const headers = origin.s3 ? bucketHeaders(request) : request.headers;
+    const prepared = prepare({ path, headers, clientHost });
     if (prepared === undefined) return notSent("not-configured");
     const upload =
       request.body && !origin.s3
@@ -125,7 +125,7 @@ export function originSender(
     // A `Request` would resolve /bucket/../other before the bucket's rules could refuse it.
     const hook = !hasSecrets || (origin.s3 && hasDotSegment(s3Path(path))) ? undefined : aroundOrigin();
     const hooked =
-      hook && hookedExchange(hook, { request, fields, content, prepared }, { name, environment, after, prepare });
+      hook && hookedExchange(hook, { request, headers, content, prepared }, { name, environment, after, prepare });
     const send = hooked?.send ?? (() => prepared.send(content));
     const takesWhole = request.takesWhole === true;
     const reply = exchange(send, { origin, controller, after, takesWhole, isBound: binding !== undefined });
@@ -139,14 +139,14 @@ export function originSender(
 /** Sends a request on that was meant for `target` and has returned to an edge (own-host.worker.ts). */
 export async function sendOnward(request: Request, target: Target): Promise<Response> {
   const headers = new Headers(request.headers);
-  headers.delete(OWN_FETCH_FIELD);
+  headers.delete(OWN_FETCH_HEADER);
   // Without a `cf` of its own, the request would keep the one with which it arrived.
   const options = { cf: {}, ...platformOptions(target, request.method) };
   const init = { ...options, headers, redirect: "manual", encodeResponseBody: "manual" } as const;
   const response = await fetch(request, init);
   if (response.webSocket) return response;
   const marked = new Headers(response.headers);
-  marked.set(RETURNED_FIELD, "1");
+  marked.set(RETURNED_HEADER, "1");
   return new Response(response.body, { status: response.status, headers: marked, encodeBody: "manual" });
 }
 
@@ -206,24 +206,24 @@ async function exchange(send: () => Promise<Response>, on: Exchange): Promise<Or
 type PlainHeaders = Record<string, string>;
 
 /** What the runtime accepts in a field (Fetch standard, "header name" and "header value"). */
-const FIELD_NAME = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
+const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
 const NOT_IN_VALUE = /[\0\r\n]/;
 
 /** The fields to send; undefined if one cannot be sent, or if the environment does not contain the origin's secret. */
 function headersFor(
   environment: Environment,
   { secretHeader }: Origin,
-  fields: OriginRequest<WorkerBody>["fields"],
+  lines: OriginRequest<WorkerBody>["headers"],
 ): PlainHeaders | undefined {
   // No prototype: a client may send a field named `constructor`.
   const headers: PlainHeaders = Object.create(null);
   const secretName = secretHeader?.name.toLowerCase();
-  for (const [written, value] of fields) {
+  for (const [written, value] of lines) {
     const name = written.toLowerCase();
     // A gateway could read the client's own field as ours, in any spelling that it considers equivalent.
     if (secretName !== undefined && readsAs(name, secretName)) continue;
     // Client fields are valid, so such a field comes from the configuration.
-    if (!FIELD_NAME.test(name) || NOT_IN_VALUE.test(value)) return undefined;
+    if (!HEADER_NAME.test(name) || NOT_IN_VALUE.test(value)) return undefined;
     const before = headers[name];
     headers[name] = before === undefined ? value : `${before}, ${value}`;
   }
@@ -235,10 +235,10 @@ function headersFor(
 }
 
 /** A copy, because a team's hook may send the same fields with another method. */
-function withNeutralFields(given: PlainHeaders): PlainHeaders {
+function withNeutralHeaders(given: PlainHeaders): PlainHeaders {
   const headers = { ...given };
   // The runtime replaces an empty field too.
-  for (const [name, value] of NEUTRAL_FIELDS) headers[name] ||= value;
+  for (const [name, value] of NEUTRAL_HEADERS) headers[name] ||= value;
   return headers;
 }
 
@@ -252,7 +252,7 @@ async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<
   if (redirect) return unusable(response, "bucket-redirect", redirect.region);
   const framing = framingOf(status, [...response.headers]);
   if (framing.kind === "error") return unusable(response, framing.error);
-  const reply = { kind: "reply", status, fields: framing.fields } as const;
+  const reply = { kind: "reply", status, headers: framing.headers } as const;
   if (response.webSocket) return { ...reply, body: null, socket: response.webSocket, ended: Promise.resolve() };
   if (response.body === null) return { ...reply, body: null, ended: Promise.resolve() };
   const isEarly = on.takesWhole && status === 200 && isShort(framing.length);
@@ -260,7 +260,7 @@ async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<
   if (early instanceof Uint8Array) return { ...reply, body: null, whole: early, ended: Promise.resolve() };
   const idle = toMillis(seconds(origin.idleTimeoutSeconds));
   const watched = watchBody(early ?? response.body.getReader({ mode: "byob" }), {
-    idle: isEventStream(contentTypeOf(reply.fields)) ? millis(Math.max(idle, EVENT_STREAM_IDLE_MILLIS)) : idle,
+    idle: isEventStream(contentTypeOf(reply.headers)) ? millis(Math.max(idle, EVENT_STREAM_IDLE_MILLIS)) : idle,
     length: framing.length ?? Number.POSITIVE_INFINITY,
     stop: () => controller.abort(),
     after,

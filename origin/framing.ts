@@ -2,14 +2,14 @@
 // 9112 section 6.3). A repeated, malformed or inapplicable length could otherwise be read differently by the next tier.
 // Control characters in its fields become spaces. It reads no body: the platform has found its end by the same rules.
 
-import { withoutControls } from "../config/runtime/http/field-value.ts";
+import { withoutControls } from "../config/runtime/http/header-value.ts";
 import type { OriginError } from "./failure.ts";
 
-type FieldLines = readonly (readonly [name: string, value: string])[];
+type HeaderLines = readonly (readonly [name: string, value: string])[];
 
 /** `length`: the announced length of the body in bytes; undefined if there is none. */
 export type Framing =
-  | { readonly kind: "framed"; readonly fields: FieldLines; readonly length: number | undefined }
+  | { readonly kind: "framed"; readonly headers: HeaderLines; readonly length: number | undefined }
   | { readonly kind: "error"; readonly error: OriginError };
 
 /** Transfer codings that the platform does not decode (RFC 9112 section 7.2), so the bytes are not the content. */
@@ -19,11 +19,11 @@ const CODED = new Set(["gzip", "x-gzip", "deflate", "compress", "x-compress"]);
 const BODILESS = new Set([204, 205]);
 
 /** The fields of a response with at most one, correct `Content-Length`; or why the response is unusable. */
-export function framingOf(status: number, fields: FieldLines): Framing {
+export function framingOf(status: number, headers: HeaderLines): Framing {
   const rest: (readonly [string, string])[] = [];
   const encodings: string[] = [];
   const lengths: string[] = [];
-  for (const [name, value] of fields) {
+  for (const [name, value] of headers) {
     const lowerCase = name.toLowerCase();
     if (lowerCase === "transfer-encoding") encodings.push(...membersOf(value.toLowerCase()));
     if (lowerCase === "content-length") lengths.push(...membersOf(value));
@@ -32,14 +32,14 @@ export function framingOf(status: number, fields: FieldLines): Framing {
   // No encoding was requested with TE. An unknown word encodes nothing; the body then ends with its connection.
   if (encodings.some((encoding) => CODED.has(encoding)))
     return { kind: "error", error: "http_response_transfer_coding" };
-  if (encodings.length > 0 || BODILESS.has(status)) return { kind: "framed", fields: rest, length: undefined };
+  if (encodings.length > 0 || BODILESS.has(status)) return { kind: "framed", headers: rest, length: undefined };
   const [first] = lengths;
-  if (first === undefined) return { kind: "framed", fields: rest, length: undefined };
+  if (first === undefined) return { kind: "framed", headers: rest, length: undefined };
   const length = /^\d+$/.test(first) ? Number(first) : Number.NaN;
   if (!Number.isSafeInteger(length) || lengths.some((other) => other !== first)) {
     return { kind: "error", error: "http_protocol_error" };
   }
-  return { kind: "framed", fields: [...rest, ["content-length", `${length}`]], length };
+  return { kind: "framed", headers: [...rest, ["content-length", `${length}`]], length };
 }
 
 const membersOf = (list: string): string[] => list.split(",").map((member) => member.trim());

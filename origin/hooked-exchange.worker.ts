@@ -7,7 +7,7 @@ import { now } from "../config/runtime/time/timers.worker.ts";
 import { type AroundOrigin, HookFailed } from "./own-code.worker.ts";
 import type { OriginRequest } from "./ports.ts";
 
-export type Addressed = Pick<OriginRequest<unknown>, "path" | "fields" | "clientHost">;
+export type Addressed = Pick<OriginRequest<unknown>, "path" | "headers" | "clientHost">;
 
 export interface Content {
   readonly method: string;
@@ -23,7 +23,7 @@ export interface Prepared {
 }
 
 /** The request as it would be sent without a hook. */
-interface Unhooked extends Pick<Addressed, "fields"> {
+interface Unhooked extends Pick<Addressed, "headers"> {
   readonly request: OriginRequest<unknown>;
   readonly content: Content;
   readonly prepared: Prepared;
@@ -38,7 +38,12 @@ interface Sender {
 
 export function hookedExchange(
   hook: AroundOrigin,
-  { request: { path, clientHost, stored, isPassed, isCheck, connect }, fields, content, prepared }: Unhooked,
+  {
+    request: { path, clientHost, stored, isPassed, isCheck, connect },
+    headers: requestHeaders,
+    content,
+    prepared,
+  }: Unhooked,
   { name, environment, after, prepare }: Sender,
 ): { send(): Promise<Response>; waitsForHook(): boolean } {
   const { origin: base, host } = new URL(prepared.url);
@@ -49,7 +54,7 @@ export function hookedExchange(
   function send({ url, method, headers, body, signal }: Request): Promise<Response> {
     const { origin: server, pathname, search } = new URL(url);
     if (server !== base) throw new TypeError(`next sends only to ${base}. Use fetch for ${server}`);
-    const changed = prepare({ path: pathname + search, fields: headers, clientHost });
+    const changed = prepare({ path: pathname + search, headers, clientHost });
     if (changed === undefined) throw new TypeError("next cannot send this URL: it is too long, or has a backslash");
     const call = async (): Promise<Response> => {
       sentAt = now();
@@ -60,7 +65,7 @@ export function hookedExchange(
   }
 
   function runHook(): Promise<Response> {
-    const request = new Request(base + path, { ...content, headers: [...fields], redirect: "manual" });
+    const request = new Request(base + path, { ...content, headers: [...requestHeaders], redirect: "manual" });
     const context = { origin: name, host: clientHost ?? host, env: environment };
     return hook({ request, context, stored, isPassed, after, send }).catch((error: unknown) => {
       // A hook that expects JSON may throw for the health check's page, which must not demote a healthy origin.

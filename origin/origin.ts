@@ -118,7 +118,7 @@ export class OriginClient<Body, Socket = never> {
    * Whether the origin has answered within `ALIVE_MILLIS`, or answers this request for its `checkPath`
    * now. It needs no slot, and its breaker counts the result.
    */
-  async isAlive(check: OriginCheck = { fields: [] }): Promise<boolean> {
+  async isAlive(check: OriginCheck = { headers: [] }): Promise<boolean> {
     const now = this.#ports.now();
     const host = check.clientHost;
     if (this.readiness(host) === "ready" && now - this.#health.respondedAt(host) < ALIVE_MILLIS) return true;
@@ -209,7 +209,7 @@ export class OriginClient<Body, Socket = never> {
 
   async #attemptTwice(given: OriginRequest<Body>): Promise<Attempt<Socket>> {
     // Fields may be readable only once, and a retry sends them again.
-    const request = { ...given, fields: [...given.fields] };
+    const request = { ...given, headers: [...given.headers] };
     const headerBy = this.#ports.now() + this.#origin.headerTimeoutSeconds * 1000;
     this.#budget.earn();
     const first = await this.#attempt(request, headerBy, 1);
@@ -306,12 +306,12 @@ export class OriginClient<Body, Socket = never> {
  */
 function holdsSlotAfterHeader<Body, Socket>(request: OriginRequest<Body>, outcome: OriginResponse<Socket>): boolean {
   if (outcome.body === null || request.holdSlot === "header") return false;
-  return outcome.status !== 101 && !isEventStream(contentTypeOf(outcome.fields));
+  return outcome.status !== 101 && !isEventStream(contentTypeOf(outcome.headers));
 }
 
 /** The value of Content-Type among field lines. */
-export function contentTypeOf(fields: Iterable<readonly [string, string]>): string | undefined {
-  for (const [name, value] of fields) if (name.toLowerCase() === "content-type") return value;
+export function contentTypeOf(headers: Iterable<readonly [string, string]>): string | undefined {
+  for (const [name, value] of headers) if (name.toLowerCase() === "content-type") return value;
   return undefined;
 }
 

@@ -9,7 +9,7 @@ import type { Environment } from "../config/rpc/environment.worker.ts";
 import { deployedAs } from "../config/rpc/own-environment.worker.ts";
 import { makeMac, verifyMac } from "../config/rpc/peer-signature.worker.ts";
 import { isLoopback } from "../config/runtime/url/loopback.ts";
-import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
+import { INTERNAL_PREFIX } from "../config/schema/reserved-headers.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Target } from "./resolve-origin.ts";
 
@@ -17,10 +17,10 @@ import type { Target } from "./resolve-origin.ts";
 const OWN_FETCH_MILLIS = 60_000;
 
 /** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
-export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
+export const OWN_FETCH_HEADER = `${INTERNAL_PREFIX}fetch`;
 
 /** Marks the response to such a request if it has returned to an edge. Only `doctor`'s probe reads it. */
-export const RETURNED_FIELD = `${INTERNAL_PREFIX}returned`;
+export const RETURNED_HEADER = `${INTERNAL_PREFIX}returned`;
 
 /**
  * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, one that a
@@ -42,7 +42,7 @@ export function withKnownHost(env: Environment, origin: Origin, clientHost: stri
 /** The zone may normalize a URL on the way, so the signature covers the decoded form. */
 function signedText(method: string, url: string, seal: string): string {
   const decoded = url.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
-  return [OWN_FETCH_FIELD, method, decoded.replaceAll(/\/+/g, "/"), seal].join("\n");
+  return [OWN_FETCH_HEADER, method, decoded.replaceAll(/\/+/g, "/"), seal].join("\n");
 }
 
 /** The field's value for a request that could return to this deployment; undefined for any other. */
@@ -61,7 +61,7 @@ export async function ownFetchMark(
 
 /** Where a request with the field was meant to go; undefined if the field is forged or too old. */
 export async function markedTarget(env: Environment, { method, url, headers }: Request): Promise<Target | undefined> {
-  const [at = "", name = "", mac = ""] = (headers.get(OWN_FETCH_FIELD) ?? "").split(";");
+  const [at = "", name = "", mac = ""] = (headers.get(OWN_FETCH_HEADER) ?? "").split(";");
   if (!(Math.abs(Date.now() - Number(at)) <= OWN_FETCH_MILLIS)) return undefined;
   if (!(await verifyMac(env.CLUSTER_KEY, signedText(method, url, `${at};${name}`), mac))) return undefined;
   return { kind: "target", url, ...(name !== "" && { resolveOverride: name }) };

@@ -40,6 +40,6 @@ export async function fetchFromPort80(
     cancel();
     return originFailure(error);
   }
-  const { status, fields, body, socket } = reply;
-  return { kind: "response", status, fields, body, socket, requestAt, responseAt: now(), retried: false };
+  const { status, headers, body, socket } = reply;
+  return { kind: "response", status, headers, body, socket, requestAt, responseAt: now(), retried: false };
 }

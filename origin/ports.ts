@@ -15,7 +15,7 @@ export interface CancelSignal {
 
 /** Meridian's own request, which shows whether an origin works: it contains nothing that a client could choose. */
 export interface OriginCheck {
-  readonly fields: readonly (readonly [string, string])[];
+  readonly headers: readonly (readonly [string, string])[];
   readonly clientHost?: string | undefined;
 }
 
@@ -30,7 +30,11 @@ export interface Urgency {
   readonly lendsSlot?: boolean;
 }
 
-export type ResponseHeader = Pick<OriginResponse<never>, "status" | "fields">;
+/** A response without its body, as an edge reports it to a shard. That message calls the headers `fields`. */
+export interface ReportedHead {
+  readonly status: number;
+  readonly fields: OriginResponse<never>["headers"];
+}
 
 /** A slot at the limiter that an edge uses. */
 export interface LentSlot {
@@ -40,7 +44,7 @@ export interface LentSlot {
   /** Returns a slot that no edge has got. */
   readonly cancel: () => void;
   /** Resolves to the header that the edge got, or to undefined if it got none or the slot has lapsed. */
-  readonly header: Promise<ResponseHeader | undefined>;
+  readonly header: Promise<ReportedHead | undefined>;
   /** Resolves when the origin is no longer busy with the edge's request, or the slot has lapsed. */
   readonly returned: Promise<void>;
 }
@@ -52,8 +56,8 @@ export interface OriginRequest<Body> {
   readonly method: string;
   /** Path and query, `/a?b`; the configuration decides the host. */
   readonly path: string;
-  readonly fields: Iterable<readonly [string, string]>;
-  /** For a bucket, which gets few of `fields`: those that the route sets, adds or has in its key. */
+  readonly headers: Iterable<readonly [string, string]>;
+  /** For a bucket, which gets few of `headers`: those that the route sets, adds or has in its key. */
   readonly configured?: Iterable<readonly [string, string]> | undefined;
   readonly body?: Body | null | undefined;
   /**
@@ -122,7 +126,7 @@ export type OriginReply<Socket> =
   | {
       readonly kind: "reply";
       readonly status: number;
-      readonly fields: readonly (readonly [string, string])[];
+      readonly headers: readonly (readonly [string, string])[];
       readonly body: OriginBody | null;
       /** See `takesWhole`. */
       readonly whole?: Uint8Array;
@@ -179,7 +183,7 @@ export interface OriginPorts<Body, Socket> {
 export interface OriginResponse<Socket> {
   readonly kind: "response";
   readonly status: number;
-  readonly fields: readonly (readonly [string, string])[];
+  readonly headers: readonly (readonly [string, string])[];
   /** Null if there is none. It must be read to its end or cancelled; until then it holds a slot (`holdSlot`). */
   readonly body: OriginBody | null;
   /** All of the body, if the request `takesWhole` and it arrived with the header; `body` is null then. */

@@ -89,7 +89,7 @@ export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverri
  * `no-cache` in both. Express and Next.js then never answer 304, and Apache's cache forwards every request. `0` is an
  * unknown pragma, and the only value that nginx's `proxy_cache_bypass $http_pragma` treats as absent.
  */
-export const NEUTRAL_FIELDS = [
+export const NEUTRAL_HEADERS = [
   ["cache-control", "min-fresh=0"],
   ["pragma", "0"],
 ] as const;

@@ -11,7 +11,7 @@ import type { Origin } from "../config/schema/schema.ts";
 import { hasDotSegment } from "./object-path.ts";
 import type { OriginRequest } from "./ports.ts";
 
-type Lines = OriginRequest<never>["fields"];
+type Lines = OriginRequest<never>["headers"];
 type Bucket = NonNullable<Origin["s3"]>;
 
 /** The fields that select an object's bytes, its conditions, and those to which the bucket's CORS rules answer. */
@@ -29,10 +29,10 @@ const FORWARDED_HEADERS: ReadonlySet<string> = new Set([
 ]);
 
 /** The fields for a bucket, before the signature. Those of the configuration replace any others of their names. */
-export function bucketFields({ fields, configured = [] }: OriginRequest<unknown>): Lines {
+export function bucketHeaders({ headers, configured = [] }: OriginRequest<unknown>): Lines {
   const own = [...configured];
   const replaced = new Set(own.map(([name]) => name.toLowerCase()));
-  const forwarded = [...fields].filter(([name]) => FORWARDED_HEADERS.has(name.toLowerCase()));
+  const forwarded = [...headers].filter(([name]) => FORWARDED_HEADERS.has(name.toLowerCase()));
   const usual: (readonly [string, string])[] = [["user-agent", USER_AGENT], ...forwarded];
   return [...usual.filter(([name]) => !replaced.has(name.toLowerCase())), ...own];
 }
@@ -92,7 +92,7 @@ async function withCodeOnly({ status, headers, body }: Response): Promise<Respon
   const first = await reader?.read();
   await reader?.cancel();
   const code = /<Code>\w{1,64}<\/Code>/.exec(new TextDecoder().decode(first?.value))?.[0] ?? "";
-  const fields = new Headers(headers);
-  for (const name of ["content-length", "content-encoding", "transfer-encoding"]) fields.delete(name);
-  return new Response(body === null ? null : `<Error>${code}</Error>`, { status, headers: fields });
+  const newHeaders = new Headers(headers);
+  for (const name of ["content-length", "content-encoding", "transfer-encoding"]) newHeaders.delete(name);
+  return new Response(body === null ? null : `<Error>${code}</Error>`, { status, headers: newHeaders });
 }

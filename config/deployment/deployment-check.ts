@@ -4,7 +4,7 @@
 import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
 /** In a request, the id of a version of the script. In the response, a `DeploymentMatch`. */
-export const DEPLOYMENT_FIELD = "meridian-deployment";
+export const DEPLOYMENT_HEADER = "meridian-deployment";
 
 /**
  * `same`: the edge and all hubs and shards have the version. `regions-behind`, `regions-silent`: the edge has it, but

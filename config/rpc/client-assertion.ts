@@ -7,12 +7,12 @@
 // Meridian-Internal-Client: v1;<address>;<timestamp in ms>[;<scheme>];<base64url HMAC-SHA256>
 
 /** The header, in lower case. Data ports remove it from clients' requests if it does not verify. */
-export const CLIENT_FIELD = "meridian-internal-client";
+export const CLIENT_HEADER = "meridian-internal-client";
 
 /**
  * The header in which a test tells its front door the scheme of a request. Other doors ignore it, and all remove it.
  */
-export const SCHEME_FIELD = "meridian-internal-scheme";
+export const SCHEME_HEADER = "meridian-internal-scheme";
 
 /** What an assertion states. */
 export interface ClientAssertion {

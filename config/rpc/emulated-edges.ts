@@ -6,7 +6,7 @@ import type { Coordinates } from "../runtime/geo/regions.ts";
 /**
  * The header with the code of a request's data centre. It needs no signature: locally, any client may choose its place.
  */
-export const DATA_CENTRE_FIELD = "meridian-internal-data-centre";
+export const DATA_CENTRE_HEADER = "meridian-internal-data-centre";
 
 /** Where one binding leads. */
 export interface Destination {

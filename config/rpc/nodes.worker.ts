@@ -14,7 +14,7 @@ import { signPeer } from "./peer-signature.worker.ts";
 import type { Node, Nodes } from "./ports.worker.ts";
 
 /** The node that a request to the internal port is for: `shard/3`, `hub`, `meter`. */
-export const NODE_FIELD = "meridian-internal-node";
+export const NODE_HEADER = "meridian-internal-node";
 
 type Kind = "shard" | "hub" | "meter";
 const NAMESPACES = { shard: "SHARD", hub: "HUB", meter: "METER" } as const;
@@ -162,7 +162,7 @@ function peer(env: Environment, kind: Kind | typeof WARMER, region: RegionId, in
     async fetch(url, init = {}) {
       if (binding === undefined) throw new Error(`region ${region} is not in this run`);
       const headers = new Headers(init.headers);
-      headers.set(NODE_FIELD, index === undefined ? kind : `${kind}/${index}`);
+      headers.set(NODE_HEADER, index === undefined ? kind : `${kind}/${index}`);
       if (typeof init.body === "string" && !headers.has("content-type"))
         headers.set("content-type", "application/json");
       const message = { to: region, method: init.method ?? "GET", url, headers, body: init.body };

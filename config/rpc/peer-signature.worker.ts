@@ -18,7 +18,7 @@ export const PEER_NONCES = 65_536;
 /** A message with a signed digest is read whole for the check: the largest purge set fits, an endless body does not. */
 export const INTERNAL_BODY_BYTES = 16 * MiB;
 
-const FIELD = "meridian-internal-signature";
+const HEADER = "meridian-internal-signature";
 /** The version of the signed text; any other is refused, because local processes are started together. */
 const VERSION = "v2";
 /** Replaces the digest of a streamed body. */
@@ -55,7 +55,7 @@ function fromBase64url(text: string): Uint8Array | undefined {
 
 /** Headers that the transport may change on the way, so they cannot be signed; none of them is ever trusted. */
 const UNSIGNED = new Set([
-  FIELD,
+  HEADER,
   "host",
   "connection",
   "content-length",
@@ -106,7 +106,7 @@ export async function signPeer(
 ): Promise<void> {
   const seal = { stamp: `${now}`, nonce: crypto.randomUUID(), digest: await digestOf(message.body) };
   const mac = await crypto.subtle.sign("HMAC", await importKey(secret), canonical(message, seal));
-  message.headers.set(FIELD, [VERSION, seal.stamp, seal.nonce, seal.digest, base64url(mac)].join(";"));
+  message.headers.set(HEADER, [VERSION, seal.stamp, seal.nonce, seal.digest, base64url(mac)].join(";"));
 }
 
 /**
@@ -153,7 +153,7 @@ export async function verifyPeer(
   self: PeerSelf,
 ): Promise<{ kind: "refused"; reason: PeerRefusal } | { kind: "peer"; request: Request }> {
   const refused = (reason: PeerRefusal) => ({ kind: "refused", reason }) as const;
-  const signature = request.headers.get(FIELD);
+  const signature = request.headers.get(HEADER);
   if (signature === null) return refused("unsigned");
   const [version, stamp = "", nonce, digest, mac, ...more] = signature.split(";");
   const macBytes = mac === undefined ? undefined : fromBase64url(mac);
@@ -168,7 +168,7 @@ export async function verifyPeer(
   if (!(await crypto.subtle.verify("HMAC", await importKey(secret), macBytes, signed))) return refused("forged");
   if (!peerNonces.admit(nonce, now)) return refused("replayed");
   const headers = new Headers(request.headers);
-  headers.delete(FIELD);
+  headers.delete(HEADER);
   if (digest === STREAM) {
     // Only clients' uploads may stream: messages to hubs and about purges must have a signed body.
     if (new URL(url).pathname !== STREAMING_PATH) return refused("undigested");

@@ -22,7 +22,7 @@ export interface ProbeError {
 }
 
 /** The headers of a response that probes report. No cookie and no body is ever reported. */
-export const PROBED_FIELDS = [
+export const PROBED_HEADERS = [
   "cache-tag",
   "cf-cache-status",
   "cf-mitigated",
@@ -47,11 +47,11 @@ export type ProbedReply = ProbedResponse | ProbeError;
  * an encoding, because a conversion weakens entity tags. Earlier releases do not send that one.
  */
 export const PROBE_REQUESTS = [
-  { name: "GET", method: "GET", fields: { "accept-encoding": "identity" } },
-  { name: "a second GET", method: "GET", fields: { "accept-encoding": "identity" } },
-  { name: "HEAD", method: "HEAD", fields: { "accept-encoding": "identity" } },
-  { name: "a range", method: "GET", fields: { "accept-encoding": "identity", range: "bytes=0-0" } },
-  { name: "a GET that accepts encodings", method: "GET", fields: { "accept-encoding": "br, gzip" } },
+  { name: "GET", method: "GET", headers: { "accept-encoding": "identity" } },
+  { name: "a second GET", method: "GET", headers: { "accept-encoding": "identity" } },
+  { name: "HEAD", method: "HEAD", headers: { "accept-encoding": "identity" } },
+  { name: "a range", method: "GET", headers: { "accept-encoding": "identity", range: "bytes=0-0" } },
+  { name: "a GET that accepts encodings", method: "GET", headers: { "accept-encoding": "br, gzip" } },
 ] as const;
 
 export interface UrlProbe {

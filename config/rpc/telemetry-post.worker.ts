@@ -43,14 +43,14 @@ const isFailedConnection = (status: number): boolean => status >= 520 && status 
 export async function post(
   { to, secretHeader }: { readonly to: string; readonly secretHeader?: ReceiverSecret | undefined },
   text: string,
-  fields: Readonly<Record<string, string>>,
+  ownHeaders: Readonly<Record<string, string>>,
   { env, protocol, after }: { readonly env: Environment; readonly protocol: ReceiverProtocol; readonly after: After },
 ): Promise<Delivery> {
   const body = gzip(text);
   const secret = secretHeader && { [secretHeader.name]: secretNamed(env, secretHeader.secret) ?? "" };
   const send = async (url: string, redirects: number, signal: AbortSignal): Promise<Response> => {
     const isOwn = new URL(url).origin === new URL(to).origin;
-    const headers = { ...fields, "user-agent": USER_AGENT, "content-encoding": "gzip", ...(isOwn && secret) };
+    const headers = { ...ownHeaders, "user-agent": USER_AGENT, "content-encoding": "gzip", ...(isOwn && secret) };
     const response = await fetch(url, { method: "POST", body, headers, signal, redirect: "manual" });
     // Other redirects would turn the request into a GET without the batch.
     const location = [307, 308].includes(response.status) ? response.headers.get("location") : null;

@@ -8,9 +8,9 @@ import { parseIpNetwork } from "../runtime/geo/ip-network.ts";
 import { KiB } from "../runtime/units.ts";
 import { KEY_ID } from "../runtime/url/signed-url.ts";
 import { sparedBy } from "../runtime/url/spared-paths.ts";
-import { whyNotOnResponses, whyNotSent, whyNotTaken } from "./action-fields.ts";
+import { whyNotOnResponses, whyNotSent, whyNotTaken } from "./action-headers.ts";
 import { hostPattern } from "./route-parts.ts";
-import { cookieName, countryList, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
+import { cookieName, countryList, distinctHeaders, headerName, headerNameUnless, rule, secretName } from "./rules.ts";
 
 /** Redirects of paths in one route: all pages of a site that has moved. They are looked up, not tried in turn. */
 export const REDIRECT_PATHS = 20_000;
@@ -21,19 +21,19 @@ export const ACTION_VALUE_CHARACTERS = 1_024;
 /** One custom error page. It is part of the configuration, so images stay outside. */
 export const ERROR_PAGE_CHARACTERS = 16 * KiB;
 
-const fieldValue = z
+const headerValue = z
   .string()
   .regex(/^(?:[\x21-\x7e](?:[\x20-\x7e\t]*[\x21-\x7e])?)?$/, "visible ASCII without a line break or blanks at its ends")
   .max(ACTION_VALUE_CHARACTERS);
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).min(1).max(LIMITS.actionRules);
 const status = z.int().min(100).max(599);
 /** Headers by name, each with its value. */
-const fields = <Value extends z.ZodType>(whyNot: Parameters<typeof fieldNameUnless>[0], value: Value) =>
-  z.record(fieldNameUnless(whyNot), value).superRefine(distinctFields).optional();
+const headerRecord = <Value extends z.ZodType>(whyNot: Parameters<typeof headerNameUnless>[0], value: Value) =>
+  z.record(headerNameUnless(whyNot), value).superRefine(distinctHeaders).optional();
 
 /** Headers of the origin's request: a constant, or information about the client that Meridian knows. */
 const requestValue = z.union([
-  fieldValue,
+  headerValue,
   z.strictObject({ client: z.enum(["country", "device", "address", "scheme", "host"]) }),
 ]);
 
@@ -196,9 +196,9 @@ export const actionsSchema = z.strictObject({
       /** Methods that scripts may use. */
       methods: list(z.string().regex(/^[A-Z]+$/, "a method in capital letters, such as GET")).default(["GET", "HEAD"]),
       /** Request headers that scripts may set, besides the CORS-safelisted ones. */
-      headers: z.array(fieldName).max(LIMITS.actionRules).default([]),
+      headers: z.array(headerName).max(LIMITS.actionRules).default([]),
       /** Response headers that scripts may read, besides the CORS-safelisted ones. */
-      expose: z.array(fieldName).max(LIMITS.actionRules).default([]),
+      expose: z.array(headerName).max(LIMITS.actionRules).default([]),
       /** Whether scripts may send cookies and other credentials. */
       credentials: z.boolean().default(false),
       /** How long a browser may cache the response to a preflight. */
@@ -259,17 +259,17 @@ export const actionsSchema = z.strictObject({
   /** Headers of the request: `remove` as if the client had not sent them, `set` and `add` towards the origin. */
   request: z
     .strictObject({
-      remove: list(fieldNameUnless(whyNotTaken)).optional(),
-      set: fields(whyNotSent, requestValue),
-      add: fields(whyNotSent, requestValue),
+      remove: list(headerNameUnless(whyNotTaken)).optional(),
+      set: headerRecord(whyNotSent, requestValue),
+      add: headerRecord(whyNotSent, requestValue),
     })
     .optional(),
   /** Headers of the response to the client, cached or not, and of Meridian's own redirects and errors. */
   response: z
     .strictObject({
-      remove: list(fieldNameUnless((name) => whyNotOnResponses(name, "remove"))).optional(),
-      set: fields((name) => whyNotOnResponses(name, "set"), fieldValue),
-      add: fields((name) => whyNotOnResponses(name, "add"), fieldValue),
+      remove: list(headerNameUnless((name) => whyNotOnResponses(name, "remove"))).optional(),
+      set: headerRecord((name) => whyNotOnResponses(name, "set"), headerValue),
+      add: headerRecord((name) => whyNotOnResponses(name, "add"), headerValue),
     })
     .optional(),
   /**
@@ -280,7 +280,7 @@ export const actionsSchema = z.strictObject({
       /** Codes from 400, or all of "4xx" or "5xx". */
       statuses: list(z.union([status.min(400), z.enum(["4xx", "5xx"])])),
       /** Its media type. */
-      contentType: fieldValue
+      contentType: headerValue
         .regex(/^[a-z]+\/[a-z0-9.+-]+(?:;.*)?$/, 'a media type, such as "text/html; charset=utf-8"')
         .default("text/html; charset=utf-8"),
       /** The page. */

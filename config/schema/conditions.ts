@@ -5,8 +5,8 @@
 
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
-import { whyReserved } from "./reserved-fields.ts";
-import { cookieName, countryList, distinctFields, fieldNameUnless, name, rule } from "./rules.ts";
+import { whyReserved } from "./reserved-headers.ts";
+import { cookieName, countryList, distinctHeaders, headerNameUnless, name, rule } from "./rules.ts";
 
 /** A pattern of a route's conditions: longer than the texts by which programs name themselves. */
 export const CONDITION_CHARACTERS = 256;
@@ -22,8 +22,8 @@ const pattern = z
 const patterns = z.array(pattern).min(1).max(LIMITS.actionRules);
 
 /** Why a header cannot be a condition. Cookies are compared one by one. */
-const whyNoCondition = (field: string): string | undefined =>
-  field === "cookie" ? "use `cookies`, which compares each cookie" : whyReserved(field);
+const whyNoCondition = (header: string): string | undefined =>
+  header === "cookie" ? "use `cookies`, which compares each cookie" : whyReserved(header);
 
 const percent = z.number().min(0).max(100);
 
@@ -43,7 +43,7 @@ const shareSchema = z
 /** All given conditions must hold. Texts are compared without regard to case. */
 export const conditionsSchema = z
   .strictObject({
-    fields: z.record(fieldNameUnless(whyNoCondition), patterns).superRefine(distinctFields).optional(),
+    fields: z.record(headerNameUnless(whyNoCondition), patterns).superRefine(distinctHeaders).optional(),
     cookies: z.record(cookieName, patterns).optional(),
     countries: countryList.optional(),
     devices: z.array(z.enum(DEVICES)).min(1).optional(),

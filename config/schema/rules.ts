@@ -61,7 +61,7 @@ export const secretNameInAnyCase = z
   );
 
 /** A header name as the configuration writes it. */
-export const fieldName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
+export const headerName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
 /** A client's country. */
 const countryCode = z
@@ -85,8 +85,8 @@ export const isListable = (name: string): boolean => /^[!-~]+$/.test(name) && !/
 export const cookieName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, "a cookie's name (RFC 6265)");
 
 /** A header name, unless `whyNot` has a reason against it. `whyNot` gets the name in lower case. */
-export const fieldNameUnless = (whyNot: (name: string) => string | undefined) =>
-  fieldName.superRefine(
+export const headerNameUnless = (whyNot: (name: string) => string | undefined) =>
+  headerName.superRefine(
     rule((name) => {
       const reason = whyNot(name.toLowerCase());
       return reason === undefined ? undefined : `must not be ${name.toLowerCase()}: ${reason}`;
@@ -115,7 +115,7 @@ const distinctAs =
   };
 export const distinct = distinctAs((name) => name);
 /** The same for header names, in which case does not count. */
-export const distinctFields = distinctAs((name) => name.toLowerCase());
+export const distinctHeaders = distinctAs((name) => name.toLowerCase());
 
 /** Why a text cannot be the control API's host; undefined if it can. */
 export function whyNoControlHost(text: string): string | undefined {

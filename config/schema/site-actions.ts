@@ -8,7 +8,7 @@ import type { Actions, OwnActions } from "./action-schema.ts";
 import type { Config, Route } from "./schema.ts";
 
 type Both<Name extends keyof Actions> = NonNullable<Actions[Name]>;
-type FieldRules = Both<"request">;
+type HeaderRules = Both<"request">;
 
 /** The configuration in which each route has the site's actions, too. Idempotent. */
 export function withSiteActions<Of extends Pick<Config, "actions" | "routes">>(config: Of): Of {
@@ -80,8 +80,8 @@ const JOINS: { readonly [Name in keyof Required<Actions>]: (site: Both<Name>, ow
   redirect: joinRedirects,
   rewrite: (site, own) => [...own, ...site],
   // A request's `remove` concerns what the client sent, and a response's `remove` what the client gets.
-  request: (site, own) => joinFields(site, own, []),
-  response: (site, own) => joinFields(site, own, own.remove ?? []) as Both<"response">,
+  request: (site, own) => joinHeaders(site, own, []),
+  response: (site, own) => joinHeaders(site, own, own.remove ?? []) as Both<"response">,
   errorPages: joinErrorPages,
 };
 
@@ -104,9 +104,9 @@ function joinRedirects(site: Both<"redirect">, own: Both<"redirect">): Both<"red
 }
 
 /** The site's values for the `dropped` names, and for those that the route sets, are left out. */
-function joinFields(site: FieldRules, own: FieldRules, dropped: readonly string[]): FieldRules {
+function joinHeaders(site: HeaderRules, own: HeaderRules, dropped: readonly string[]): HeaderRules {
   const replaced = new Set([...dropped, ...Object.keys(own.set ?? {})].map((name) => name.toLowerCase()));
-  const inherited = (values: FieldRules["set"] = {}) =>
+  const inherited = (values: HeaderRules["set"] = {}) =>
     Object.entries(values).filter(([name]) => !replaced.has(name.toLowerCase()));
   const added = new Map(inherited(site.add).map((line) => [line[0].toLowerCase(), line]));
   for (const [name, value] of Object.entries(own.add ?? {})) {

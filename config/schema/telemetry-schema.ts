@@ -2,12 +2,12 @@
 // default.
 
 import * as z from "zod";
-import { whyReserved } from "./reserved-fields.ts";
-import { fieldNameUnless, secretName } from "./rules.ts";
+import { whyReserved } from "./reserved-headers.ts";
+import { headerNameUnless, secretName } from "./rules.ts";
 
 /** The header's name, and the name of the environment's secret that is its value. */
 const receiverSecret = z.strictObject({
-  name: fieldNameUnless((name) => (name === "authorization" ? undefined : whyReserved(name))),
+  name: headerNameUnless((name) => (name === "authorization" ? undefined : whyReserved(name))),
   secret: secretName,
 });
 

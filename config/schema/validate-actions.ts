@@ -6,7 +6,7 @@ import { remembered } from "../runtime/memoized.ts";
 import { KiB } from "../runtime/units.ts";
 import type { Actions } from "./action-schema.ts";
 import { originGroup } from "./origin-group.ts";
-import { readsAs } from "./reserved-fields.ts";
+import { readsAs } from "./reserved-headers.ts";
 import { below, placesOf, type Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
 import { layersOf, writtenActions } from "./site-actions.ts";
@@ -30,9 +30,9 @@ export function checkActions(config: Config, report: Report): void {
     if (own.cors !== undefined && !takesPreflights(route)) inRoute(NEEDS_OPTIONS, "cors");
     const isClosed = [site, own].some(({ password }) => password && password.hosts === undefined);
     if (isClosed && route.actions?.jwt && route.actions.jwt.cookie === undefined) inRoute(ONE_AUTHORIZATION);
-    checkFields(own, route, config, inRoute);
+    checkHeaders(own, route, config, inRoute);
     checkBoth(site, own, route, inRoute);
-    checkFields(site, route, config, (...problem) =>
+    checkHeaders(site, route, config, (...problem) =>
       remembered(problemsOfSite, JSON.stringify(problem), () => []).push(route.name),
     );
   }
@@ -95,10 +95,10 @@ function checkBoth(site: Actions, own: Actions, { match }: Route, report: Report
 }
 
 /** Checks the rules for headers that a route has from one place. */
-function checkFields({ request, response }: Actions, route: Route, config: Config, report: Report): void {
+function checkHeaders({ request, response }: Actions, route: Route, config: Config, report: Report): void {
   const { cors, request: inForce } = route.actions ?? {};
-  for (const [kind, fields] of Object.entries(cors === undefined ? {} : (response ?? {}))) {
-    for (const [place, name] of placesOf(fields)) {
+  for (const [kind, headers] of Object.entries(cors === undefined ? {} : (response ?? {}))) {
+    for (const [place, name] of placesOf(headers)) {
       if (!/^access-control-/i.test(name)) continue;
       report(`must not be ${name.toLowerCase()}: \`cors\` writes it`, "response", kind, place);
     }

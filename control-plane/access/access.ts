@@ -134,8 +134,8 @@ export function findToken(tokens: readonly TokenRecord[], digest: string): Token
 }
 
 /** The token of an `Authorization` header (RFC 6750 section 2.1); undefined if there is none of the scheme Bearer. */
-export const bearerToken = (field: string | null | undefined): string | undefined =>
-  /^bearer +([\w\-.~+/]+=*) *$/i.exec(field ?? "")?.[1];
+export const bearerToken = (header: string | null | undefined): string | undefined =>
+  /^bearer +([\w\-.~+/]+=*) *$/i.exec(header ?? "")?.[1];
 
 /** Allowed, or the scopes of which the token needs one. */
 export type Authorization =

@@ -12,7 +12,7 @@ import { isLimited, limitsOf } from "../access/token-limits.ts";
 import type { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { type Admitting, admit } from "./access/admission.worker.ts";
 import type { PurgeQuota } from "./access/purge-quota.ts";
-import type { AppliedLimit } from "./access/rate-limit-fields.ts";
+import type { AppliedLimit } from "./access/rate-limit-headers.ts";
 import { type ApiProblem, problem } from "./problems.ts";
 import type { TagWarning } from "./purges/tag-warning.worker.ts";
 import type { ApiRoute, QueryOf } from "./route.ts";
@@ -84,7 +84,7 @@ const admitting =
   (on: Mount, access: readonly AccessScope[]): MiddlewareHandler<ControlEnv> =>
   async (context, next) => {
     const admission = await admit(on, context, bearerToken(context.req.header("authorization")), access);
-    if (admission.kind === "refused") return problemResponse(admission.problem, admission.fields);
+    if (admission.kind === "refused") return problemResponse(admission.problem, admission.headers);
     return next();
   };
 

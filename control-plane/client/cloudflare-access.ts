@@ -33,7 +33,7 @@ export function serviceTokenError(token: ServiceToken | undefined, names: Servic
 }
 
 /** The request headers for a valid service token; none if the token is empty. */
-export function serviceTokenFields(token: Partial<ServiceToken> | undefined): Readonly<Record<string, string>> {
+export function serviceTokenHeaders(token: Partial<ServiceToken> | undefined): Readonly<Record<string, string>> {
   const [id, secret] = [token?.clientId?.trim(), token?.clientSecret?.trim()];
   return id && secret ? { "cf-access-client-id": id, "cf-access-client-secret": secret } : {};
 }
@@ -43,7 +43,7 @@ export interface ForeignResponse {
   readonly api: string;
   readonly status: number;
   /** A response header, by its name in lower case. */
-  readonly field: (name: string) => string | undefined;
+  readonly header: (name: string) => string | undefined;
   readonly body: string;
 }
 
@@ -65,7 +65,7 @@ const ERROR_1010 = /^error code: 1010\b|"error_code": *1010\b|class="cf-error-co
  * or 403 status. Its documents name no header that marks a refusal, so one without the usual mark gets the same advice.
  */
 export function diversionOf(
-  { api, status, field, body }: ForeignResponse,
+  { api, status, header, body }: ForeignResponse,
   sent: Partial<ServiceToken> | undefined,
   names: ServiceTokenNames,
 ): Diversion | undefined {
@@ -74,7 +74,7 @@ export function diversionOf(
     const summary = "Your Cloudflare Access session has ended.";
     return { code: "access-refused", summary, advice: "Reload the page to log in." };
   }
-  if (isChallenge(field)) {
+  if (isChallenge(header)) {
     const summary = `Cloudflare answered the request to ${api} with a challenge, which only a browser passes.`;
     return { code: "not-the-api", summary, advice: `${challengeAdvice(api)}.` };
   }
@@ -92,7 +92,7 @@ export function diversionOf(
         : "In the zone's settings, add a configuration rule that turns the check off for this hostname.",
     };
   }
-  const location = status >= 300 && status < 400 ? field("location") : undefined;
+  const location = status >= 300 && status < 400 ? header("location") : undefined;
   const target = location !== undefined && URL.canParse(location, api) ? new URL(location, api) : undefined;
   const isRefusal = status === 401 || status === 403;
   const isLogin = target?.hostname.endsWith(".cloudflareaccess.com") || target?.pathname.startsWith("/cdn-cgi/access/");
@@ -100,7 +100,7 @@ export function diversionOf(
   const step = sent?.clientId?.trim()
     ? `check ${both}, that the service token has not expired, and that a policy with the action Service Auth includes it.`
     : `create a service token, include it in a policy with the action Service Auth, and give it as ${both}.`;
-  if (isLogin || (isRefusal && field("cf-access-domain") !== undefined)) {
+  if (isLogin || (isRefusal && header("cf-access-domain") !== undefined)) {
     const how = isLogin ? "it asks for a login" : `it answered ${status}`;
     const summary = `Cloudflare Access did not let the request through to ${api}: ${how}.`;
     return { code: "access-refused", summary, advice: `To pass it, ${step}` };

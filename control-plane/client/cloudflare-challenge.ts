@@ -2,9 +2,9 @@
 // passes one, so neither a token nor another address helps. The sources are Cloudflare's documents "Detect a Challenge
 // Page response" and "Bot Fight Mode".
 
-/** Whether a response is a challenge. `field` returns a header by its name in lower case. */
-export const isChallenge = (field: (name: string) => string | undefined): boolean =>
-  field("cf-mitigated") === "challenge";
+/** Whether a response is a challenge. `header` returns a header by its name in lower case. */
+export const isChallenge = (header: (name: string) => string | undefined): boolean =>
+  header("cf-mitigated") === "challenge";
 
 /** What the zone's owner can do, without a final full stop. */
 export const CHALLENGE_ADVICE =

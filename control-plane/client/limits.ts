@@ -26,5 +26,5 @@ export const CLIENT_LIMITS = {
   /** Characters of a tag of Next.js, as many as the API accepts. A longer tag is cut, and so covers more. */
   nextTagCharacters: 1_024,
   /** Characters of a page's tags: nginx accepts 4 KiB of headers. Every revalidation purges a page with more. */
-  nextTagFieldCharacters: 2_048,
+  nextTagHeaderCharacters: 2_048,
 } as const;

@@ -9,7 +9,7 @@ import type { PurgeRequest } from "./messages.ts";
 const PATH_TAG = /^_N_T_(.*?)(?:\/(?:page|layout))?$/;
 
 /** Cloudflare removes `Cache-Tag` from an origin's response before a Worker sees it. */
-const TAG_FIELD = "edge-cache-tag";
+const TAG_HEADER = "edge-cache-tag";
 
 /** The tag of responses that cannot name their own tags. Every revalidation purges it. */
 const ANY_TAG = "next-any";
@@ -20,7 +20,7 @@ const ANY_TAG = "next-any";
 export const nextPrefetchHeaders = {
   source: "/:path*",
   has: [{ type: "header" as const, key: "next-router-segment-prefetch" }],
-  headers: [{ key: TAG_FIELD, value: ANY_TAG }],
+  headers: [{ key: TAG_HEADER, value: ANY_TAG }],
 };
 
 /** How long Next may still serve what a revalidation names, in seconds. */
@@ -76,13 +76,13 @@ export function purgeOfPage(site: string, key: string): Omit<PurgeRequest, "dryR
 /**
  * The headers of an entry in Next's cache, with its tags in a header that Next sends and Meridian reads. Idempotent.
  */
-export function withTags(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  const list = fields["x-next-cache-tags"];
-  if (typeof list !== "string") return fields;
+export function withTags(headers: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const list = headers["x-next-cache-tags"];
+  if (typeof list !== "string") return headers;
   const tags = spelled(list.split(","));
-  const added = tags.join().length > CLIENT_LIMITS.nextTagFieldCharacters ? [ANY_TAG] : tags;
-  const own = fields[TAG_FIELD]?.toString().split(",") ?? [];
-  return { ...fields, [TAG_FIELD]: [...new Set([...own, ...added])].join() };
+  const added = tags.join().length > CLIENT_LIMITS.nextTagHeaderCharacters ? [ANY_TAG] : tags;
+  const own = headers[TAG_HEADER]?.toString().split(",") ?? [];
+  return { ...headers, [TAG_HEADER]: [...new Set([...own, ...added])].join() };
 }
 
 const isSoft = (durations: NextDurations | undefined): boolean => durations !== undefined && durations.expire !== 0;

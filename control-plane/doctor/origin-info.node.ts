@@ -35,7 +35,7 @@ const PROBED = ["/", "/favicon.ico"];
 async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<OriginInfo["responses"]> {
   const fetchPath = (path: string) =>
     fetchResponse(
-      { server: url, path, fields: host === "client" ? {} : { host } },
+      { server: url, path, headers: host === "client" ? {} : { host } },
       { headerBytes: DIRECT_HEADER_BYTES },
     );
   const site = new URL(host === "client" ? url : `${new URL(url).protocol}//${host}`);
@@ -44,7 +44,7 @@ async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<Origin
   for (const path of PROBED.flatMap((each) => [each, each])) {
     const response = await fetchPath(path);
     if (!("status" in response)) return { error: response.clause, advice: response.advice };
-    const redirect = s3 && bucketRedirect(response.status, { get: (name) => response.fields[name] }, s3.region);
+    const redirect = s3 && bucketRedirect(response.status, { get: (name) => response.headers[name] }, s3.region);
     if (redirect) return redirectError(redirect.region);
     responses.push(response);
     probed.set(path, response);
@@ -63,7 +63,7 @@ async function probeOrigin({ url, host = "client", s3 }: Origin): Promise<Origin
   });
   return {
     status: probed.get("/")?.status,
-    fields: responses.map(({ fields }) => fields),
+    headers: responses.map(({ headers }) => headers),
     zoneSigns: [...new Set(responses.flatMap(zoneSignsOf))],
   };
 }

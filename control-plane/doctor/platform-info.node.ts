@@ -3,7 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probes.ts";
-import { FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
 import type { Trial } from "../api/observe/diagnosis.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient } from "../operations/client.node.ts";
@@ -47,7 +47,7 @@ async function readClocks(client: ApiClient): Promise<ClockReading[]> {
 
 /** For each origin a page, with tags if there is one, and then a file. If nothing works, the first URL. */
 function chooseUrls(urls: readonly ObservedUrl[]): ObservedUrl[] {
-  const hasTags = ({ direct }: ObservedUrl): number => Number(direct[0][0]?.fields["cache-tag"] !== undefined);
+  const hasTags = ({ direct }: ObservedUrl): number => Number(direct[0][0]?.headers["cache-tag"] !== undefined);
   const chosen = new Map<string, ObservedUrl>();
   for (const kind of ["page", "file"]) {
     for (const url of urls.toSorted((a, b) => hasTags(b) - hasTags(a))) {
@@ -62,24 +62,29 @@ function chooseUrls(urls: readonly ObservedUrl[]): ObservedUrl[] {
 
 /** The CDN adds the origin's secret itself. */
 function probedUrlOf({ url, plan }: ObservedUrl): ProbedUrl {
-  const fields = Object.entries(plan.originFields).filter(([name]) => name !== plan.origin.secretHeader?.name);
-  return { origin: plan.route.origin, path: plan.originPath, clientHost: url.host, fields: Object.fromEntries(fields) };
+  const headers = Object.entries(plan.originHeaders).filter(([name]) => name !== plan.origin.secretHeader?.name);
+  return {
+    origin: plan.route.origin,
+    path: plan.originPath,
+    clientHost: url.host,
+    fields: Object.fromEntries(headers),
+  };
 }
 
 async function fetchDirectly(observed: ObservedUrl): Promise<DirectReplies> {
-  const { origin, originPath: path, originFields, notDirect } = observed.plan;
+  const { origin, originPath: path, originHeaders, notDirect } = observed.plan;
   if (notDirect !== undefined) return { fault: notDirect.reason };
   const fetchReply = async (
     request: (typeof PROBE_REQUESTS)[number],
     added: ProbedUrl["fields"],
   ): Promise<ProbedReply> => {
-    const fields = { "user-agent": FILL_AGENT, ...added, ...request.fields, host: hostAtOrigin(observed) };
-    const response = await fetchResponse({ server: origin.url, path, fields, method: request.method });
-    return "status" in response ? response : { fault: response.clause };
+    const headers = { "user-agent": FILL_AGENT, ...added, ...request.headers, host: hostAtOrigin(observed) };
+    const response = await fetchResponse({ server: origin.url, path, headers, method: request.method });
+    return "status" in response ? { status: response.status, fields: response.headers } : { fault: response.clause };
   };
   const replies: ProbedReply[] = [];
   for (const request of PROBE_REQUESTS) {
-    const reply = await fetchReply(request, originFields);
+    const reply = await fetchReply(request, originHeaders);
     if ("fault" in reply) return reply;
     if ("cf-ray" in reply.fields || "meridian-request-id" in reply.fields)
       return { fault: "this machine reaches the origin only through Cloudflare" };

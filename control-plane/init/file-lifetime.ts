@@ -3,7 +3,7 @@
 
 import { isAsset } from "../../edge/http/freshness.ts";
 import { isFile } from "../site/page-links.ts";
-import { fieldsOf } from "../site/response.ts";
+import { headersOf } from "../site/response.ts";
 import { guessedSeconds, isPrivate, ownSeconds, saysHowLong } from "./lifetimes.ts";
 import type { Seen } from "./seen.ts";
 
@@ -23,11 +23,11 @@ export function fileSettingFor(
   seen: readonly Seen[],
   { cachePages, hasSilentFiles }: { readonly cachePages: boolean | undefined; readonly hasSilentFiles: boolean },
 ): keyof typeof FILE_NOTES | undefined {
-  const assets = seen.filter((one) => one.status === 200 && isFile(one.path) && isAsset(fieldsOf(one)));
+  const assets = seen.filter((one) => one.status === 200 && isFile(one.path) && isAsset(headersOf(one)));
   const isRechecked = (one: Seen): boolean => ownSeconds(one) === 0 && !isPrivate(one);
   if (cachePages && assets.length > 0 && (hasSilentFiles || assets.some(isRechecked))) return "assetSeconds";
   // Files with a date are cached without a setting. Beside them, one without validators is probably generated.
-  const isDated = (one: Seen): boolean => one.fields["last-modified"] !== undefined;
+  const isDated = (one: Seen): boolean => one.headers["last-modified"] !== undefined;
   const hasDates = assets.some(isDated) || seen.some((one) => one.status === 200 && guessedSeconds(one) !== undefined);
   const needsNone = hasDates && assets.every((one) => isDated(one) || saysHowLong(one));
   return hasSilentFiles && !needsNone ? "fileSeconds" : undefined;

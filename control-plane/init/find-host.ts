@@ -60,7 +60,7 @@ function suggestedHost({ host, page }: FirstPage, start: URL): string | undefine
   if (page.status >= 400) return isAddressHere ? start.host.replace(start.hostname, "localhost") : undefined;
   const target = redirectOf(page, site);
   if (target !== undefined) return target.host;
-  const [, api] = /<([^<>]+)>; rel="https:\/\/api\.w\.org\/"/.exec(page.fields.link ?? "") ?? [];
+  const [, api] = /<([^<>]+)>; rel="https:\/\/api\.w\.org\/"/.exec(page.headers.link ?? "") ?? [];
   return api === undefined ? undefined : resolved(api, site)?.host;
 }
 

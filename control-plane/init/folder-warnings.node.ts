@@ -47,7 +47,7 @@ async function isServed(
   for (const path of paths) {
     const response = await fetchSite(path, { host, accept: "*/*" }).catch(() => undefined);
     // An application may respond to every path with its page.
-    if (response?.status === 200 && Number(response.fields["content-length"]) === statSync(file).size) return true;
+    if (response?.status === 200 && Number(response.headers["content-length"]) === statSync(file).size) return true;
   }
   return false;
 }

@@ -1,13 +1,13 @@
 // What the cache's rules make of the lifetimes in a look, and the warning that follows if one is long and nothing purges.
 
-import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
+import { tagsIn } from "../../config/runtime/http/tag-headers.ts";
 import { configSchema, type Route, routeSchema } from "../../config/schema/schema.ts";
 import type { Directives } from "../../edge/http/cache-control.ts";
 import { type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";
 import { ageAt, bornAt, policyOf, targetsOf } from "../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { longTimeText, staysOldForLong } from "../site/long-lifetimes.ts";
-import { fieldsOf, htmlOf, sentAt } from "../site/response.ts";
+import { headersOf, htmlOf, sentAt } from "../site/response.ts";
 import type { Recognized } from "./programs.ts";
 import { listed, type Seen } from "./seen.ts";
 
@@ -15,7 +15,7 @@ import { listed, type Seen } from "./seen.ts";
 const PLAIN_ROUTE = routeSchema.parse({ name: "plain", origin: "site" });
 const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
 
-const directivesOf = (one: Seen): Directives => selectDirectives(fieldsOf(one), targetsOf(PLAIN_ROUTE)).directives;
+const directivesOf = (one: Seen): Directives => selectDirectives(headersOf(one), targetsOf(PLAIN_ROUTE)).directives;
 
 /** Whether a response forbids Meridian to store it. */
 export const isPrivate = (one: Seen): boolean => directivesOf(one).private || directivesOf(one).noStore;
@@ -25,9 +25,9 @@ export const forbidsHits = (one: Seen): boolean => isPrivate(one) || directivesO
 
 /** A response's lifetime on a route, and whether its `Age` shows that this has passed already. */
 export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUsedUp: boolean } {
-  const [fields, at, policy] = [fieldsOf(one), sentAt(one), policyOf(route, RETENTION_SECONDS)];
-  const head = { status: one.status, fields, bornAt: bornAt({ fields, requestAt: at, responseAt: at }) };
-  const lifetime = lifetimeOf(head, selectDirectives(fields, policy.targets), policy, one.path);
+  const [headers, at, policy] = [headersOf(one), sentAt(one), policyOf(route, RETENTION_SECONDS)];
+  const head = { status: one.status, headers, bornAt: bornAt({ headers, requestAt: at, responseAt: at }) };
+  const lifetime = lifetimeOf(head, selectDirectives(headers, policy.targets), policy, one.path);
   const age = ageAt(at, head.bornAt);
   return { ...lifetime, isUsedUp: age > 0 && age >= lifetime.freshFor };
 }
@@ -52,7 +52,7 @@ export function guessedSeconds(one: Seen): number | undefined {
 export const saysHowLong = (one: Seen): boolean => ownSeconds(one) !== undefined;
 
 /** Tags show that the site was prepared for purges. */
-const expectsPurges = (one: Seen): boolean => tagsIn(fieldsOf(one)).length > 0;
+const expectsPurges = (one: Seen): boolean => tagsIn(headersOf(one)).length > 0;
 
 /** Whether a site purges what it changes. Ghost does so with a header that Meridian obeys. */
 export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]): boolean =>

@@ -18,9 +18,9 @@ const NAVIGATION = { "user-agent": "meridian-init", accept: "text/html,*/*;q=0.8
 export const siteFetcherOf =
   (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): FetchSite =>
   async (path, sent = {}): Promise<Seen> => {
-    const request = { server: origin, path, fields: { ...NAVIGATION, ...sent } };
+    const request = { server: origin, path, headers: { ...NAVIGATION, ...sent } };
     const response = await fetchResponse(request, { signal, bodyMillis, headerBytes: DIRECT_HEADER_BYTES });
     if ("status" in response)
-      return { ...response, path, fields: withoutZoneCache(response), zoneSigns: zoneSignsOf(response) };
+      return { ...response, path, headers: withoutZoneCache(response), zoneSigns: zoneSignsOf(response) };
     throw new Error(response.clause, { cause: response });
   };

@@ -1,7 +1,7 @@
 // Finds out whether phones get other pages, with the browsers and the comparison of `doctor`. A difference counts
 // only if each browser gets the same page twice, apart from times and tokens.
 
-import { DEVICE_AGENTS } from "../../config/runtime/http/browser-fields.ts";
+import { DEVICE_AGENTS } from "../../config/runtime/http/browser-headers.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../site/agents.ts";
 import { htmlOf, pathOnly } from "../site/response.ts";
 import { departureFrom, patternOf, wordsOf } from "../site/stable-text.ts";
@@ -23,7 +23,7 @@ export async function findMobileTheme(
     const wordsFor = async (agent: string): Promise<string[]> => {
       const page = await fetchSite(path, { host, "user-agent": agent }).catch(() => undefined);
       if (page === undefined || page.status >= 400) return [];
-      return wordsOf(`${page.status} ${pathOnly(page.fields.location ?? "")} ${htmlOf(page)}`, [host]);
+      return wordsOf(`${page.status} ${pathOnly(page.headers.location ?? "")} ${htmlOf(page)}`, [host]);
     };
     const [desktop, phone] = [await wordsFor(DESKTOP_AGENT), await wordsFor(PHONE_AGENT)];
     const usual = patternOf([desktop, await wordsFor(DESKTOP_AGENT)]);

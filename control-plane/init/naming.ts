@@ -37,7 +37,7 @@ const pathsIn = (page: Seen): readonly string[] =>
 
 /** Whether two responses come from one site. For an unknown name, a server with several sites gives its default one. */
 function isAlike(one: Seen, other: Seen | undefined): boolean {
-  if (other?.status !== one.status || other.fields["content-type"] !== one.fields["content-type"]) return false;
+  if (other?.status !== one.status || other.headers["content-type"] !== one.headers["content-type"]) return false;
   const [paths, others] = [pathsIn(one), new Set(pathsIn(other))];
   // Some links change with each request.
   return titleOf(one) === titleOf(other) && paths.filter((path) => others.has(path)).length >= paths.length / 2;

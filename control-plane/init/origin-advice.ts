@@ -108,7 +108,7 @@ function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" 
   if (isConfiguredAs(survey, door)) return host === door ? undefined : "site";
   if (loginHost !== undefined || isConfiguredAs(survey, aliasOf(door))) return undefined;
   if (naming === "forwarded") return "site";
-  return framework === "next" && seen.some(({ fields }) => fields["x-vercel-id"] !== undefined) ? "host" : undefined;
+  return framework === "next" && seen.some(({ headers }) => headers["x-vercel-id"] !== undefined) ? "host" : undefined;
 }
 
 /** What to do about a login that is configured with another address than the CDN's. */
@@ -195,5 +195,5 @@ function isNoPublicName(origin: string): boolean {
 }
 
 /** Cloudflare's own cache has another note. */
-const isFromCache = ({ fields }: Seen): boolean =>
-  fields.age !== undefined || /^(?:hit|stale)/i.test(fields["x-cache"] ?? "");
+const isFromCache = ({ headers }: Seen): boolean =>
+  headers.age !== undefined || /^(?:hit|stale)/i.test(headers["x-cache"] ?? "");

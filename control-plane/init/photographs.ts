@@ -10,7 +10,7 @@ import type { AdvisedRoute } from "./wordpress.ts";
 const LARGE_BYTES = 300 * KiB;
 
 /** Without `Content-Length`, the digest of the body begins with the bytes that were read. */
-const bytesOf = ({ fields, body }: Seen): number => Number.parseInt(fields["content-length"] ?? body, 10);
+const bytesOf = ({ headers, body }: Seen): number => Number.parseInt(headers["content-length"] ?? body, 10);
 
 /** `images` goes by the path's ending, so it would not resize `/_next/image`. */
 const isLargePhotograph = (one: Seen): boolean =>

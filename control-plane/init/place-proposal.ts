@@ -20,7 +20,7 @@ export interface RegisteredAddress {
 }
 
 /** Headers by which a CDN, or a host with the same address in many places, shows itself. */
-const NETWORKS: readonly (readonly [name: string, field: string, value?: RegExp])[] = [
+const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp])[] = [
   ["Vercel", "x-vercel-id"],
   ["Netlify", "x-nf-request-id"],
   ["Cloudflare", "cf-ray"],
@@ -55,7 +55,7 @@ export const twoRegionsOf = (country: string): string | undefined =>
 const NAMED_KILOMETRES = 1_500;
 
 /** The proposal for a site with these responses and addresses. */
-export function proposePlace(seen: readonly Pick<Seen, "fields">[], all: readonly RegisteredAddress[]): PlaceProposal {
+export function proposePlace(seen: readonly Pick<Seen, "headers">[], all: readonly RegisteredAddress[]): PlaceProposal {
   const unknown = (reason: string): PlaceProposal => ({ kind: "unknown", reason });
   const proxy = proxyIn(seen);
   if (proxy !== undefined)
@@ -75,11 +75,13 @@ export function proposePlace(seen: readonly Pick<Seen, "fields">[], all: readonl
     : unknown(`${basis}, which has two regions: ${both}`);
 }
 
-function proxyIn(seen: readonly Pick<Seen, "fields">[]): string | undefined {
-  for (const [name, field, value = /^/] of NETWORKS) {
-    if (seen.some(({ fields }) => fields[field] !== undefined && value.test(fields[field]))) return name;
+function proxyIn(seen: readonly Pick<Seen, "headers">[]): string | undefined {
+  for (const [name, header, value = /^/] of NETWORKS) {
+    if (seen.some(({ headers }) => headers[header] !== undefined && value.test(headers[header]))) return name;
   }
-  return seen.some(({ fields }) => signOfCache({ get: (name) => fields[name] }) !== undefined) ? "a cache" : undefined;
+  return seen.some(({ headers }) => signOfCache({ get: (name) => headers[name] }) !== undefined)
+    ? "a cache"
+    : undefined;
 }
 
 /** A region's name only if it selects the same shield as the point. */

@@ -7,7 +7,7 @@ import type { ZoneSign } from "../site/zone-signs.ts";
 /** One response of the site, to a guest without cookies. */
 export interface Seen extends SeenResponse {
   readonly path: string;
-  /** What Cloudflare has done to it. The age and the lifetime that Cloudflare's cache has added are not in `fields`. */
+  /** What Cloudflare has done to it. The age and the lifetime that Cloudflare's cache has added are not in `headers`. */
   readonly zoneSigns?: readonly ZoneSign[];
   /** If it sets cookies: the `Cookie` header with which that guest came back, and the response to it. */
   readonly returning?: { readonly cookie: string; readonly response: SeenResponse };
@@ -16,7 +16,7 @@ export interface Seen extends SeenResponse {
 /**
  * Requests a path from the site's server, with further headers such as `host`. Rejects with a `NoResponse` as cause.
  */
-export type FetchSite = (path: string, fields?: Readonly<Record<string, string>>) => Promise<Seen>;
+export type FetchSite = (path: string, headers?: Readonly<Record<string, string>>) => Promise<Seen>;
 
 /** Where a response of `site` (scheme and host) redirects to; undefined if it does not. */
 export const redirectOf = (one: Seen, site: string): URL | undefined => redirectTarget(one, new URL(site + one.path));

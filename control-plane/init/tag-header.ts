@@ -1,10 +1,10 @@
 // Sets `tagHeader` for a site that lists its tags for Varnish, in a header that Meridian does not read by itself.
 // Without the setting, a purge by tag would succeed and remove nothing.
 
-import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
+import { tagsIn } from "../../config/runtime/http/tag-headers.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { adoptTags, hasTooManyTags, MAX_TAGS } from "../../edge/http/tags.ts";
-import { fieldsOf } from "../site/response.ts";
+import { headersOf } from "../site/response.ts";
 import type { Seen } from "./seen.ts";
 import type { AdvisedRoute } from "./wordpress.ts";
 
@@ -15,8 +15,8 @@ const NOTE = `With tagHeader, a purge by tag finds the site's responses. One wit
 
 /** The routes, with the header in which the site sends tags that would go unread. */
 export function withTagHeader(routes: readonly AdvisedRoute[], seen: readonly Seen[]): readonly AdvisedRoute[] {
-  const untagged = seen.filter((one) => tagsIn(fieldsOf(one)).length === 0);
-  const tagHeader = TAG_HEADERS.find((name) => untagged.some(({ fields }) => fields[name.toLowerCase()]));
+  const untagged = seen.filter((one) => tagsIn(headersOf(one)).length === 0);
+  const tagHeader = TAG_HEADERS.find((name) => untagged.some(({ headers }) => headers[name.toLowerCase()]));
   if (tagHeader === undefined) return routes;
   return routes.map(({ route, notes }) => ({
     route: route.mode === "bypass" ? route : { ...route, tagHeader },
@@ -26,7 +26,7 @@ export function withTagHeader(routes: readonly AdvisedRoute[], seen: readonly Se
 
 /** Whether a route cannot store a response because of the number of its tags. */
 export function exceedsTags(one: Seen, { tagHeader }: Route): boolean {
-  const fields = fieldsOf(one);
-  adoptTags(fields, tagHeader);
-  return hasTooManyTags(fields);
+  const headers = headersOf(one);
+  adoptTags(headers, tagHeader);
+  return hasTooManyTags(headers);
 }

@@ -25,7 +25,7 @@ export const wordPressFolderOf = (path: string): string | undefined =>
 export function wordPressFolders({ seen: [page], host }: SiteSurvey): string[] {
   if (page === undefined) return [];
   const base = `http://${host}${page.path}`;
-  const api = resolved(/<([^>]*)>; *rel="https:\/\/api\.w\.org\/"/.exec(page.fields.link ?? "")?.[1] ?? "", base);
+  const api = resolved(/<([^>]*)>; *rel="https:\/\/api\.w\.org\/"/.exec(page.headers.link ?? "")?.[1] ?? "", base);
   const files = elementsOf(page).flatMap(({ attributes: { href, src } }) => resolved(src ?? href ?? "", base) ?? []);
   const folders = [...(api ? [api] : []), ...files].flatMap(({ host: named, pathname, searchParams }) => {
     if (named !== host && named !== api?.host) return [];

@@ -13,7 +13,7 @@ export type CacheOutcome =
   | { readonly kind: "unknown" };
 
 /** Response headers by lower-case name, as in Node's HTTP clients. */
-export type ResponseFields = Readonly<Record<string, string | readonly string[] | undefined>>;
+export type ResponseHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 export interface Observation {
   readonly status: number;
@@ -25,13 +25,13 @@ export interface Observation {
 }
 
 /** Reads a response's head. */
-export function observe(status: number, fields: ResponseFields): Observation {
-  const region = text(fields["meridian-region"]);
+export function observe(status: number, headers: ResponseHeaders): Observation {
+  const region = text(headers["meridian-region"]);
   return {
     status,
     region,
-    outcome: cacheOutcome(text(fields["cache-status"])),
-    timings: serverTimings(text(fields["server-timing"])),
+    outcome: cacheOutcome(text(headers["cache-status"])),
+    timings: serverTimings(text(headers["server-timing"])),
   };
 }
 

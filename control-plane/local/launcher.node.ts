@@ -471,9 +471,9 @@ function activityOf(
   handed: Exclude<Handed, { kind: "abandoned" }>,
   took: Millis,
 ): Activity {
-  const fields = (handed.kind === "responded" && handed.fields) || [];
-  const field = (name: string) => fields.findLast((_, at) => at % 2 === 1 && fields[at - 1]?.toLowerCase() === name);
-  const [cacheStatus, code] = [field("cache-status"), field("meridian-error")];
+  const headers = (handed.kind === "responded" && handed.headers) || [];
+  const header = (name: string) => headers.findLast((_, at) => at % 2 === 1 && headers[at - 1]?.toLowerCase() === name);
+  const [cacheStatus, code] = [header("cache-status"), header("meridian-error")];
   return { kind: "request", method, target, status: handed.status, took, cacheStatus, code };
 }
 

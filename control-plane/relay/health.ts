@@ -17,7 +17,7 @@ export interface Health {
 }
 
 /** Whether a request is a health check. A GET from a web page is none, and may have only `Referer` to show that. */
-export const isHealthCheck = ({ method, target, fields }: RequestHead): boolean =>
+export const isHealthCheck = ({ method, target, headers }: RequestHead): boolean =>
   (method === "GET" || method === "HEAD") &&
   target.split("?")[0] === HEALTH_PATH &&
-  !["origin", "sec-fetch-site", "referer"].some((name) => fields.has(name));
+  !["origin", "sec-fetch-site", "referer"].some((name) => headers.has(name));

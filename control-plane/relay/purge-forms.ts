@@ -24,9 +24,9 @@ export type Translation =
 export const PURGE_METHODS: readonly string[] = ["PURGE", "BAN", "PURGEKEYS", "PURGETAGS"];
 
 /** Headers with plain lists of tags. */
-const LIST_FIELDS: readonly string[] = ["xkey", "xkey-purge", "xkey-softpurge", "surrogate-key"];
+const LIST_HEADERS: readonly string[] = ["xkey", "xkey-purge", "xkey-softpurge", "surrogate-key"];
 /** Headers with regular expressions, except with PURGETAGS. */
-const PATTERN_FIELDS: readonly string[] = [
+const PATTERN_HEADERS: readonly string[] = [
   ...["cache-tags", "purge-cache-tags", "x-cache-tags", "x-cache-tags-pattern"],
   ...["apiplatform-ban-regex", "x-magento-tags-pattern"],
 ];
@@ -46,29 +46,29 @@ const hard = (scopes: readonly Scope[]): Translation => ({
 
 /** The purges that a request calls for, or why it is refused. */
 export function translate(head: RequestHead, sites: Sites): Translation {
-  const { method, fields } = head;
+  const { method, headers } = head;
   // Browsers add `Origin` to all of these methods, even if a page's own host name resolves to this machine.
-  if (fields.has("origin") || fields.has("sec-fetch-site")) return refused("web pages may not purge", 403);
+  if (headers.has("origin") || headers.has("sec-fetch-site")) return refused("web pages may not purge", 403);
   if (method === "CONNECT") {
     return refused("the relay reads only plain HTTP. In MediaWiki, set $wgInternalServer to an http:// URL", 405);
   }
   if (!PURGE_METHODS.includes(method)) {
     return refused(`the relay accepts only ${PURGE_METHODS.join(", ")}. Its health check is GET ${HEALTH_PATH}`, 405);
   }
-  const isKnown = (name: string): boolean => LIST_FIELDS.includes(name) || PATTERN_FIELDS.includes(name);
-  const unknown = [...fields.keys()].find((name) => SELECTING_NAME.test(name) && !isKnown(name));
+  const isKnown = (name: string): boolean => LIST_HEADERS.includes(name) || PATTERN_HEADERS.includes(name);
+  const unknown = [...headers.keys()].find((name) => SELECTING_NAME.test(name) && !isKnown(name));
   if (unknown !== undefined) return refused(`the relay does not know the header ${unknown}`);
   for (const name of ["x-url", "x-content-type"]) {
-    const pattern = fields.get(name) ?? ALL;
+    const pattern = headers.get(name) ?? ALL;
     if (method === "BAN" && pattern !== ALL) return unknownPattern(name, pattern);
   }
   // Magento's deployments purge all pages of a pool of servers. Responses are not stored by pool, so any may be meant.
-  if (method === "PURGE" && partsOf(head.target).path === "/" && fields.has("x-pool")) return hard(wholeCache(sites));
-  const lists = [...fields].filter(([name]) => isKnown(name));
+  if (method === "PURGE" && partsOf(head.target).path === "/" && headers.has("x-pool")) return hard(wholeCache(sites));
+  const lists = [...headers].filter(([name]) => isKnown(name));
   if (lists.length > 0) return byTags(method, lists, sites);
   if (method === "PURGEKEYS" || method === "PURGETAGS") return refused("no header lists any tags");
-  if (method === "PURGE" && fields.has("clear-cache")) return hard(wholeCache(sites));
-  if (method === "BAN" && fields.has("x-url")) return byHosts(fields.get("x-host") ?? ALL, sites);
+  if (method === "PURGE" && headers.has("clear-cache")) return hard(wholeCache(sites));
+  if (method === "BAN" && headers.has("x-url")) return byHosts(headers.get("x-host") ?? ALL, sites);
   return byTarget(head, sites);
 }
 
@@ -76,7 +76,7 @@ function byTags(method: string, lists: readonly (readonly [string, string])[], s
   const purges: Purge[] = [];
   const ignored: string[] = [];
   for (const [name, value] of lists) {
-    const isPattern = PATTERN_FIELDS.includes(name) && method !== "PURGETAGS";
+    const isPattern = PATTERN_HEADERS.includes(name) && method !== "PURGETAGS";
     if (isPattern && value === ALL) return hard(wholeCache(sites));
     const tags = isPattern && value !== "" ? tagsOfPattern(value) : tagsOfList(value);
     if (tags === undefined) return unknownPattern(name, value);
@@ -103,11 +103,11 @@ function partsOf(target: string): { readonly proxied: string | undefined; readon
   return { proxied, path: proxied !== undefined && !rest.startsWith("/") ? `/${rest}` : rest };
 }
 
-function byTarget({ method, target, fields }: RequestHead, sites: Sites): Translation {
+function byTarget({ method, target, headers }: RequestHead, sites: Sites): Translation {
   const { proxied, path } = partsOf(target);
   if (!path.startsWith("/")) return refused("the target is neither a path nor a URL");
-  const named = [proxied ?? fields.get("host")];
-  const how = fields.get("x-purge-method")?.toLowerCase() ?? "default";
+  const named = [proxied ?? headers.get("host")];
+  const how = headers.get("x-purge-method")?.toLowerCase() ?? "default";
   if (!["default", "exact", "regex"].includes(how)) return unknownPattern("x-purge-method", how);
   // MediaWiki uses the relay as a proxy, and does not escape an asterisk in a page's title.
   const hasWildcard = proxied === undefined && /^[^?]*\*/.test(path);

@@ -13,7 +13,7 @@ export interface RequestHead {
   /** Bytes outside ASCII are percent-encoded. */
   readonly target: string;
   /** By lower-case name. Repeated lines are joined with commas. */
-  readonly fields: ReadonlyMap<string, string>;
+  readonly headers: ReadonlyMap<string, string>;
   readonly connection: "keep-alive" | "close";
 }
 
@@ -24,7 +24,7 @@ export type ReadHead =
   | { readonly kind: "unreadable"; readonly status: 400 | 431; readonly detail: string };
 
 const REQUEST_LINE = /^([\w-]{1,32}) ([!-~\x80-\xff]+) HTTP\/1\.([01])$/;
-const FIELD_LINE = /^([!#$%&'*+.^`|~\w-]+):([\t -~\x80-\xff]*)$/;
+const HEADER_LINE = /^([!#$%&'*+.^`|~\w-]+):([\t -~\x80-\xff]*)$/;
 /** Some HTTP libraries send this as the chunked content of a request that has none. */
 const LAST_CHUNK = "0\r\n\r\n";
 
@@ -45,22 +45,22 @@ export function readHead(received: string): ReadHead {
     .split(/\r?\n/);
   const [, method, target, minor] = REQUEST_LINE.exec(first) ?? [];
   if (method === undefined || target === undefined) return unreadable(`this is no HTTP/1 request: ${first}`);
-  const fields = new Map<string, string>();
+  const headers = new Map<string, string>();
   for (const line of lines) {
-    const [, name, value] = FIELD_LINE.exec(line) ?? [];
+    const [, name, value] = HEADER_LINE.exec(line) ?? [];
     if (name === undefined || value === undefined) return unreadable(`${method} ${target} has a malformed header`);
-    const earlier = fields.get(name.toLowerCase());
-    fields.set(name.toLowerCase(), earlier === undefined ? value.trim() : `${earlier},${value.trim()}`);
+    const earlier = headers.get(name.toLowerCase());
+    headers.set(name.toLowerCase(), earlier === undefined ? value.trim() : `${earlier},${value.trim()}`);
   }
   const headLength = end.index + end[0].length;
-  const framing = fields.has("transfer-encoding") ? LAST_CHUNK : "";
+  const framing = headers.has("transfer-encoding") ? LAST_CHUNK : "";
   const content = received.slice(headLength, headLength + framing.length);
-  if (!/^0+$/.test(fields.get("content-length") ?? "0") || !framing.startsWith(content)) {
+  if (!/^0+$/.test(headers.get("content-length") ?? "0") || !framing.startsWith(content)) {
     return unreadable(`${method} ${target} has a body, and the relay reads purges only from URLs and headers`);
   }
   if (content !== framing) return { kind: "incomplete" };
-  const closes = minor === "0" || /\bclose\b/i.test(fields.get("connection") ?? "");
+  const closes = minor === "0" || /\bclose\b/i.test(headers.get("connection") ?? "");
   const escaped = target.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
-  const head: RequestHead = { method, target: escaped, fields, connection: closes ? "close" : "keep-alive" };
+  const head: RequestHead = { method, target: escaped, headers, connection: closes ? "close" : "keep-alive" };
   return { kind: "head", head, length: headLength + framing.length };
 }

@@ -35,7 +35,7 @@ export interface FetchOptions {
   /** The part of the body that arrives within this time is enough. With 0, none is read. */
   readonly bodyMillis?: number;
   /** Only the bodies of these responses are read. */
-  readonly readsBody?: (status: number, fields: SeenResponse["fields"]) => boolean;
+  readonly readsBody?: (status: number, headers: SeenResponse["headers"]) => boolean;
   /** Longer headers are a failure. A `dispatcher` has its own limit. */
   readonly headerBytes?: number;
   /** Connects in another way, as through a proxy. It is destroyed afterwards. */
@@ -56,7 +56,7 @@ export async function fetchResponse(
 }
 
 async function fetchOnce(
-  { method = "GET", server, path, fields: sent }: SiteRequest,
+  { method = "GET", server, path, headers: sent }: SiteRequest,
   { allowH2 = false, ...options }: FetchOptions & { readonly allowH2?: boolean },
 ): Promise<SeenResponse | NoResponse> {
   const timeout = AbortSignal.timeout(RESPONSE_MILLIS);
@@ -75,15 +75,15 @@ async function fetchOnce(
       body,
     } = await dispatcher.request({ origin, path, method, headers: { "user-agent": USER_AGENT, ...sent }, signal });
     lateCode = "UND_ERR_BODY_TIMEOUT";
-    const fields = Object.fromEntries(
+    const seenHeaders = Object.fromEntries(
       Object.entries(headers).map(([name, value]) => [name, [value].flat().join(", ")]),
     );
     const content = await contentOf(
       body,
-      fields,
-      options.readsBody?.(status, fields) === false ? 0 : options.bodyMillis,
+      seenHeaders,
+      options.readsBody?.(status, seenHeaders) === false ? 0 : options.bodyMillis,
     );
-    return { status, fields, setCookies: [headers["set-cookie"] ?? []].flat(), ...content };
+    return { status, headers: seenHeaders, setCookies: [headers["set-cookie"] ?? []].flat(), ...content };
   } catch (error) {
     const { code: given = "", message } = error as NodeJS.ErrnoException;
     const code = timeout.aborted || signal.aborted ? lateCode : given;
@@ -95,16 +95,16 @@ async function fetchOnce(
 
 async function contentOf(
   body: Readable,
-  fields: SeenResponse["fields"],
+  headers: SeenResponse["headers"],
   millis: number | undefined,
 ): Promise<Pick<SeenResponse, "body" | "isWhole">> {
-  const type = fields["content-type"] ?? "text/plain";
+  const type = headers["content-type"] ?? "text/plain";
   if (millis === 0 || isEventStream(type)) {
     // A stream of events never ends. Leaving a body raises an error that means nothing.
     body.on("error", () => undefined).destroy();
     return { body: "", isWhole: false };
   }
-  const encoding = fields["content-encoding"]?.toLowerCase() ?? "";
+  const encoding = headers["content-encoding"]?.toLowerCase() ?? "";
   const decoder = DECODERS.get(encoding);
   const encoded = encoding === "zstd" ? cutAfterFrames(body) : body;
   const chunks: Buffer[] = [];

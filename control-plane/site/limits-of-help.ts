@@ -8,7 +8,7 @@ import { targetsOf } from "../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { hasUnsharedName } from "../../edge/http/unshared-paths.ts";
 import { roleOf } from "../../edge/request/cookies.ts";
-import { fieldsOf, htmlOf, type SeenResponse } from "./response.ts";
+import { headersOf, htmlOf, type SeenResponse } from "./response.ts";
 
 /** What a guest has got for a path, and the names of the cookies that the site has given that guest by then. */
 export interface GuestsPage {
@@ -31,7 +31,7 @@ export function whyNoSharedPages(seen: readonly GuestsPage[]): string | undefine
 }
 
 function whyUnshared({ response, cookies, route }: GuestsPage): string | undefined {
-  const { directives } = selectDirectives(fieldsOf(response), targetsOf(route));
+  const { directives } = selectDirectives(headersOf(response), targetsOf(route));
   // A program that gives its pages a lifetime expects a cache, so its other cookies are compared.
   const roles = directives.sMaxAge || directives.maxAge ? ["session"] : ["session", "unknown"];
   const sessions = cookies.filter((name) => !name.endsWith("=") && roles.includes(roleOf({ name, value: "1" }, route)));

@@ -6,7 +6,7 @@
 export type FetchFromServer = (
   path: string,
   host: string,
-) => Promise<{ readonly status: number; readonly fields: Readonly<Record<string, string | undefined>> } | undefined>;
+) => Promise<{ readonly status: number; readonly headers: Readonly<Record<string, string | undefined>> } | undefined>;
 
 const resetLink = (target: string): string =>
   `/api/auth/reset-password/meridian?callbackURL=${encodeURIComponent(target)}`;
@@ -14,8 +14,8 @@ const resetLink = (target: string): string =>
 /** The host of better-auth's base URL in requests for `host`. Undefined if the site has no better-auth. */
 export async function loginHostOf(fetchFromServer: FetchFromServer, host: string): Promise<string | undefined> {
   const alive = await fetchFromServer("/api/auth/ok", host);
-  if (alive?.status !== 200 || !/json/.test(alive.fields["content-type"] ?? "")) return undefined;
-  const location = (await fetchFromServer(resetLink("/"), host))?.fields.location ?? "";
+  if (alive?.status !== 200 || !/json/.test(alive.headers["content-type"] ?? "")) return undefined;
+  const location = (await fetchFromServer(resetLink("/"), host))?.headers.location ?? "";
   const target = URL.canParse(location) ? new URL(location) : undefined;
   return target?.searchParams.get("error") === "INVALID_TOKEN" ? target.host : undefined;
 }

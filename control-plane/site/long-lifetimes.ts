@@ -2,7 +2,7 @@
 // edit, a deletion or a page that becomes private then goes unseen until somebody purges.
 
 import { isImmutable } from "../../edge/http/immutable.ts";
-import { fieldsOf, mediaTypeOf, type SeenResponse } from "./response.ts";
+import { headersOf, mediaTypeOf, type SeenResponse } from "./response.ts";
 
 const HOUR_SECONDS = 3600;
 /** Sites choose up to an hour as a delay that they accept. */
@@ -17,7 +17,7 @@ export const HASHED_NAME = /^[^?]*?[/.-](?=[\w-]{0,7}[\dA-Z])(?:\w{8,}|[\w-]{8})
 /** Whether a change would stay unseen for long, if the response for `path` is cached for so many seconds. */
 export function staysOldForLong(path: string, response: SeenResponse, seconds: number): boolean {
   const { status } = response;
-  if (status !== 200 || seconds < LONG_SECONDS || isImmutable({ status, fields: fieldsOf(response) })) return false;
+  if (status !== 200 || seconds < LONG_SECONDS || isImmutable({ status, headers: headersOf(response) })) return false;
   return /html|json|(?<!svg\+)xml/.test(mediaTypeOf(response)) || !VERSION.test(path);
 }
 

@@ -13,7 +13,7 @@ export const titleOf = (page: SeenResponse): string => elementsNamed(page, "titl
 
 /** The language of a response, by its header or its `html` element. */
 export const languageOf = (page: SeenResponse): string | undefined =>
-  page.fields["content-language"] ?? elementsNamed(page, "html")[0]?.attributes.lang;
+  page.headers["content-language"] ?? elementsNamed(page, "html")[0]?.attributes.lang;
 
 /** The program that names itself in the page, such as `Ghost 6.0`. */
 export const generatorOf = (page: SeenResponse): string | undefined =>
@@ -38,13 +38,13 @@ export const hasForm = (page: SeenResponse): boolean => postTargetsIn(page).leng
 /** Whether a response has a login form, or links or redirects to a login. */
 export const hasLogin = (page: SeenResponse): boolean =>
   elementsNamed(page, "input").some(({ attributes }) => attributes.type?.toLowerCase() === "password") ||
-  [page.fields.location ?? "", ...referencesIn(page)].some((link) =>
+  [page.headers.location ?? "", ...referencesIn(page)].some((link) =>
     /(?:log|sign)[-_]?in\b/i.test(link.replace(/#.*/, "")),
   );
 
 /** Whether a response's header keeps it out of search engines. */
-export const saysNoIndex = ({ status, fields }: SeenResponse): boolean =>
-  status === 200 && /\bnoindex\b|(?:^|,)\s*none\b/i.test(fields["x-robots-tag"] ?? "");
+export const saysNoIndex = ({ status, headers }: SeenResponse): boolean =>
+  status === 200 && /\bnoindex\b|(?:^|,)\s*none\b/i.test(headers["x-robots-tag"] ?? "");
 
 /** What `init` and `doctor` say of such a first page. */
 export const NO_INDEX = {

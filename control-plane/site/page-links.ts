@@ -2,7 +2,7 @@
 // should change nothing (RFC 9110 section 9.2.1), but sites log out, unsubscribe and fill carts by links. So anything
 // that resembles an action is left alone, at the price of skipping some harmless pages.
 
-import type { Destination } from "../../config/runtime/http/browser-fields.ts";
+import type { Destination } from "../../config/runtime/http/browser-headers.ts";
 import { elementsOf, type PageElement } from "./html.ts";
 import { pathOnly, resolved, type SeenResponse } from "./response.ts";
 

@@ -6,7 +6,7 @@ import { resolved } from "./response.ts";
 /** A response's head. */
 interface Head {
   readonly status: number;
-  readonly fields: Readonly<Record<string, string | undefined>>;
+  readonly headers: Readonly<Record<string, string | undefined>>;
 }
 
 /** The URL of an https page on plain HTTP; undefined for any other, and for one with a port of its own. */
@@ -14,12 +14,12 @@ export const plainUrlOf = ({ protocol, port, hostname, pathname }: URL): string 
   protocol === "https:" && port === "" ? `http://${hostname}${pathname}` : undefined;
 
 /** Whether Meridian has made or forwarded a response. */
-export const isFromMeridian = ({ fields }: Head): boolean => fields["meridian-request-id"] !== undefined;
+export const isFromMeridian = ({ headers }: Head): boolean => headers["meridian-request-id"] !== undefined;
 
 /** How the response for `url` differs from a redirect to https; undefined if it is one. */
-export function whyNotRedirected(url: string, { status, fields }: Head): string | undefined {
-  const isRedirect = status >= 300 && status < 400 && fields.location !== undefined;
-  const target = isRedirect ? resolved(fields.location ?? "", url) : undefined;
+export function whyNotRedirected(url: string, { status, headers }: Head): string | undefined {
+  const isRedirect = status >= 300 && status < 400 && headers.location !== undefined;
+  const target = isRedirect ? resolved(headers.location ?? "", url) : undefined;
   if (target?.protocol === "https:") return undefined;
   const behaviour = target === undefined ? `answers ${status}` : `redirects to ${target.href}`;
   return `${url} ${behaviour} instead of a redirect to https, so passwords and cookies can travel unencrypted`;

@@ -21,7 +21,7 @@ export type QuirkSample = SeenResponse & { readonly path: string };
 /** Repeats a sample's request with these headers changed. Undefined if there is no response. */
 export type Repeat<Sample> = (
   sample: Sample,
-  fields: Readonly<Record<string, string>>,
+  headers: Readonly<Record<string, string>>,
 ) => Promise<SeenResponse | undefined>;
 
 /** For each quirk what it means and what to change at the origin, both without a final full stop. */
@@ -53,8 +53,8 @@ export async function findQuirks<Sample extends QuirkSample>(
   repeat: Repeat<Sample>,
 ): Promise<Quirks<Sample>> {
   let hasEnded = samples.some(isThrottled);
-  const repeatUntilThrottled: Repeat<Sample> = async (sample, fields) => {
-    const response = hasEnded ? undefined : await repeat(sample, fields);
+  const repeatUntilThrottled: Repeat<Sample> = async (sample, headers) => {
+    const response = hasEnded ? undefined : await repeat(sample, headers);
     hasEnded = response === undefined || isThrottled(response);
     return response;
   };
@@ -97,7 +97,7 @@ async function offersMarkdown<Sample>(page: Sample, repeat: Repeat<Sample>): Pro
   const response = await repeat(page, { accept: "text/markdown, text/html;q=0.9" });
   if (response === undefined) return false;
   const isText = response.status === 200 && /^text\/(?:(?:x-)?markdown|plain)$/.test(mediaTypeOf(response));
-  const leadsToText = /\.mdx?$/.test(pathOnly(response.fields.location ?? ""));
+  const leadsToText = /\.mdx?$/.test(pathOnly(response.headers.location ?? ""));
   // A bot wall may have begun to respond to every request with a plain text.
   return (isText || leadsToText) && isPage(await repeat(page, {}));
 }
@@ -109,7 +109,7 @@ async function stopsCompressing<Sample>(sample: Sample, repeat: Repeat<Sample>):
   for (const hasVia of WITH_VIA) {
     const response = await repeat(sample, { "accept-encoding": "gzip, br", ...(hasVia && { via: via(undefined) }) });
     if (response?.status !== 200 || response.body.length < COMPRESSED_CHARACTERS) return false;
-    const isCompressed = /gzip|br/i.test(response.fields["content-encoding"] ?? "");
+    const isCompressed = /gzip|br/i.test(response.headers["content-encoding"] ?? "");
     if (isCompressed === hasVia) return false;
   }
   return true;

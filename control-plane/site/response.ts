@@ -2,7 +2,7 @@
 // decide about caching are read by the cache's own functions, so a tool cannot understand them differently.
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { parseHttpDate } from "../../edge/http/http-date.ts";
 import { varyOf } from "../../edge/http/vary.ts";
 import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
@@ -13,14 +13,14 @@ export interface SiteRequest {
   readonly method?: "GET" | "HEAD";
   readonly server: string;
   readonly path: string;
-  readonly fields: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string>>;
 }
 
 /** A response as a tool has read it. */
 export interface SeenResponse {
   readonly status: number;
   /** By lower-case name. */
-  readonly fields: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string>>;
   readonly setCookies: readonly string[];
   /** Without its content encoding: the text, or a digest of other content. */
   readonly body: string;
@@ -32,28 +32,28 @@ export interface SeenResponse {
 export type NoResponse = ConnectionError & { readonly code: string };
 
 /** The headers as the cache's rules take them. */
-export const fieldsOf = ({ fields, setCookies }: SeenResponse): Fields =>
-  Fields.from([
-    ...Object.entries(fields).filter(([name]) => name !== "set-cookie"),
+export const headersOf = ({ headers, setCookies }: SeenResponse): HeadersList =>
+  HeadersList.from([
+    ...Object.entries(headers).filter(([name]) => name !== "set-cookie"),
     ...setCookies.map((line) => ["set-cookie", line] as const),
   ]);
 
 /** The time in `Date`, or 0. */
-export const sentAt = ({ fields }: SeenResponse): EpochMillis => parseHttpDate(fields.date) ?? epochMillis(0);
+export const sentAt = ({ headers }: SeenResponse): EpochMillis => parseHttpDate(headers.date) ?? epochMillis(0);
 
 /** The names of the cookies that a response sets. That of a cookie which it deletes ends with `=`. */
 export const cookieNamesOf = (response: SeenResponse): readonly string[] =>
-  cookiesSetBy(fieldsOf(response), sentAt(response));
+  cookiesSetBy(headersOf(response), sentAt(response));
 
 /** The request headers in `Vary`, in lower case; `*` if the response can serve no other request. */
 export function variesBy(response: SeenResponse): readonly string[] {
-  const vary = varyOf(fieldsOf(response));
-  return vary.kind === "fields" ? vary.names : ["*"];
+  const vary = varyOf(headersOf(response));
+  return vary.kind === "headers" ? vary.names : ["*"];
 }
 
 /** The media type without parameters, in lower case. */
-export const mediaTypeOf = ({ fields }: SeenResponse): string =>
-  (fields["content-type"] ?? "").replace(/;.*/, "").trim().toLowerCase();
+export const mediaTypeOf = ({ headers }: SeenResponse): string =>
+  (headers["content-type"] ?? "").replace(/;.*/, "").trim().toLowerCase();
 
 /** The body of a page; empty for any other response. */
 export const htmlOf = (response: SeenResponse): string =>
@@ -68,7 +68,7 @@ export function resolved(reference: string, base: string): URL | undefined {
 /** The target of a redirect; undefined for other responses. */
 export function redirectTarget(response: SeenResponse | undefined, base: URL): URL | undefined {
   if (response === undefined || response.status < 300 || response.status >= 400) return undefined;
-  const { location } = response.fields;
+  const { location } = response.headers;
   return location === undefined ? undefined : resolved(location, base.href);
 }
 
@@ -77,8 +77,8 @@ export const hostsIn = (text: string): string[] =>
   [...text.matchAll(/\/\\?\/((?:[\w.-]*\w|\[[\d:a-f]+\])(?::\d+)?)/gi)].map(([, host = ""]) => host.toLowerCase());
 
 /** Whether a rate limit or a waiting room has responded, which says nothing about the page. */
-export const isThrottled = ({ status, fields }: SeenResponse): boolean =>
-  status === 429 || (status === 503 && /http_request_denied/.test(fields["proxy-status"] ?? ""));
+export const isThrottled = ({ status, headers }: SeenResponse): boolean =>
+  status === 429 || (status === 503 && /http_request_denied/.test(headers["proxy-status"] ?? ""));
 
 /** Path and query. */
 export const pathAndQuery = ({ pathname, search }: URL): string => pathname + search;

@@ -5,36 +5,36 @@
 import { CHALLENGE_ADVICE, isChallenge } from "../client/cloudflare-challenge.ts";
 import { htmlOf, type SeenResponse } from "./response.ts";
 
-type Head = Pick<SeenResponse, "fields">;
+type Head = Pick<SeenResponse, "headers">;
 
 /** A setting of the zone that shows in a response. */
 export type ZoneSign = "challenge" | "browser-ttl" | "email-obfuscation";
 
 /** Whether a response has passed Cloudflare's proxy. */
-export const isThroughCloudflare = ({ fields }: Head): boolean => fields["cf-ray"] !== undefined;
+export const isThroughCloudflare = ({ headers }: Head): boolean => headers["cf-ray"] !== undefined;
 
 /** Whether Cloudflare's cache has handled a response. Its `Age` and `max-age` may then be the zone's. */
-export const isFromZoneCache = ({ fields }: Head): boolean =>
-  /^(?:hit|miss|expired|stale|updating|revalidated)$/i.test(fields["cf-cache-status"] ?? "");
+export const isFromZoneCache = ({ headers }: Head): boolean =>
+  /^(?:hit|miss|expired|stale|updating|revalidated)$/i.test(headers["cf-cache-status"] ?? "");
 
 /** Whether Cloudflare has responded with a challenge, instead of the server. */
-export const isChallenged = ({ fields }: Head): boolean => isChallenge((name) => fields[name]);
+export const isChallenged = ({ headers }: Head): boolean => isChallenge((name) => headers[name]);
 
 /** The default Browser Cache TTL. It replaces a shorter lifetime, or none. Other values look like a server's own. */
 const FOUR_HOURS = /^\s*max-age=14400\s*$/i;
 
-const directivesOf = ({ fields }: Head): string[] => fields["cache-control"]?.split(",") ?? [];
+const directivesOf = ({ headers }: Head): string[] => headers["cache-control"]?.split(",") ?? [];
 
 /** Whether a response's `max-age` is probably the zone's. */
 const hasBrowserTtl = (response: Head): boolean =>
   isFromZoneCache(response) && directivesOf(response).some((directive) => FOUR_HOURS.test(directive));
 
 /** A response's headers without the age and the lifetime that the zone's cache has added. */
-export function withoutZoneCache(response: Head): Head["fields"] {
-  if (!isFromZoneCache(response)) return response.fields;
-  const { age: _age, ...fields } = response.fields;
-  if (!hasBrowserTtl(response)) return fields;
-  const { "cache-control": _control, expires: _expires, ...others } = fields;
+export function withoutZoneCache(response: Head): Head["headers"] {
+  if (!isFromZoneCache(response)) return response.headers;
+  const { age: _age, ...headers } = response.headers;
+  if (!hasBrowserTtl(response)) return headers;
+  const { "cache-control": _control, expires: _expires, ...others } = headers;
   const remaining = directivesOf(response).filter((directive) => !FOUR_HOURS.test(directive));
   return remaining.length === 0 ? others : { ...others, "cache-control": remaining.join(",").trim() };
 }

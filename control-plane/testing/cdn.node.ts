@@ -4,7 +4,7 @@
 import { type Advice, adviceLines } from "../../config/runtime/explain/advice.ts";
 import { explainCause, generalRemedyOf } from "../../config/runtime/explain/causes.ts";
 import { countryPlace } from "../../config/runtime/geo/country-places.ts";
-import { CF_FIELD } from "../../config/runtime/testing/test-run.ts";
+import { CF_HEADER } from "../../config/runtime/testing/test-run.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { MeridianClient } from "../client/client.web.ts";
 import type { Receipt } from "../client/messages.ts";
@@ -305,7 +305,7 @@ class RunningCdn<Env> implements Cdn<Env> {
       ].flat();
       if (cookies.length > 0) request.headers.set("cookie", cookies.join("; "));
       if (from !== undefined) request.headers.set("meridian-from", from);
-      if (Object.keys(cf).length > 0) request.headers.set(CF_FIELD, asciiJson(cf));
+      if (Object.keys(cf).length > 0) request.headers.set(CF_HEADER, asciiJson(cf));
       return request;
     } catch (cause) {
       throw new TypeError(`${method} cannot request ${given}: ${(cause as Error).message}`, { cause });

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { type IncomingMessage, request as sendHttp } from "node:http";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
-import { SCHEME_FIELD } from "../../config/rpc/client-assertion.ts";
-import { BROWSER_LANGUAGE } from "../../config/runtime/http/browser-fields.ts";
+import { SCHEME_HEADER } from "../../config/rpc/client-assertion.ts";
+import { BROWSER_LANGUAGE } from "../../config/runtime/http/browser-headers.ts";
 import { MiB } from "../../config/runtime/units.ts";
 
 /** Unless the test gives its own. Users' tests depend on them, so they do not follow Chrome. Node 20 cannot decode zstd. */
@@ -35,7 +35,7 @@ export async function send(door: string, request: Request): Promise<Response> {
     ...(request.headers.has("range") && { "accept-encoding": "identity" }),
     ...(body !== undefined && { "content-length": body.byteLength }),
     // The door's own address has no https, so a route must not redirect it there.
-    ...(origin !== door && { [SCHEME_FIELD]: protocol.slice(0, -1) }),
+    ...(origin !== door && { [SCHEME_HEADER]: protocol.slice(0, -1) }),
     host,
     ...Object.fromEntries(request.headers),
   };

@@ -3,9 +3,9 @@
 // configuration takes effect at once. Errors and Meridian's own responses get only some of the rules for headers
 // (error-caching.ts).
 
-import type { FieldLine, Fields } from "../http/fields.ts";
-import { toClient } from "../request/field-rules.ts";
-import { addCorsFields } from "./cors.ts";
+import type { HeaderLine, HeadersList } from "../http/headers-list.ts";
+import { toClient } from "../request/header-rules.ts";
+import { addCorsHeaders } from "./cors.ts";
 import { isPageForScript, rulesForError, rulesForOwn } from "./error-caching.ts";
 import { type ErrorPages, pageFor } from "./error-page.ts";
 import type { RouteActions } from "./route-actions.ts";
@@ -13,15 +13,15 @@ import type { RouteActions } from "./route-actions.ts";
 export interface Leaving {
   readonly status: number;
   /** As the client would get them; modified in place. */
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   /**
    * Who made the response: the origin (through any cache) or Meridian. A preflight's response has its CORS headers
    * already.
    */
   readonly from: "origin" | "meridian" | "preflight";
   /** The client's request. */
-  readonly request: Fields;
-  readonly said: readonly FieldLine[];
+  readonly request: HeadersList;
+  readonly said: readonly HeaderLine[];
   readonly requestId: string;
   /** Replace those of the route. */
   readonly pages?: ErrorPages | undefined;
@@ -29,19 +29,19 @@ export interface Leaving {
 
 /** Applies the actions. Returns the text of an error page that replaces the body, if there is one. */
 export function actAfterwards(actions: RouteActions, leaving: Leaving): string | undefined {
-  const { fields, request, status, requestId } = leaving;
+  const { headers, request, status, requestId } = leaving;
   if (actions.response !== undefined) {
-    const given = fields.get("cache-control");
-    if (leaving.from !== "origin") toClient(fields, rulesForOwn(actions.response, fields));
-    else toClient(fields, status < 400 ? actions.response : rulesForError(actions.response, fields));
-    const isChanged = fields.get("cache-control") !== given;
-    if (isChanged && isPageForScript(request, status, fields)) fields.set("cache-control", "no-store");
+    const given = headers.get("cache-control");
+    if (leaving.from !== "origin") toClient(headers, rulesForOwn(actions.response, headers));
+    else toClient(headers, status < 400 ? actions.response : rulesForError(actions.response, headers));
+    const isChanged = headers.get("cache-control") !== given;
+    if (isChanged && isPageForScript(request, status, headers)) headers.set("cache-control", "no-store");
   }
   for (const [name, value] of leaving.said) {
-    if (name === "set-cookie") fields.append(name, value);
-    else fields.set(name, value);
+    if (name === "set-cookie") headers.append(name, value);
+    else headers.set(name, value);
   }
-  if (actions.cors !== undefined && leaving.from !== "preflight") addCorsFields(actions.cors, request, fields);
+  if (actions.cors !== undefined && leaving.from !== "preflight") addCorsHeaders(actions.cors, request, headers);
   const pages = leaving.pages ?? actions.errorPages;
-  return pages && pageFor(pages, request, { status, fields, requestId });
+  return pages && pageFor(pages, request, { status, headers, requestId });
 }

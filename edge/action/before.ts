@@ -9,16 +9,16 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { normalHost } from "../../config/runtime/url/normal-host.ts";
 import { withoutSignature } from "../../config/runtime/url/signed-url.ts";
-import { type FieldLine, Fields } from "../http/fields.ts";
+import { type HeaderLine, HeadersList } from "../http/headers-list.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
-import { withoutRemoved } from "../request/field-rules.ts";
+import { withoutRemoved } from "../request/header-rules.ts";
 import { challenge, type JwtRule, takeToken, withoutUnkeyedToken, wrongClaim } from "../request/jwt.ts";
 import { isCertificateChallenge, isUnencrypted, secureUrlOf } from "../request/plain-http.ts";
 import { accessOf } from "./access.ts";
-import { isPreflight, preflightFields } from "./cors.ts";
+import { isPreflight, preflightHeaders } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
 import { passwordChallenge, passwordsAtHost, passwordsFor, withoutPassword } from "./password.ts";
-import { type RateTable, rateFields, rateKey } from "./rate-limit.ts";
+import { type RateTable, rateHeaders, rateKey } from "./rate-limit.ts";
 import { redirectOf } from "./redirect.ts";
 import { actionsOf, type Counting, type RouteActions, SITE } from "./route-actions.ts";
 import { checkSignature, mayBeSigned, takeSignature } from "./signed-url.ts";
@@ -35,7 +35,7 @@ import {
 export interface Arriving {
   readonly admitted: Admitted;
   readonly method: string;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   /** As the client wrote it. Its host may be an alias of the site's. */
   readonly requestedUrl: string;
   readonly local: boolean;
@@ -67,47 +67,52 @@ export interface BeforePorts {
 
 /** The result for the request. `said` holds headers for its response. */
 export type Before =
-  | { readonly kind: "on"; readonly admitted: Admitted; readonly fields: Fields; readonly said: readonly FieldLine[] }
+  | {
+      readonly kind: "on";
+      readonly admitted: Admitted;
+      readonly headers: HeadersList;
+      readonly said: readonly HeaderLine[];
+    }
   | {
       readonly kind: "responded";
       readonly what: "redirect" | "preflight";
       readonly status: number;
-      readonly fields: Fields;
-      readonly said: readonly FieldLine[];
+      readonly headers: HeadersList;
+      readonly said: readonly HeaderLine[];
     }
   | {
       readonly kind: "refused";
       readonly refusal: RefusedRequest;
-      readonly said: readonly FieldLine[];
+      readonly said: readonly HeaderLine[];
       readonly pages?: ErrorPages;
     };
 
 /** Applies the actions of a route to a request. */
 export async function actBefore(actions: RouteActions, arriving: Arriving, ports: BeforePorts): Promise<Before> {
-  const { admitted, method, fields, local, now } = arriving;
+  const { admitted, method, headers, local, now } = arriving;
   const { address, scheme } = admitted.client;
   for (const rules of actions.access) {
     const access = accessOf(rules, { address, country: admitted.place.country });
     // mutant: access-rules-ignored
     if (access.kind === "denied") return refuse(403, access.code, access.detail, []);
   }
-  const preflight = isPreflight(method, fields);
+  const preflight = isPreflight(method, headers);
   if (preflight && actions.cors !== undefined) {
     const [name = SITE, rate] = actions.rateLimits.at(-1) ?? [];
     return {
       kind: "responded",
       what: "preflight",
       status: 204,
-      fields: preflightFields(actions.cors, fields),
-      said: rate === undefined ? [] : rateFields(rate, ports.rates.peek(name, rate, address, now)),
+      headers: preflightHeaders(actions.cors, headers),
+      said: rate === undefined ? [] : rateHeaders(rate, ports.rates.peek(name, rate, address, now)),
     };
   }
-  let said: readonly FieldLine[] = [];
+  let said: readonly HeaderLine[] = [];
   for (const [name, rate] of actions.rateLimits) {
     // Preflights that the origin handles are limited too, but not at the expense of the requests that they announce.
     const counted = preflight ? `preflights of ${name}` : name;
     const taken = ports.rates.take(counted, rate, address, now);
-    said = rateFields(rate, taken);
+    said = rateHeaders(rate, taken);
     const { requests, perSeconds, binding } = rate;
     if (taken.kind === "refused") {
       const detail = `A client may make ${requests} requests in ${perSeconds} s here. Try again in ${taken.wait} s.`;
@@ -123,7 +128,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
     const redirect = redirectOf(actions.redirect, { url: admitted.url, written: admitted.written, method, secure });
     if (redirect !== undefined) {
       const { status, location } = redirect;
-      return { kind: "responded", what: "redirect", status, fields: Fields.from([["location", location]]), said };
+      return { kind: "responded", what: "redirect", status, headers: HeadersList.from([["location", location]]), said };
     }
   }
   const opened = await checkPasswords(arriving, ports, said);
@@ -138,43 +143,43 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   }
   const entered = await checkPasses(
     actions,
-    { ...arriving, admitted: opened.admitted, fields: opened.fields },
+    { ...arriving, admitted: opened.admitted, headers: opened.headers },
     ports,
     said,
   );
   if (entered.kind === "refused" || actions.removed.length === 0) return entered;
-  return { ...entered, fields: withoutRemoved(entered.fields, actions.removed) };
+  return { ...entered, headers: withoutRemoved(entered.headers, actions.removed) };
 }
 
 /** The request without any password of the site, if it has the one that it needs. */
 async function checkPasswords(
-  { admitted, method, fields, requestedUrl, local }: Arriving,
+  { admitted, method, headers, requestedUrl, local }: Arriving,
   { checkPassword }: BeforePorts,
-  said: readonly FieldLine[],
+  said: readonly HeaderLine[],
 ): Promise<Before> {
   // Such a request goes only to the server's port 80, without its headers and past every cache.
   const isForPort80 = admitted.secureUrl !== undefined && admitted.handling === "pass-at-edge";
-  if (isForPort80 && isCertificateChallenge(method, admitted.url)) return { kind: "on", admitted, fields, said };
-  const [needed, given] = [passwordsFor(admitted), fields.get("authorization") ?? ""];
+  if (isForPort80 && isCertificateChallenge(method, admitted.url)) return { kind: "on", admitted, headers, said };
+  const [needed, given] = [passwordsFor(admitted), headers.get("authorization") ?? ""];
   let hasPassword = needed.length > 0;
   // A browser would send the password unencrypted.
-  if (hasPassword && !local && isUnencrypted(requestedUrl, fields)) {
-    const location = Fields.from([["location", secureUrlOf(requestedUrl)]]);
-    return { kind: "responded", what: "redirect", status: 307, fields: location, said };
+  if (hasPassword && !local && isUnencrypted(requestedUrl, headers)) {
+    const location = HeadersList.from([["location", secureUrlOf(requestedUrl)]]);
+    return { kind: "responded", what: "redirect", status: 307, headers: location, said };
   }
   for (const secret of needed) {
     const verdict = await checkPassword(secret, given);
     if (verdict === "right") continue;
-    const reason = isPreflight(method, fields)
+    const reason = isPreflight(method, headers)
       ? "A preflight has no password. Give this route actions.cors."
       : "This page needs a password, with any user name.";
     const detail = verdict === "no-key" ? "This page is closed, because its password's secret is not set." : reason;
     return refuse(401, "password-needed", detail, [...said, passwordChallenge(secret)]);
   }
-  for (const secret of passwordsAtHost(admitted, fields))
+  for (const secret of passwordsAtHost(admitted, headers))
     hasPassword ||= (await checkPassword(secret, given)) === "right";
-  if (!hasPassword) return { kind: "on", admitted, fields, said };
-  return { kind: "on", admitted: { ...admitted, hasPassword }, fields: withoutPassword(fields), said };
+  if (!hasPassword) return { kind: "on", admitted, headers, said };
+  return { kind: "on", admitted: { ...admitted, hasPassword }, headers: withoutPassword(headers), said };
 }
 
 /** The request once it has shown the signature, the token and the waiting rooms' passes that these actions demand. */
@@ -182,9 +187,9 @@ async function checkPasses(
   actions: RouteActions,
   arriving: Arriving,
   ports: BeforePorts,
-  said: readonly FieldLine[],
+  said: readonly HeaderLine[],
 ): Promise<Before & { kind: "on" | "refused" }> {
-  const preflight = isPreflight(arriving.method, arriving.fields);
+  const preflight = isPreflight(arriving.method, arriving.headers);
   const signed = await checkSigned(actions, arriving, ports, said);
   if (signed.kind === "refused") return signed;
   let entered = actions.jwt === undefined ? signed : await checkJwt(actions.jwt, arriving, signed, ports);
@@ -199,13 +204,13 @@ async function checkPasses(
 async function enter(
   [name, rule]: Counting<RoomRule>,
   { now }: Arriving,
-  { admitted, fields, said }: Before & { kind: "on" },
+  { admitted, headers, said }: Before & { kind: "on" },
   ports: BeforePorts,
 ): Promise<Before & { kind: "on" | "refused" }> {
   const { config, client } = admitted;
   // All routes must get their turns in the site's room from the same shard.
   const route = name === SITE ? { name, origin: config.routes.at(-1)?.origin ?? "" } : admitted.route;
-  const visitor = { route: route.name, fields, isSecure: client.scheme === "https", now };
+  const visitor = { route: route.name, headers, isSecure: client.scheme === "https", now };
   const room = ports.room(route, rule);
   const turn = async () => {
     const { kind } = ports.rates.take(`turns of ${route.name}`, turnRate(rule), client.address, now);
@@ -213,7 +218,7 @@ async function enter(
   };
   const decision = await enterRoom(rule, visitor, { ...room, turn });
   if (decision.kind === "open")
-    return { kind: "on", admitted, fields: decision.fields, said: [...said, ...decision.said] };
+    return { kind: "on", admitted, headers: decision.headers, said: [...said, ...decision.said] };
   const { wait } = decision;
   const detail = `Many visitors are here. You can enter in about ${wait} s. Keep the cookie, which has your place.`;
   const refused = refuse(503, "waiting-room", detail, [...said, ...decision.said, ...retryHeaders(wait)], {
@@ -228,23 +233,23 @@ async function enter(
 /** The request without its signature, if the route requires one and it is valid. */
 async function checkSigned(
   { signingKeys }: RouteActions,
-  { admitted, method, fields, requestedUrl, now }: Arriving,
+  { admitted, method, headers, requestedUrl, now }: Arriving,
   { verify }: BeforePorts,
-  said: readonly FieldLine[],
+  said: readonly HeaderLine[],
 ): Promise<Before & { kind: "on" | "refused" }> {
-  if (signingKeys === undefined) return { kind: "on", admitted, fields, said };
+  if (signingKeys === undefined) return { kind: "on", admitted, headers, said };
   const { methods } = admitted.route.match;
   // A preflight has the signed URL of the request that it announces.
-  const announced = (isPreflight(method, fields) && fields.get("access-control-request-method")) || method;
+  const announced = (isPreflight(method, headers) && headers.get("access-control-request-method")) || method;
   if (!mayBeSigned(method, methods) && !mayBeSigned(announced, methods)) {
     const detail = `A signature here allows GET and HEAD, not ${announced}.`;
     return refuse(403, "signature-method", detail, said);
   }
-  const taken = takeSignature(admitted.url, fields);
+  const taken = takeSignature(admitted.url, headers);
   const { address } = admitted.client;
   const requestedHost = normalHost(new URL(requestedUrl).host);
   const hosts = new Set([admitted.host, ...(requestedHost.kind === "host" ? [requestedHost.host] : [])]);
-  const sentUrl = takeSignature(requestedUrl, fields).url;
+  const sentUrl = takeSignature(requestedUrl, headers).url;
   const checked = checkSignature(taken.parameters, { url: taken.url, sentUrl, hosts, address, now });
   if (checked.kind === "refused") return refuse(403, checked.code, checked.detail, said);
   const secret = signingKeys.get(checked.keyId);
@@ -256,7 +261,12 @@ async function checkSigned(
     if (verdict === "right") {
       const original = checked.originals.get(text);
       const written = original === undefined ? admitted.written && withoutSignature(admitted.written) : undefined;
-      return { kind: "on", admitted: { ...admitted, url: original ?? taken.url, written }, fields: taken.fields, said };
+      return {
+        kind: "on",
+        admitted: { ...admitted, url: original ?? taken.url, written },
+        headers: taken.headers,
+        said,
+      };
     }
     if (verdict === "no-key") {
       const detail = "The secret that this URL's signature is checked with is not set.";
@@ -273,13 +283,13 @@ async function checkSigned(
 async function checkJwt(
   rule: JwtRule,
   { method }: Arriving,
-  { admitted, fields, said }: Before & { kind: "on" },
+  { admitted, headers, said }: Before & { kind: "on" },
   { checkToken }: BeforePorts,
 ): Promise<Before & { kind: "on" | "refused" }> {
-  const { token } = takeToken(rule, fields);
+  const { token } = takeToken(rule, headers);
   if (token === undefined) {
     const where = rule.cookie === undefined ? "Authorization: Bearer" : `the cookie ${rule.cookie}`;
-    const detail = isPreflight(method, fields)
+    const detail = isPreflight(method, headers)
       ? "A preflight has no token. Give this route actions.cors, or put a route for OPTIONS with actions: { jwt: false } before it."
       : `Send a token in ${where}.`;
     return refuse(401, "token-missing", detail, [...said, challenge()]);
@@ -296,8 +306,8 @@ async function checkJwt(
     const detail = `The token's claim "${claim}" does not permit this.`;
     return refuse(403, "token-claims", detail, [...said, challenge("insufficient_scope")]);
   }
-  const remaining = admitted.handling === "lookup" ? withoutUnkeyedToken(admitted.route, fields) : fields;
-  return { kind: "on", admitted, fields: remaining, said };
+  const remaining = admitted.handling === "lookup" ? withoutUnkeyedToken(admitted.route, headers) : headers;
+  return { kind: "on", admitted, headers: remaining, said };
 }
 
 /** `also`: what is not usual for a refusal of this status. */
@@ -305,7 +315,7 @@ const refuse = (
   status: number,
   code: string,
   detail: string,
-  said: readonly FieldLine[],
+  said: readonly HeaderLine[],
   also: Partial<Pick<RefusedRequest, "title" | "proxyError">> = {},
 ): Before & { kind: "refused" } => ({
   kind: "refused",

@@ -4,20 +4,20 @@
 // it.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 
 export type CorsRules = NonNullable<Actions["cors"]>;
 
 /** Whether a request is a CORS preflight. */
-export const isPreflight = (method: string, fields: Fields): boolean =>
-  method === "OPTIONS" && fields.has("origin") && fields.has("access-control-request-method");
+export const isPreflight = (method: string, headers: HeadersList): boolean =>
+  method === "OPTIONS" && headers.has("origin") && headers.has("access-control-request-method");
 
 /**
  * The response to a preflight: 204, with permissions if the site has any. Browsers treat a response without them as a
  * refusal.
  */
-export function preflightFields(rules: CorsRules, request: Fields): Fields {
-  const headers = new Fields();
+export function preflightHeaders(rules: CorsRules, request: HeadersList): HeadersList {
+  const headers = new HeadersList();
   const origin = allowedOrigin(rules, request.get("origin"));
   headers.append("vary", "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
   headers.append("cache-control", "no-store");
@@ -31,7 +31,7 @@ export function preflightFields(rules: CorsRules, request: Fields): Fields {
 }
 
 /** Adds the permissions to a response's headers. */
-export function addCorsFields(rules: CorsRules, request: Fields, response: Fields): void {
+export function addCorsHeaders(rules: CorsRules, request: HeadersList, response: HeadersList): void {
   for (const name of new Set([...response].map(([name]) => name))) {
     if (name.startsWith("access-control-")) response.delete(name);
   }
@@ -46,11 +46,11 @@ export function addCorsFields(rules: CorsRules, request: Fields, response: Field
 }
 
 /** Adds a name to `Vary` unless it is already there. */
-export function addVary(fields: Fields, name: string): void {
-  const vary = fields.get("vary");
+export function addVary(headers: HeadersList, name: string): void {
+  const vary = headers.get("vary");
   const names = (vary ?? "").split(",").map((part) => part.trim().toLowerCase());
   if (names.includes(name.toLowerCase()) || names.includes("*")) return;
-  fields.set("vary", vary === undefined || vary.trim() === "" ? name : `${vary}, ${name}`);
+  headers.set("vary", vary === undefined || vary.trim() === "" ? name : `${vary}, ${name}`);
 }
 
 function allowedOrigin({ origins }: CorsRules, origin: string | undefined): string | undefined {

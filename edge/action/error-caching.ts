@@ -7,8 +7,8 @@
 
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { parseCacheControl } from "../http/cache-control.ts";
-import type { Fields } from "../http/fields.ts";
 import { isHtml } from "../http/freshness.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { membersOf } from "../http/list.ts";
 
@@ -19,7 +19,7 @@ const FOR_BROWSERS = /^(?:cache-control|expires|pragma)$/i;
 const FOR_PROXIES = /^(?:.+-cache-control|surrogate-control)$/i;
 
 /** The rules for an error that has these headers. */
-export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: Fields): Rules {
+export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: HeadersList): Rules {
   const applies = ([name, value]: readonly [string, string]): boolean =>
     !(FOR_BROWSERS.test(name) || FOR_PROXIES.test(name)) || forbidsReuse(name, value, error);
   // Without its caching headers, a browser may guess a lifetime for a 404 (RFC 9111 section 4.2.2).
@@ -38,7 +38,7 @@ export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error:
 }
 
 /** Whether a browser gets a page where it has requested a script or a style sheet. */
-export const isPageForScript = (request: Fields, status: number, response: Fields): boolean =>
+export const isPageForScript = (request: HeadersList, status: number, response: HeadersList): boolean =>
   status === 200 &&
   isHtml(response.get("content-type")) &&
   /^(?:script|style)$/.test(request.get("sec-fetch-dest") ?? "");
@@ -47,7 +47,7 @@ export const isPageForScript = (request: Fields, status: number, response: Field
 const FOR_ORIGIN_ONLY = /^(?:content-(?:type|disposition|language)|location|set-cookie)$/i;
 
 /** The rules for Meridian's own redirect or error. Neither gets the TTL of the route's files, and `no-store` stays. */
-export function rulesForOwn(rules: Rules, own: Fields): Rules {
+export function rulesForOwn(rules: Rules, own: HeadersList): Rules {
   const { remove = [], set = {}, add = {} } = rulesForError(rules, own);
   const applies = (name: string): boolean =>
     !FOR_ORIGIN_ONLY.test(name) && !(FOR_BROWSERS.test(name) && own.has("cache-control"));
@@ -57,7 +57,7 @@ export function rulesForOwn(rules: Rules, own: Fields): Rules {
 }
 
 /** Whether this value of a caching header makes every cache revalidate the response before using it. */
-function forbidsReuse(name: string, value: string, error: Fields): boolean {
+function forbidsReuse(name: string, value: string, error: HeadersList): boolean {
   if (name.toLowerCase() === "expires") {
     // An invalid date, such as "0", is in the past (RFC 9111 section 5.3).
     return (parseHttpDate(value) ?? 0) <= (parseHttpDate(error.get("date")) ?? 0);

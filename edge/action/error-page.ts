@@ -4,7 +4,7 @@
 // page applies at once, even to stored errors.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { membersOf } from "../http/list.ts";
 import { addVary } from "./cors.ts";
 
@@ -44,17 +44,17 @@ const OF_THE_BODY = [
  */
 export function pageFor(
   pages: ErrorPages,
-  request: Fields,
-  response: { readonly status: number; readonly fields: Fields; readonly requestId: string },
+  request: HeadersList,
+  response: { readonly status: number; readonly headers: HeadersList; readonly requestId: string },
 ): string | undefined {
-  const { status, fields, requestId } = response;
+  const { status, headers, requestId } = response;
   if (status < 400) return undefined;
   const page = pages.get(status) ?? pages.get(status < 500 ? "4xx" : "5xx");
   if (page === undefined) return undefined;
-  addVary(fields, "Accept");
+  addVary(headers, "Accept");
   if (wantsJson(request.get("accept"))) return undefined;
-  for (const name of OF_THE_BODY) fields.delete(name);
-  fields.set("content-type", page.contentType);
+  for (const name of OF_THE_BODY) headers.delete(name);
+  headers.set("content-type", page.contentType);
   return page.body.replaceAll("{{status}}", `${status}`).replaceAll("{{request-id}}", requestId);
 }
 

@@ -3,7 +3,7 @@
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import type { FieldLine, Fields } from "../http/fields.ts";
+import type { HeaderLine, HeadersList } from "../http/headers-list.ts";
 import type { Admitted } from "../request/admit.ts";
 import { passwordsAt } from "../route/route-password.ts";
 
@@ -27,8 +27,8 @@ const closedRoutes = memoizedFor(({ routes }: Config): Route[] => routes.filter(
  * The names of the secrets that a request may carry without need. A browser that was challenged at `/admin` sends the
  * password to all paths of that host (section 2.2).
  */
-export function passwordsAtHost(admitted: Admitted, fields: Fields): string[] {
-  if (!/^basic /i.test(fields.get("authorization") ?? "")) return [];
+export function passwordsAtHost(admitted: Admitted, headers: HeadersList): string[] {
+  if (!/^basic /i.test(headers.get("authorization") ?? "")) return [];
   return [...new Set(closedRoutes(admitted.config).flatMap((route) => Object.values(passwordsAt(route, admitted))))];
 }
 
@@ -36,10 +36,10 @@ export function passwordsAtHost(admitted: Admitted, fields: Fields): string[] {
 export const hasPasswords = (config: Config): boolean => closedRoutes(config).length > 0;
 
 /** The headers of a request whose `Authorization` was meant for the edge. */
-export const withoutPassword = (fields: Fields): Fields => fields.only((name) => name !== "authorization");
+export const withoutPassword = (headers: HeadersList): HeadersList => headers.only((name) => name !== "authorization");
 
 /** Makes a browser ask its user. Browsers remember one password for each realm, so each secret's name is a realm. */
-export const passwordChallenge = (secretName: string): FieldLine => [
+export const passwordChallenge = (secretName: string): HeaderLine => [
   "www-authenticate",
   `Basic realm="${secretName}", charset="UTF-8"`,
 ];

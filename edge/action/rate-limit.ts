@@ -9,7 +9,7 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type Bucket, type Rate, secondsUntil, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis, Seconds } from "../../config/runtime/units.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
-import type { FieldLine } from "../http/fields.ts";
+import type { HeaderLine } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 type RateRule = NonNullable<Actions["rateLimit"]>;
@@ -60,7 +60,7 @@ export class RateTable {
 }
 
 /** The rate limit headers of a response; a refusal also says when to retry. */
-export const rateFields = (rate: RateRule, taken: RateDecision): FieldLine[] => [
+export const rateHeaders = (rate: RateRule, taken: RateDecision): HeaderLine[] => [
   ["ratelimit-policy", `"client";q=${rate.requests};w=${Math.ceil(rate.perSeconds)}`],
   ["ratelimit", `"client";r=${taken.left};t=${taken.wait}`],
   ...(taken.kind === "refused" ? [["retry-after", `${taken.wait}`] as const] : []),

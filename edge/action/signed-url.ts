@@ -16,7 +16,7 @@ import {
   signedTarget,
   signedUrlText,
 } from "../../config/runtime/url/signed-url.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import { isBelow } from "../route/folded-path.ts";
 import { folderNamedBy, targetsBeforeRebuilding, unescaped } from "./rebuilt-query.ts";
@@ -55,21 +55,21 @@ export const mayBeSigned = (method: string, methods: readonly string[] | undefin
 /** A request without its signature, and the removed parameters: those of the query, else those of the cookie. */
 export function takeSignature(
   url: string,
-  fields: Fields,
-): { readonly url: string; readonly fields: Fields; readonly parameters: readonly string[] } {
+  headers: HeadersList,
+): { readonly url: string; readonly headers: HeadersList; readonly parameters: readonly string[] } {
   const start = url.indexOf("?");
   const query = start < 0 ? [] : url.slice(start + 1).split("&");
   const inQuery = query.filter(isOwn);
   const rest = query.filter((part) => !isOwn(part));
   const bare = inQuery.length === 0 ? url : url.slice(0, start) + (rest.length === 0 ? "" : `?${rest.join("&")}`);
-  const { value: cookie, fields: without } = takeCookie(fields, SIGNATURE_COOKIE);
+  const { value: cookie, headers: without } = takeCookie(headers, SIGNATURE_COOKIE);
   const parameters =
     inQuery.length > 0
       ? inQuery
       : cookieContent(cookie ?? "")
           .split("&")
           .filter((part) => part !== "");
-  return { url: bare, fields: without, parameters };
+  return { url: bare, headers: without, parameters };
 }
 
 /** Express and PHP escape a cookie's whole value, which hides every "=". Python's frameworks quote it. */

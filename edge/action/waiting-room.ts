@@ -15,7 +15,7 @@ import {
 } from "../../config/runtime/units.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import type { FieldLine, Fields } from "../http/fields.ts";
+import type { HeaderLine, HeadersList } from "../http/headers-list.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import type { TurnGiven } from "./turns.ts";
 
@@ -54,16 +54,16 @@ export const turnRate = ({ visitorsPerMinute }: RoomRule) => ({
 export interface Visitor {
   readonly route: string;
   /** The request's headers. */
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly isSecure: boolean;
   readonly now: EpochMillis;
 }
 
 /** `said` holds headers for the response. */
 export type RoomDecision =
-  /** `fields`: the request's, without the cookie. */
-  | { readonly kind: "open"; readonly fields: Fields; readonly said: readonly FieldLine[] }
-  | { readonly kind: "wait"; readonly wait: Seconds; readonly said: readonly FieldLine[] };
+  /** `headers`: the request's, without the cookie. */
+  | { readonly kind: "open"; readonly headers: HeadersList; readonly said: readonly HeaderLine[] }
+  | { readonly kind: "wait"; readonly wait: Seconds; readonly said: readonly HeaderLine[] };
 
 /** A turn is the moment from which a visitor may enter, a pass the one until which it may stay. */
 interface Ticket {
@@ -79,16 +79,16 @@ const cookieName = (route: string): string => `meridian-visitor-${shortHash(rout
 export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPorts): Promise<RoomDecision> {
   const { route, now } = visitor;
   const stay = millis(60_000 * rule.minutes);
-  const { value, fields } = takeCookie(visitor.fields, cookieName(route));
+  const { value, headers } = takeCookie(visitor.headers, cookieName(route));
   const shown = await ticketOf(route, value, ports);
   // A pass must outlast each request by `stay`. The extra tenth spares most responses a new cookie and its `no-store`.
   const passFor = millis(stay + stay / 10);
   const open = async (): Promise<RoomDecision> => {
     const pass = { kind: "pass", at: addMillis(now, passFor) } as const;
-    return { kind: "open", fields, said: await saidOf(pass, passFor, visitor, ports) };
+    return { kind: "open", headers, said: await saidOf(pass, passFor, visitor, ports) };
   };
   if (shown?.kind === "pass" && shown.at > now)
-    return between(now, shown.at) > stay ? { kind: "open", fields, said: [] } : open();
+    return between(now, shown.at) > stay ? { kind: "open", headers, said: [] } : open();
   // A turn that was missed for as long as a visit is lost, so turns cannot be collected.
   const existingTurn = shown?.kind === "turn" && between(shown.at, now) < stay ? { turn: shown.at } : undefined;
   const given: TurnGiven | undefined = existingTurn ?? (await ports.turn());
@@ -119,7 +119,7 @@ async function saidOf(
   lasts: number,
   { route, isSecure }: Visitor,
   { sign }: RoomPorts,
-): Promise<FieldLine[]> {
+): Promise<HeaderLine[]> {
   const value = `${ticket.kind}.${ticket.at}.${await sign(textOf(route, ticket))}`;
   const rest = `Path=/; Max-Age=${Math.ceil(lasts / 1000)}; HttpOnly; SameSite=Lax${isSecure ? "; Secure" : ""}`;
   return [
@@ -150,7 +150,7 @@ export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
 }
 
 /** When a visitor's browser reloads: often enough that the page's time is right. */
-export const retryHeaders = (wait: Seconds): FieldLine[] => {
+export const retryHeaders = (wait: Seconds): HeaderLine[] => {
   const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
   return [
     ["retry-after", `${wait}`],

@@ -4,7 +4,7 @@
 
 import { explainCause } from "../../config/runtime/explain/causes.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
-import { isCredential, kindOfField } from "../http/credentials.ts";
+import { isCredential, kindOfHeader } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
 import { exceptionSteps } from "./exceptions.ts";
@@ -81,7 +81,7 @@ function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
   // Unusual headers come first: `X-App-Version` is a likelier cause than `Accept`.
   const withheld = [...new Set(misses.flatMap(({ miss }) => miss.withheld))]
     .filter((name) => !isCredential(name))
-    .sort((a, b) => Number(kindOfField(a) === "usual") - Number(kindOfField(b) === "usual"));
+    .sort((a, b) => Number(kindOfHeader(a) === "usual") - Number(kindOfHeader(b) === "usual"));
   const lacking = withheld.length === 0 ? "their address" : withheld.map(headerName).join(", ");
   return {
     kind: "check",

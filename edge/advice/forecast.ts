@@ -13,7 +13,7 @@ import { varyOf } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { CAMPAIGN_PARAMETERS, cacheKey } from "../request/cache-key.ts";
 import { privateByCookies } from "../request/cookies.ts";
-import { withoutCredentials } from "../request/keyed-fields.ts";
+import { withoutCredentials } from "../request/keyed-headers.ts";
 import { isSentByRoute, unlistedIn } from "../request/withheld.ts";
 import { fillFor, withoutGuestCookies } from "../sharing/guest-cookies.ts";
 import { wholeStatus } from "../sharing/outline.ts";
@@ -65,30 +65,30 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   const policy = policyOf(route, RETENTION_SECONDS);
   const visitor = visitorOf(request, { url }, route);
   const head = { status: wholeStatus(miss.status), bornAt: at, receivedAt: at };
-  const shareability = shareabilityOf({ ...head, fields: responseOf(miss, miss.setCookies) }, visitor, policy);
+  const shareability = shareabilityOf({ ...head, headers: responseOf(miss, miss.setCookies) }, visitor, policy);
   if (shareability.kind !== "shareable")
     return missed(shareability.kind === "private" ? shareability.reason : "origin-error");
 
-  const fill = { fields: withoutCredentials(request, route, url), context: { url, fill: fillFor(visitor) } };
-  const { fields } = withoutGuestCookies(
-    { ...head, fields: responseOf(miss, fillCookies), responseAt: at },
+  const fill = { headers: withoutCredentials(request, route, url), context: { url, fill: fillFor(visitor) } };
+  const { headers } = withoutGuestCookies(
+    { ...head, headers: responseOf(miss, fillCookies), responseAt: at },
     fill,
     policy,
   );
   const decision = decideStore(
-    { method: "GET", url, fields: fill.fields, personal: false },
-    { ...head, fields },
+    { method: "GET", url, headers: fill.headers, personal: false },
+    { ...head, headers },
     policy,
   );
   if (decision.kind === "refuse") return missed(decision.reason);
   if (lacksStrongTag(miss)) return missed("too-large");
   // A fill that has set a cookie is shared only if its body equals a visitor's (edge/sharing/agreement.ts).
   if (miss.isUnsteady && fillCookies.length > 0) return missed("set-cookie");
-  const stored = { ...head, fields, freshness: decision.freshness };
+  const stored = { ...head, headers, freshness: decision.freshness };
   const objection = objectionTo(stored, visitor, policy);
   if (objection !== undefined) return missed(objection);
-  const vary = varyOf(fields);
-  if (vary.kind === "fields" && unlistedIn(route, vary.names, request).length > 0) return missed("vary-withheld");
+  const vary = varyOf(headers);
+  if (vary.kind === "headers" && unlistedIn(route, vary.names, request).length > 0) return missed("vary-withheld");
 
   const { alwaysRevalidate, freshFor, staleWhileRevalidateFor } = decision.freshness;
   const usableFor = millis(alwaysRevalidate ? 0 : freshFor + staleWhileRevalidateFor);
@@ -99,15 +99,15 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   if (cause === "fill-limited" && route.forward !== "all") return missed(cause);
   const traits = doubtedTraits(stored, visitor);
   if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
-  const { key, forwardPath } = cacheKey({ url, fields: request }, route);
+  const { key, forwardPath } = cacheKey({ url, headers: request }, route);
   if (campaignParametersIn(forwardPath).length > 0) return missed("query");
   return { kind: "hit", key: `${key} ${miss.variant}`, usableFor, compares: traits.length > 0 };
 }
 
 /** Whether a response is too large for one entry, and has no tag by which segments could be joined. */
-export function lacksStrongTag({ fields }: Miss): boolean {
-  const bytes = readContentRange(fields["content-range"])?.total ?? Number(fields["content-length"]);
-  return bytes > EDGE_LIMITS.entryBytes && !fields.etag?.startsWith('"');
+export function lacksStrongTag({ fields: headers }: Miss): boolean {
+  const bytes = readContentRange(headers["content-range"])?.total ?? Number(headers["content-length"]);
+  return bytes > EDGE_LIMITS.entryBytes && !headers.etag?.startsWith('"');
 }
 
 /** The members of `CAMPAIGN_PARAMETERS` that a URL has. */

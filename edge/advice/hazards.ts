@@ -6,8 +6,8 @@ import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { TOP_NAME_CHARACTERS } from "../../config/runtime/metrics/tops.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
-import { kindOfField } from "../http/credentials.ts";
-import type { Fields } from "../http/fields.ts";
+import { kindOfHeader } from "../http/credentials.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
 import { type CompletedRequest, isWrite } from "../request/edits.ts";
@@ -60,9 +60,9 @@ export const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NA
 
 /** Whether one of these headers is a credential. */
 export const hasCredential = (names: readonly string[]): boolean =>
-  names.some((name) => kindOfField(name) === "credential");
+  names.some((name) => kindOfHeader(name) === "credential");
 
-const namesIn = (fields: Fields): string[] => [...fields].map(([name]) => name);
+const namesIn = (headers: HeadersList): string[] => [...headers].map(([name]) => name);
 
 /** The path of a URL that a header names. */
 const pathIn = (reference: string | undefined, url: string): string | undefined =>

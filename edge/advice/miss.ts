@@ -3,19 +3,19 @@
 // stand-ins like the originals.
 
 import { shortHash } from "../../config/runtime/hash.ts";
-import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-headers.ts";
 import { MISS_CHARACTERS, type Miss } from "../../config/runtime/metrics/miss.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { withTarget } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { kindOfField } from "../http/credentials.ts";
-import { type FieldLine, Fields } from "../http/fields.ts";
+import { kindOfHeader } from "../http/credentials.ts";
+import { type HeaderLine, HeadersList } from "../http/headers-list.ts";
 import { hasNonce } from "../http/nonce.ts";
 import { targetsOf } from "../http/stored-response.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
 import { cacheKey } from "../request/cache-key.ts";
 import { commonRoleOf, cookiesOf, isNoLogin, withoutPlatformCookies } from "../request/cookies.ts";
-import { keyCookieField, localeCookies } from "../request/keyed-fields.ts";
+import { keyCookieHeader, localeCookies } from "../request/keyed-headers.ts";
 import { holdsFile } from "../request/static-files.ts";
 import { cookiesSetBy, isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
@@ -27,7 +27,7 @@ const PARAMETER_CHARACTERS = 24;
 const MAX_NAMES = 24;
 
 /** Headers whose values differ between responses that are cached alike. */
-const DATED_FIELDS = [
+const DATED_HEADERS = [
   "date",
   "expires",
   "last-modified",
@@ -36,29 +36,32 @@ const DATED_FIELDS = [
   "content-length",
   "content-range",
 ];
-const CACHING_FIELDS = ["cache-control", "pragma", "vary", "content-type", "accept-ranges", ...DATED_FIELDS];
+const CACHING_HEADERS = ["cache-control", "pragma", "vary", "content-type", "accept-ranges", ...DATED_HEADERS];
 
 /** A GET or HEAD on a route, with the origin's response. */
 export interface Exchange {
   /** Normalized. */
   readonly url: string;
   readonly route: Route;
-  readonly request: Iterable<FieldLine>;
+  readonly request: Iterable<HeaderLine>;
   readonly status: number;
-  readonly response: Iterable<FieldLine>;
+  readonly response: Iterable<HeaderLine>;
   readonly cause: string;
   readonly at: EpochMillis;
 }
 
 /** What the advisor needs of an exchange; undefined if that is too long to be retained. */
 export function missOf({ url, route, status, cause, at, ...lines }: Exchange): Miss | undefined {
-  const [request, response] = [Fields.from(lines.request), withoutPlatformCookies(Fields.from(lines.response))];
+  const [request, response] = [
+    HeadersList.from(lines.request),
+    withoutPlatformCookies(HeadersList.from(lines.response)),
+  ];
   const visitor = visitorOf(request, { url }, route);
   const vary = varyOf(response);
-  const named = vary.kind === "fields" ? vary.names : [];
+  const named = vary.kind === "headers" ? vary.names : [];
   const mayMatter = (name: string): boolean =>
     isDisagreement(cause) ||
-    kindOfField(name) !== "usual" ||
+    kindOfHeader(name) !== "usual" ||
     (name === "origin" ? visitor.isCrossOrigin : named.includes(name));
   const cookies = cookiesOf(request, route)
     .filter(({ name }) => visitor.cookies.includes(name) && !commonRoleOf(name).isIgnored)
@@ -66,10 +69,10 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
   const selecting = [...named, ...route.variantHeaders, ...route.key.headers]
     .map((name) => name.toLowerCase())
     .filter(
-      (name) => !["accept-encoding", "cookie", "user-agent"].includes(name) && kindOfField(name) !== "credential",
+      (name) => !["accept-encoding", "cookie", "user-agent"].includes(name) && kindOfHeader(name) !== "credential",
     );
-  const keyedCookies = [keyCookieField(request, route), ...localeCookies(request, route, url)];
-  const recorded = [...CACHING_FIELDS, ...targetsOf(route)].filter((name) => response.has(name));
+  const keyedCookies = [keyCookieHeader(request, route), ...localeCookies(request, route, url)];
+  const recorded = [...CACHING_HEADERS, ...targetsOf(route)].filter((name) => response.has(name));
   const miss: Miss = {
     url: printed(shortUrl(url, route)),
     route: route.name,
@@ -92,7 +95,7 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
   return JSON.stringify(miss).length <= MISS_CHARACTERS ? miss : undefined;
 }
 
-export const acceptanceOf = (request: Fields): Pick<Miss, "acceptsHtml"> =>
+export const acceptanceOf = (request: HeadersList): Pick<Miss, "acceptsHtml"> =>
   /^text\/html/i.test(request.get("accept") ?? "") ? { acceptsHtml: true } : {};
 
 const printed = (text: string): string => text.replace(/[^ -~]/g, "?");
@@ -104,15 +107,15 @@ function namesOf(names: readonly string[]): string[] {
 }
 
 const shortUrl = (url: string, route: Route): string =>
-  withTarget(url, cacheKey({ url, fields: new Fields() }, route).forwardPath).replace(/\?.*/, (query) =>
+  withTarget(url, cacheKey({ url, headers: new HeadersList() }, route).forwardPath).replace(/\?.*/, (query) =>
     query.replace(/=([^&]*)/g, (whole, value: string) =>
       value.length > PARAMETER_CHARACTERS ? `=${shortHash(value)}` : whole,
     ),
   );
 
 /** The caching headers of a miss as one text, without the values that change with time. */
-export const cachingOf = ({ fields, setCookies }: Miss): string =>
-  JSON.stringify([Object.entries(fields).filter(([name]) => !DATED_FIELDS.includes(name)), setCookies]);
+export const cachingOf = ({ fields: headers, setCookies }: Miss): string =>
+  JSON.stringify([Object.entries(headers).filter(([name]) => !DATED_HEADERS.includes(name)), setCookies]);
 
 /** Equal for misses that are alike. */
 export const nameOfMiss = (miss: Miss): string =>
@@ -125,7 +128,7 @@ export const nameOfMiss = (miss: Miss): string =>
 
 export const withoutQuery = (url: string): string => url.replace(/\?.*/, "");
 
-export const isHtml = ({ fields }: Miss): boolean => /html/i.test(fields["content-type"] ?? "");
+export const isHtml = ({ fields: headers }: Miss): boolean => /html/i.test(headers["content-type"] ?? "");
 
 /** Whether a cookie that the origin sets may be a session, whatever its name. */
 export const mayBeSession = (name: string): boolean =>
@@ -133,10 +136,10 @@ export const mayBeSession = (name: string): boolean =>
 
 /** Whether a program may have made the response for its visitor, as it does a page or data. */
 export const isRendered = (miss: Miss): boolean =>
-  miss.wants === "page" || !holdsFile({ status: 200, fields: responseOf(miss, []) });
+  miss.wants === "page" || !holdsFile({ status: 200, headers: responseOf(miss, []) });
 
 /** The headers from which `purposeOf` reads each purpose. */
-const HEADERS_BY_PURPOSE: Readonly<Record<Miss["wants"], readonly FieldLine[]>> = {
+const HEADERS_BY_PURPOSE: Readonly<Record<Miss["wants"], readonly HeaderLine[]>> = {
   page: [["accept", BROWSER_ACCEPT.document[0]]],
   asset: [],
   download: [["sec-fetch-mode", "navigate"]],
@@ -145,18 +148,18 @@ const HEADERS_BY_PURPOSE: Readonly<Record<Miss["wants"], readonly FieldLine[]>> 
 };
 
 /** A request like those of a miss. */
-export function requestOf({ wants, cookies, withheld }: Miss): Fields {
+export function requestOf({ wants, cookies, withheld }: Miss): HeadersList {
   const names = withheld.filter((name) => !name.startsWith("sec-fetch-"));
-  const fields = Fields.from([...new Set([...names, "user-agent"])].map((name) => [name, "x"]));
-  for (const [name, value] of HEADERS_BY_PURPOSE[wants]) fields.set(name, value);
+  const headers = HeadersList.from([...new Set([...names, "user-agent"])].map((name) => [name, "x"]));
+  for (const [name, value] of HEADERS_BY_PURPOSE[wants]) headers.set(name, value);
   const pairs = cookies.map((name) => (name.endsWith("=") ? name : `${name}=1`));
-  if (pairs.length > 0) fields.set("cookie", pairs.join("; "));
-  return fields;
+  if (pairs.length > 0) headers.set("cookie", pairs.join("; "));
+  return headers;
 }
 
 /** The headers of a response like that of a miss, which sets these cookies. */
-export const responseOf = ({ fields }: Miss, setCookies: readonly string[]): Fields =>
-  Fields.from([
-    ...Object.entries(fields),
-    ...setCookies.map((name): FieldLine => ["set-cookie", isDeletion(name) ? `${name}; Max-Age=0` : `${name}=1`]),
+export const responseOf = ({ fields: headers }: Miss, setCookies: readonly string[]): HeadersList =>
+  HeadersList.from([
+    ...Object.entries(headers),
+    ...setCookies.map((name): HeaderLine => ["set-cookie", isDeletion(name) ? `${name}; Max-Age=0` : `${name}=1`]),
   ]);

@@ -4,18 +4,18 @@
 // browsers and other caches may store. The exception is a TTL that must not stand beside the new one (page-check.ts).
 
 import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
-import { FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { isListable } from "../../config/schema/rules.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { kindOfField } from "../http/credentials.ts";
-import { Fields } from "../http/fields.ts";
+import { kindOfHeader } from "../http/credentials.ts";
 import { isAsset, isStaticFile } from "../http/freshness.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { targetsOf } from "../http/stored-response.ts";
 import { streamPartOf } from "../http/stream-parts.ts";
-import { OWN_TARGETED_FIELD, SURROGATE_FIELD, selectDirectives } from "../http/targeted.ts";
+import { OWN_TARGETED_HEADER, SURROGATE_HEADER, selectDirectives } from "../http/targeted.ts";
 import { hasUnsharedQuery } from "../http/unshared-paths.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { commonRoleOf, roleOf } from "../request/cookies.ts";
@@ -93,15 +93,15 @@ export const theCookies = (names: readonly string[]): string =>
 // --- lifetimes
 
 const partOf = ({ miss }: RoutedMiss): ReturnType<typeof streamPartOf> =>
-  streamPartOf(Fields.from(Object.entries(miss.fields)), miss.url);
+  streamPartOf(HeadersList.from(Object.entries(miss.fields)), miss.url);
 
 /** A stream's segment that was written within this time may belong to a live broadcast. */
 const LIVE_MILLIS = 3_600_000;
 
 /** With a lifetime, a live stream would stand still, or mix two broadcasts. */
 function mayBeLive(one: RoutedMiss): boolean {
-  const { fields, lastAt } = one.miss;
-  const isOld = lastAt - (parseHttpDate(fields["last-modified"]) ?? lastAt) > LIVE_MILLIS;
+  const { fields: headers, lastAt } = one.miss;
+  const isOld = lastAt - (parseHttpDate(headers["last-modified"]) ?? lastAt) > LIVE_MILLIS;
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
@@ -126,7 +126,7 @@ export function isUnlikeAssets({ miss, route }: RoutedMiss, { misses, hitUrls, r
 
 /** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
 const isExcludedByOrigin = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
-  /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
+  /no-store|private/.test(miss.fields[OWN_TARGETED_HEADER] ?? "") ||
   (miss.cookies.length > 0 &&
     miss.cause !== "stale" &&
     hitUrls.some((url) => withoutQuery(url) === withoutQuery(miss.url)));
@@ -142,22 +142,22 @@ const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   !CACHE_BUSTER.test(one.miss.url) &&
   !mayBeLive(one) &&
   one.route.ttl.maxSeconds === undefined &&
-  !one.miss.withheld.some((name) => kindOfField(name) === "credential");
+  !one.miss.withheld.some((name) => kindOfHeader(name) === "credential");
 
 /** The header that controls this cache, by its name in lower case. */
 function controlOf({ miss, route }: RoutedMiss): string {
   const headers = responseOf(miss, []);
   const name = targetsOf(route).find((target) => selectDirectives(headers, [target]).targeted);
   // `Cache-Control: private` overrides `Surrogate-Control`.
-  const isOverridden = name === SURROGATE_FIELD && selectDirectives(headers, []).directives.private;
+  const isOverridden = name === SURROGATE_HEADER && selectDirectives(headers, []).directives.private;
   return name === undefined || isOverridden ? "cache-control" : name;
 }
 
 /** The header that gives or refuses a lifetime; undefined if none does. */
 function lifetimeHeader(one: RoutedMiss): string | undefined {
-  const { fields } = one.miss;
-  const name = /max-?age|no-cache|no-store|private/i.test(fields[controlOf(one)] ?? "") ? controlOf(one) : "expires";
-  return fields[name] === undefined ? undefined : `${headerName(name)}: ${fields[name]}`;
+  const { fields: headers } = one.miss;
+  const name = /max-?age|no-cache|no-store|private/i.test(headers[controlOf(one)] ?? "") ? controlOf(one) : "expires";
+  return headers[name] === undefined ? undefined : `${headerName(name)}: ${headers[name]}`;
 }
 
 const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no TTL"}`;
@@ -252,16 +252,16 @@ function hasRouteLifetime(one: RoutedMiss): boolean {
 /** Not `s-maxage`, which would forbid serving the page stale during an outage. */
 const SHARED = `max-age=${LIFETIME_SECONDS}`;
 
-const withFields = (one: RoutedMiss, fields: Miss["fields"]): RoutedMiss => ({
+const withHeaders = (one: RoutedMiss, headers: Miss["fields"]): RoutedMiss => ({
   ...one,
-  miss: { ...one.miss, fields: { ...one.miss.fields, ...fields } },
+  miss: { ...one.miss, fields: { ...one.miss.fields, ...headers } },
 });
 
 const ORIGIN_LIFETIME: OriginRemedy = {
   kind: "origin",
   fits: (one, evidence) => mayGetLifetime(one, evidence) && !(one.miss.cause === "stale" && hasRouteLifetime(one)),
   shares: true,
-  mend: (one) => withFields(one, { [OWN_TARGETED_FIELD]: SHARED }),
+  mend: (one) => withHeaders(one, { [OWN_TARGETED_HEADER]: SHARED }),
   finding: lifetimeFinding,
   step: () => ({
     text: "Leave Cache-Control as it is. Only for visitors who are not logged in, let the origin add:",
@@ -297,7 +297,7 @@ export function guarded(remedies: readonly Remedy[], one: RoutedMiss, evidence: 
 const STRONG_TAG: OriginRemedy = {
   kind: "origin",
   fits: ({ miss }) => lacksStrongTag(miss),
-  mend: (one) => withFields(one, { etag: '"strong"' }),
+  mend: (one) => withHeaders(one, { etag: '"strong"' }),
   finding: () => `the file is larger than ${EDGE_LIMITS.entryBytes / MiB} MiB, and has no strong ETag`,
   step: () => ({
     text: 'Let the origin send a strong ETag: one in quotes and without W/, which changes whenever the file does. For Express, Go and Azure, see "Sending a strong ETag" in docs/reference/caching.md.',
@@ -316,7 +316,7 @@ function headersToList(one: RoutedMiss): string[] {
   const { miss, route, needs = [] } = one;
   const named = miss.withheld.filter((name) => variesBy(one).includes(name) && isNeverSent(route, name));
   return [...named, ...needs, ...(miss.cause === "cross-origin" && !miss.isUnsteady ? ["origin"] : [])].filter(
-    (name) => !UNLISTABLE.includes(name) && kindOfField(name) !== "credential",
+    (name) => !UNLISTABLE.includes(name) && kindOfHeader(name) !== "credential",
   );
 }
 
@@ -348,7 +348,7 @@ const ACCEPT_FILLS: OriginRemedy = {
 const ORIGIN_VARY: OriginRemedy = {
   kind: "origin",
   fits: (one) => one.unshared === undefined && variesBy(one).includes("*"),
-  mend: (one) => withFields(one, { vary: namedVary(one) }),
+  mend: (one) => withHeaders(one, { vary: namedVary(one) }),
   finding: ([first]) => `the origin sends Vary: ${first.miss.fields.vary}`,
   step: ([first]) => ({
     text: "Only for visitors who are not logged in, let the origin name the headers that it reads, at least:",

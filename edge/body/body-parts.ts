@@ -2,7 +2,7 @@
 // Stored bytes are never copied. A body that can be opened at any offset is read only there. Any other body is read
 // from the start, and cancelled after the last requested byte.
 
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { multipartOf } from "../http/multipart.ts";
 import type { ByteRange } from "../http/range.ts";
 import type { Body, ByteSource } from "./source.ts";
@@ -43,13 +43,13 @@ export const canReadInOrder = (body: Body, parts: readonly ByteRange[]): boolean
 export function partsOf(
   body: Body,
   parts: readonly ByteRange[],
-  stored: { readonly fields: Fields; readonly length: number },
+  stored: { readonly headers: HeadersList; readonly length: number },
   boundary: string,
 ): { readonly body: Body; readonly contentType: string; readonly length: number } {
   const { heads, tail, contentType, length } = multipartOf(
     parts,
     stored.length,
-    stored.fields.get("content-type"),
+    stored.headers.get("content-type"),
     boundary,
   );
   const open = (): ByteSource => {

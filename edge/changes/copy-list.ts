@@ -4,7 +4,7 @@
 // then recalls by name whatever changes, each URL once. A quiet shard's isolate ends after a few changes. A busy one
 // soon recalls everything instead, and knows its copies from then on.
 
-import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
+import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Changed } from "../../control-plane/purge/changes.ts";
@@ -63,7 +63,7 @@ export class CopyList {
     if (this.isJustChanged(target.url, now)) return false;
     if (this.#granted.size >= this.#limits.copiedUrls) this.assumeCopies();
     this.#moment += 1;
-    const groups = groupsIn(response.fields.get("cache-groups"));
+    const groups = groupsIn(response.headers.get("cache-groups"));
     for (const scope of scopesOf({ urls: [target.url], groups })) this.#granted.set(scope, this.#moment);
     return true;
   }

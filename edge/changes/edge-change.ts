@@ -41,13 +41,13 @@ export interface ChangingEdge<Ports> {
 
 /** Invalidates what a request has changed. Returns why its client may not read the change yet, if so. Never rejects. */
 export async function invalidate<Ports extends ReportPorts>(
-  { admitted, fields }: Pick<AdmittedRequest, "admitted" | "fields">,
+  { admitted, headers }: Pick<AdmittedRequest, "admitted" | "headers">,
   made: Omit<MadeChange, "config" | "route">,
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): Promise<ChangeFailure | undefined> {
   const { config, route } = admitted;
-  const reporting = reportingEdge({ admitted, fields }, edge, ports);
+  const reporting = reportingEdge({ admitted, headers }, edge, ports);
   const { failure, rest } = await reportChange({ ...made, config, route }, reporting);
   ports.waitUntil(rest);
   await edge.forgetCopies(admitted, made.change, ports);
@@ -60,15 +60,15 @@ export async function invalidate<Ports extends ReportPorts>(
  */
 export async function purgeAnnounced<Ports extends ReportPorts>(
   serving: AdmittedRequest,
-  upstreamResponse: Pick<UpstreamResponse, "status" | "fields">,
+  upstreamResponse: Pick<UpstreamResponse, "status" | "headers">,
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): Promise<ChangeFailure | undefined> {
   const { url, config, route, hasPassword } = serving.admitted;
-  const { method, fields: request } = serving;
+  const { method, headers: request } = serving;
   if (extentOf(method, route) === undefined) return undefined;
   const purge = announcedPurge(method, url, upstreamResponse);
-  const { status, fields: response } = upstreamResponse;
+  const { status, headers: response } = upstreamResponse;
   const completed = { method, url, route, request, hasPassword, status, response, at: edge.now() };
   const purging = purgingRouteOf(completed, serving.admitted);
   const groups = purging === undefined ? [] : editedHosts(serving.admitted, purging).map(pagesTag);
@@ -89,7 +89,7 @@ export function purgeAfterLink<Ports extends ReportPorts>(
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): void {
-  if (response.meta?.answered.by === "origin" && response.fields.has("location"))
+  if (response.meta?.answered.by === "origin" && response.headers.has("location"))
     ports.waitUntil(purgeAnnounced(serving, response, edge, ports));
 }
 
@@ -100,12 +100,12 @@ function editedHosts({ url, config }: Admitted, route: Route): string[] {
 }
 
 function reportingEdge<Ports extends ReportPorts>(
-  { admitted, fields }: Pick<AdmittedRequest, "admitted" | "fields">,
+  { admitted, headers }: Pick<AdmittedRequest, "admitted" | "headers">,
   { regions, now }: ChangingEdge<Ports>,
   ports: Ports,
 ): ReportingEdge {
   const { config, place } = admitted;
-  const { key } = keyOfAdmitted(admitted, fields);
+  const { key } = keyOfAdmitted(admitted, headers);
   return {
     health: regions.health,
     now,
@@ -130,12 +130,12 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): Promise<UpstreamResponse> {
-  const { admitted, method, fields } = serving;
+  const { admitted, method, headers } = serving;
   const { meta, status } = response;
   // mutant: passed-changes-unreported, with undefined
   const change =
-    extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config.routes, fields);
-  const stored = { url: keyOfAdmitted(admitted, fields).url, regions: meta?.keptIn ?? [] };
+    extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config.routes, headers);
+  const stored = { url: keyOfAdmitted(admitted, headers).url, regions: meta?.keptIn ?? [] };
   // If the route says `everywhere`, the tier that contacted the origin has seen to that.
   const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));
   const detail = (await purgeAnnounced(serving, response, edge, ports)) ?? failure;

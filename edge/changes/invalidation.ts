@@ -3,7 +3,7 @@
 // region. If that fails, or the route or an edge demands it, its hub makes the change a purge.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
+import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import { hasReplicas } from "../../config/schema/origin-group.ts";
@@ -14,7 +14,7 @@ import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { textOf } from "../../control-plane/purge/scope.ts";
 import { widened } from "../../control-plane/purge/widen.ts";
 import type { OwedChange, OwedResponse, UnshieldResponse } from "../../control-plane/purge/wire.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { destinationUrls, invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
 import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../request/cache-key.ts";
 import { endpointOfPost } from "../request/graphql-url.ts";
@@ -31,11 +31,11 @@ import type { Unshielding } from "./unshielding.ts";
 export function changeOf(
   method: string,
   url: string,
-  response: Pick<UpstreamResponse, "status" | "fields">,
+  response: Pick<UpstreamResponse, "status" | "headers">,
   routes: readonly Route[],
-  request: Fields = new Fields(),
+  request: HeadersList = new HeadersList(),
 ): Change | undefined {
-  const changed = invalidatedUrls(method, response.status, url, response.fields);
+  const changed = invalidatedUrls(method, response.status, url, response.headers);
   if (changed.length > 0) {
     const referrer = normalizeUrl(request.get("referer") ?? "");
     const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;
@@ -47,7 +47,7 @@ export function changeOf(
   // Also as they are written: another version of the configuration may keep other parameters of the query.
   const stored = changed.filter(isStored).flatMap((each) => [...canonicalUrls(routes)(each), ...asWritten(each)]);
   const urls = [...stored, ...changed.flatMap(earlierUrls(routes))];
-  const groups = invalidatedGroups(method, response.status, response.fields);
+  const groups = invalidatedGroups(method, response.status, response.headers);
   if (urls.length === 0 && groups.length === 0) return undefined;
   return { urls: [...new Set(urls)], site: `${new URL(url).origin}/`, groups };
 }
@@ -64,7 +64,7 @@ export const changeTo = (url: string): Change => ({ urls: [url], site: `${new UR
 export const matchesGroup = ({ site, groups }: Change, { target, response }: Entry): boolean =>
   groups.length > 0 &&
   target.url.startsWith(site) &&
-  groupsIn(response.fields.get("cache-groups")).some((group) => groups.includes(group));
+  groupsIn(response.headers.get("cache-groups")).some((group) => groups.includes(group));
 
 export interface ChangePorts {
   /**

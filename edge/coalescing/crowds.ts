@@ -60,9 +60,9 @@ export class Crowds {
     const question = questionOf(request);
     if (question === undefined) return undefined;
     this.#sweep();
-    const { arrivedAt, fields, admitted } = request.serving;
+    const { arrivedAt, headers, admitted } = request.serving;
     let bytes = FOLLOWER_BYTES + admitted.url.length;
-    for (const [name, value] of fields) bytes += name.length + value.length;
+    for (const [name, value] of headers) bytes += name.length + value.length;
     const number = ++this.#memory.requests;
     const deadline = addMillis(arrivedAt, millis(LIMITS.requestBudgetMillis));
     const names = this.#memory.names.get(hash32(request.key)) ?? [];

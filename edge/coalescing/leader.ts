@@ -227,8 +227,8 @@ export class Leader {
   /** Remembers which fields select variants, so that each variant has its own leader. Even a scout's response shows them. */
   #learnNames({ response, share }: Replied): readonly string[] {
     const { key, serving } = this.#member.request;
-    const vary = varyOf(response.fields);
-    const named = share?.vary ?? (vary.kind === "fields" ? vary.names : []);
+    const vary = varyOf(response.headers);
+    const named = share?.vary ?? (vary.kind === "headers" ? vary.names : []);
     const names = named.length === 0 ? named : learnable(serving.admitted.route, named);
     if (names.length > 0 && names.join().length <= SELECTING_NAMES_CHARACTERS)
       setLatest(this.#memory.names, hash32(key), names, CROWD_HINTS);

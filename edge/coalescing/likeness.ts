@@ -7,7 +7,7 @@
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
-import { type CopyRequest, selectingFields } from "../copies/copy.ts";
+import { type CopyRequest, selectingHeaders } from "../copies/copy.ts";
 import { COLLAPSED_AT_EDGE } from "../http/cache-status.ts";
 import { loopOf } from "../http/forwardable.ts";
 import { isOriginError } from "../http/store.ts";
@@ -39,22 +39,22 @@ const WITH_DIRECTIVES = [...CONDITIONS, "cache-control", "pragma"];
  * other: its response is its own, or it may be a part of what it would wait for (RFC 8586).
  */
 export function questionOf(request: CopyRequest): string | undefined {
-  const { admitted, method, fields, upload, sharing, replaced } = request.serving;
+  const { admitted, method, headers, upload, sharing, replaced } = request.serving;
   const { route, config, requiredPurges } = admitted;
   if (method !== "GET" || sharing?.referable !== true) return undefined;
   // The boundary between several ranges has the request's id.
-  if (upload !== undefined || replaced !== undefined || fields.get("range")?.includes(",")) return undefined;
-  if (loopOf(fields.get("cdn-loop")) > 0) return undefined;
+  if (upload !== undefined || replaced !== undefined || headers.get("range")?.includes(",")) return undefined;
+  if (loopOf(headers.get("cdn-loop")) > 0) return undefined;
   // Every other fact about a visitor must be equal. Cookies and other traits are checked by `mayTake`.
-  const { url: _url, clientFields: _ofRoute, parameters, ...ofVisitor } = request.visitor;
+  const { url: _url, clientHeaders: _ofRoute, parameters, ...ofVisitor } = request.visitor;
   const { cookies: _cookies, traits: _traits, agent: _agent, withheld: _withheld, ...visitor } = ofVisitor;
   const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
   if (visitor.isTrusted || visitor.wants === "events" || (isLoggedIn && visitor.wants === "page")) return undefined;
   const conditions = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) =>
-    fields.get(name),
+    headers.get(name),
   );
   const kind = [Object.values(visitor), parameters.length > 0];
-  const negotiated = variantKey(candidateNames(route), fields);
+  const negotiated = variantKey(candidateNames(route), headers);
   return JSON.stringify([config.handledUnder?.version, route.name, kind, requiredPurges, conditions, negotiated]);
 }
 
@@ -82,7 +82,7 @@ export function mayTake(
 ): "yes" | Mismatch | "uncleared" | "expired" {
   const { response, grant, variant } = shared;
   const { vary, cookies: guestCookies = [] } = grant;
-  const pairing = { requestHeaders: selectingFields(request, vary), madeFor: { vary, variant } };
+  const pairing = { requestHeaders: selectingHeaders(request, vary), madeFor: { vary, variant } };
   const verdict = mayServe({ ...response, guestCookies }, request.visitor, pairing);
   if (verdict !== "yes") return verdict;
   const traits = isOriginError(response.status) ? [] : unclearedTraits(response, request.visitor, grant.cleared, now);

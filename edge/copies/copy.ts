@@ -7,12 +7,12 @@ import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { scopeHash, scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import type { StoredResponse } from "../http/stored-response.ts";
 import { variantKey } from "../http/vary.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { hasGraphqlQuery } from "../request/graphql-url.ts";
-import { withoutCredentials } from "../request/keyed-fields.ts";
+import { withoutCredentials } from "../request/keyed-headers.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 import { wholeDataUrl } from "../request/twins.ts";
 import type { VisitorInfo } from "../sharing/visitor.ts";
@@ -52,17 +52,17 @@ export function mayUseCopies({ handling, route }: Admitted): boolean {
 
 export function copyOf(
   { url, forwardPath }: Pick<CacheKey, "url" | "forwardPath">,
-  { status, fields, body, segments }: Pick<StoredResponse, "status" | "fields"> & Pick<Copy, "body" | "segments">,
+  { status, headers, body, segments }: Pick<StoredResponse, "status" | "headers"> & Pick<Copy, "body" | "segments">,
   { id, vary, terms: freshness, stamp, cleared }: CopyGrant,
   storedAt: EpochMillis,
 ): Copy {
-  const target = purgeTarget(url, purgeTagsOf(url, { status, fields }));
+  const target = purgeTarget(url, purgeTagsOf(url, { status, headers }));
   const scopes = scopeHashesOf(target);
   // Shards of releases up to 0.7.0 list the purge of a GraphQL query under its own URL, and not its endpoint's.
   const own = withTarget(url, forwardPath);
   if (hasGraphqlQuery(own)) scopes.push(scopeHash("url", wholeDataUrl(purgeSpelling(own))));
   const purgeInfo = { target, scopes, seen: stamp.vector, changes: stamp.changes };
-  const response = { status, fields, freshness };
+  const response = { status, headers, freshness };
   return {
     kind: "entry",
     id,
@@ -80,11 +80,11 @@ export function copyOf(
 
 /** A request's variant among responses that vary by `names`. */
 export const variantOf = (request: CopyRequest, names: readonly string[]): string =>
-  variantKey(names, selectingFields(request, names));
+  variantKey(names, selectingHeaders(request, names));
 
 /** A request's headers as its shard selects by them: without credentials, unless the route trusts them. */
-export function selectingFields({ serving, visitor }: CopyRequest, names: readonly string[]): Fields {
-  const { admitted, fields } = serving;
+export function selectingHeaders({ serving, visitor }: CopyRequest, names: readonly string[]): HeadersList {
+  const { admitted, headers } = serving;
   const variesByClient = names.some((name) => name === "cookie" || visitor.credentials.includes(name));
-  return variesByClient && !visitor.isTrusted ? withoutCredentials(fields, admitted.route, admitted.url) : fields;
+  return variesByClient && !visitor.isTrusted ? withoutCredentials(headers, admitted.route, admitted.url) : headers;
 }

@@ -43,7 +43,7 @@ export interface FoundCopy {
   readonly from: "memory" | "store";
 }
 
-type CopyContent = Pick<UpstreamResponse, "status" | "fields" | "body" | "segmentsName">;
+type CopyContent = Pick<UpstreamResponse, "status" | "headers" | "body" | "segmentsName">;
 
 /** The counters that an edge uses for a region. */
 export type CountersOf = (region: RegionId) => Counters;
@@ -145,7 +145,7 @@ export class EdgeCache {
     ports: CopyPorts,
   ): Promise<Content | Referral | undefined> {
     const { response } = reply;
-    const { meta, requestAt, status, fields } = response;
+    const { meta, requestAt, status, headers } = response;
     // Leases and copies under a version that this edge should no longer use are void.
     const isValid = meta !== undefined && meta.version === undefined;
     const { admitted } = request.serving;
@@ -161,7 +161,7 @@ export class EdgeCache {
     else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
     if (grant === undefined) return reply;
     const keep = (body: Uint8Array, segments?: SegmentSet): Copy => {
-      const copy = copyOf(request, { status, fields, body, segments }, grant, this.#now());
+      const copy = copyOf(request, { status, headers, body, segments }, grant, this.#now());
       if (this.#remember(copy, request, requestAt)) this.#share(copy, request, ports);
       return copy;
     };
@@ -202,7 +202,7 @@ export class EdgeCache {
     if (content.body.kind === "none") return content;
     return {
       status: response.status,
-      fields: response.fields,
+      headers: response.headers,
       body: NO_BODY,
       segmentsName: segmentsName(request, copy),
     };

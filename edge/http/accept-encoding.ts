@@ -37,15 +37,15 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
 const PLATFORM_VALUES: ReadonlySet<string> = new Set(["br, gzip", "gzip, br"]);
 
 /**
- * The Accept-Encoding that a client sent to the platform; undefined for none. `field` is what has arrived, and
+ * The Accept-Encoding that a client sent to the platform; undefined for none. `header` is what has arrived, and
  * `original` is `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). Without `original`, the platform's
  * value may stand for no header at all, and an unencoded response is right for any client. A narrower value stays: the
  * platform has left it alone, or a team's own Worker has set it because it reads the body.
  */
-export function clientAcceptEncoding(field: string | undefined, original: string | undefined): string | undefined {
-  if (field === undefined || field === original) return field;
-  const isReplaced = PLATFORM_VALUES.has(field) || (original !== undefined && acceptedForm(field) === "br, gzip");
-  return isReplaced ? original || undefined : field;
+export function clientAcceptEncoding(header: string | undefined, original: string | undefined): string | undefined {
+  if (header === undefined || header === original) return header;
+  const isReplaced = PLATFORM_VALUES.has(header) || (original !== undefined && acceptedForm(header) === "br, gzip");
+  return isReplaced ? original || undefined : header;
 }
 
 /** The encoding in which we encode text for a client of this form; undefined for none. */

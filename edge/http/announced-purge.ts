@@ -5,7 +5,7 @@
 
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 import { isChange } from "./invalidate.ts";
 
 /** Paths of one response; Ghost names up to four. A longer list purges the site. */
@@ -21,9 +21,9 @@ export interface AnnouncedPurge {
 export function announcedPurge(
   method: string,
   url: string,
-  { status, fields }: { readonly status: number; readonly fields: Pick<Fields, "get"> },
+  { status, headers }: { readonly status: number; readonly headers: Pick<HeadersList, "get"> },
 ): AnnouncedPurge | undefined {
-  const value = fields.get("x-cache-invalidate");
+  const value = headers.get("x-cache-invalidate");
   if (value === undefined || !isChange(method, status)) return undefined;
   const site = `${new URL(url).origin}/`;
   // A path may contain commas.

@@ -5,7 +5,7 @@
 
 import { memoized } from "../../config/runtime/memoized.ts";
 import { type Seconds, seconds } from "../../config/runtime/units.ts";
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 import { membersOf } from "./list.ts";
 
 /** The directives of a `Cache-Control` or targeted header. Absent directives are false or undefined. */
@@ -61,7 +61,7 @@ const directivesOf = memoized((value): Directives => {
   return directives;
 });
 
-const CONTROL_FIELDS = [
+const CONTROL_HEADERS = [
   "cache-control",
   "cdn-cache-control",
   "cloudflare-cdn-cache-control",
@@ -71,8 +71,10 @@ const CONTROL_FIELDS = [
 /**
  * Whether `Cache-Control` or a header for CDNs has a directive that describes the content, whichever cache reads it.
  */
-export const listsDirective = (fields: Fields, directive: "immutable" | "no-transform"): boolean =>
-  CONTROL_FIELDS.some((name) => membersOf(fields.get(name) ?? "").some((member) => member.toLowerCase() === directive));
+export const listsDirective = (headers: HeadersList, directive: "immutable" | "no-transform"): boolean =>
+  CONTROL_HEADERS.some((name) =>
+    membersOf(headers.get(name) ?? "").some((member) => member.toLowerCase() === directive),
+  );
 
 /** A non-negative whole number of seconds; undefined for anything else. */
 export function deltaSeconds(text: string): Seconds | undefined {

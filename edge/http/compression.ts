@@ -10,7 +10,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import type { Encoding } from "./accept-encoding.ts";
 import { listsDirective } from "./cache-control.ts";
 import { isWeak } from "./entity-tag.ts";
-import { Fields } from "./fields.ts";
+import { HeadersList } from "./headers-list.ts";
 import { varyOf } from "./vary.ts";
 
 /** Longer bodies are not stored whole, so they would be encoded again for each client. */
@@ -22,7 +22,7 @@ export const COMPRESS_TO_BYTES = EDGE_LIMITS.entryBytes;
  * strong; `file`, a file server sent it, which an encoded response may no longer show; `content-length=5` and the like,
  * see `RESTORED`.
  */
-export const PLAIN_FIELD = "meridian-internal-plain";
+export const PLAIN_HEADER = "meridian-internal-plain";
 /** Headers that encoding removes and decoding restores, because a client needs them to resume a download. */
 const RESTORED = ["content-length", "accept-ranges"];
 
@@ -89,18 +89,18 @@ export function isCompressible(contentType: string | undefined): boolean {
  * Whether a response may be encoded: it is complete, plain, of a compressible type, long enough or of unknown length,
  * and does not forbid it. The caller decides whether it is stored and therefore worth encoding.
  */
-export function mayEncode(response: { readonly status: number; readonly fields: Fields }): boolean {
-  const { status, fields } = response;
-  if (status !== 200 || fields.has("content-encoding") || fields.has("content-range")) return false;
-  if (!isCompressible(fields.get("content-type")) || listsDirective(fields, "no-transform")) return false;
-  if (varyOf(fields).kind === "any") return false;
-  const length = fields.get("content-length");
+export function mayEncode(response: { readonly status: number; readonly headers: HeadersList }): boolean {
+  const { status, headers } = response;
+  if (status !== 200 || headers.has("content-encoding") || headers.has("content-range")) return false;
+  if (!isCompressible(headers.get("content-type")) || listsDirective(headers, "no-transform")) return false;
+  if (varyOf(headers).kind === "any") return false;
+  const length = headers.get("content-length");
   return (
     length === undefined || (Number(length) >= EDGE_LIMITS.compressFromBytes && Number(length) <= COMPRESS_TO_BYTES)
   );
 }
 
-/** The words of `PLAIN_FIELD`, and the encoding in which the response is stored. */
+/** The words of `PLAIN_HEADER`, and the encoding in which the response is stored. */
 interface PlainMeta {
   readonly shared: boolean;
   readonly strong: boolean;
@@ -109,47 +109,49 @@ interface PlainMeta {
 }
 
 /** The internal metadata of a stored response that the origin sent plain; undefined for any other. */
-export function plainMeta(fields: Fields): PlainMeta | undefined {
-  const words = fields.get(PLAIN_FIELD)?.split(" ");
+export function plainMeta(headers: HeadersList): PlainMeta | undefined {
+  const words = headers.get(PLAIN_HEADER)?.split(" ");
   if (words === undefined) return undefined;
   // Only our encoder sets Content-Encoding together with the internal header.
-  const encoding = fields.get("content-encoding") as Encoding | undefined;
+  const encoding = headers.get("content-encoding") as Encoding | undefined;
   return { shared: words.includes("shared"), strong: words.includes("strong"), file: words.includes("file"), encoding };
 }
 
 /**
  * Whether the origin sends the same response for every Accept-Encoding. The response may have been encoded here since.
  */
-export function isForAllEncodings(fields: Fields): boolean {
-  const meta = plainMeta(fields);
+export function isForAllEncodings(headers: HeadersList): boolean {
+  const meta = plainMeta(headers);
   if (meta !== undefined) return meta.shared;
   // An encoded response is only for clients that accept the encoding, even if the origin's `Vary` does not say so.
-  if (fields.has("content-encoding")) return false;
-  const vary = varyOf(fields);
-  return vary.kind === "fields" && !vary.names.includes("accept-encoding");
+  if (headers.has("content-encoding")) return false;
+  const vary = varyOf(headers);
+  return vary.kind === "headers" && !vary.names.includes("accept-encoding");
 }
 
 /** The headers of a plain response that `mayEncode`, as the identity variant among its encoded siblings. */
-export function identityFields(fields: Fields): Fields {
-  const marked = Fields.from(fields);
-  const tag = fields.get("etag") ?? "";
-  const vary = varyOf(fields);
+export function identityHeaders(headers: HeadersList): HeadersList {
+  const marked = HeadersList.from(headers);
+  const tag = headers.get("etag") ?? "";
+  const vary = varyOf(headers);
   const varies = vary.kind === "any" || vary.names.includes("accept-encoding");
   const words = ["plain", ...(varies ? [] : ["shared"]), ...(tag !== "" && !isWeak(tag) ? ["strong"] : [])];
-  if (isFromFileServer(fields)) words.push("file");
+  if (isFromFileServer(headers)) words.push("file");
   for (const name of RESTORED) {
-    const value = fields.get(name);
+    const value = headers.get(name);
     if (value !== undefined) words.push(`${name}=${value.replaceAll(" ", "")}`);
   }
-  marked.set(PLAIN_FIELD, words.join(" "));
+  marked.set(PLAIN_HEADER, words.join(" "));
   return withVary(marked);
 }
 
 /**
  * The headers of a response that stays plain, although later ones for its URL may be encoded (RFC 9110 section 12.5.5).
  */
-export const announcingEncodings = (response: { readonly status: number; readonly fields: Fields }): Fields =>
-  mayEncode(response) ? withVary(Fields.from(response.fields)) : response.fields;
+export const announcingEncodings = (response: {
+  readonly status: number;
+  readonly headers: HeadersList;
+}): HeadersList => (mayEncode(response) ? withVary(HeadersList.from(response.headers)) : response.headers);
 
 /** Headers that are valid only for the plain bytes: lengths, digests (RFC 9530) and support for ranges. */
 const OF_THE_PLAIN_BYTES = [
@@ -162,10 +164,10 @@ const OF_THE_PLAIN_BYTES = [
 ];
 
 /**
- * The headers of the representation in `encoding`, from those of the identity variant (`identityFields`), which
+ * The headers of the representation in `encoding`, from those of the identity variant (`identityHeaders`), which
  * `undefined` selects.
  */
-export function fieldsInEncoding(identity: Fields, encoding: Encoding | undefined): Fields {
+export function headersInEncoding(identity: HeadersList, encoding: Encoding | undefined): HeadersList {
   if (encoding === undefined) return identity;
   const encoded = withoutPlainBytes(identity);
   encoded.set("content-encoding", encoding);
@@ -176,10 +178,10 @@ export function fieldsInEncoding(identity: Fields, encoding: Encoding | undefine
 }
 
 /** The headers of the identity variant, derived from an encoded sibling. The digests of the plain bytes are lost. */
-export function decodedFields(encoded: Fields): Fields {
+export function decodedHeaders(encoded: HeadersList): HeadersList {
   const identity = withoutPlainBytes(encoded);
   identity.delete("content-encoding");
-  for (const word of encoded.get(PLAIN_FIELD)?.split(" ") ?? []) {
+  for (const word of encoded.get(PLAIN_HEADER)?.split(" ") ?? []) {
     const [name = "", value = ""] = word.split("=");
     if (RESTORED.includes(name)) identity.set(name, value);
   }
@@ -189,7 +191,7 @@ export function decodedFields(encoded: Fields): Fields {
 }
 
 /** The entity tag by which the origin knows a stored response; undefined if it has none. */
-export function originTag(stored: Fields): string | undefined {
+export function originTag(stored: HeadersList): string | undefined {
   const tag = stored.get("etag");
   const meta = plainMeta(stored);
   return tag !== undefined && meta?.encoding !== undefined && meta.strong && isWeak(tag) ? tag.slice(2) : tag;
@@ -199,25 +201,25 @@ export function originTag(stored: Fields): string | undefined {
  * An origin's 304 to `originTag`, adapted to the stored response that it confirms: the 304 varies by Accept-Encoding,
  * even if the origin omits that, and supports ranges only if the stored response does.
  */
-export function confirmedFields(notModified: Fields, stored: Fields): Fields {
+export function confirmedHeaders(notModified: HeadersList, stored: HeadersList): HeadersList {
   const meta = plainMeta(stored);
   if (meta === undefined) return notModified;
-  const fields = Fields.from(notModified);
-  if (fields.has("vary")) withVary(fields);
-  fields.delete("accept-ranges");
+  const headers = HeadersList.from(notModified);
+  if (headers.has("vary")) withVary(headers);
+  headers.delete("accept-ranges");
   const tag = stored.get("etag");
-  if (tag !== undefined && fields.get("etag") === originTag(stored)) fields.set("etag", tag);
-  return fields;
+  if (tag !== undefined && headers.get("etag") === originTag(stored)) headers.set("etag", tag);
+  return headers;
 }
 
-function withoutPlainBytes(fields: Fields): Fields {
-  const rest = Fields.from(fields);
+function withoutPlainBytes(headers: HeadersList): HeadersList {
+  const rest = HeadersList.from(headers);
   for (const name of OF_THE_PLAIN_BYTES) rest.delete(name);
   return rest;
 }
 
-function withVary(fields: Fields): Fields {
-  const vary = varyOf(fields);
-  if (vary.kind === "fields" && !vary.names.includes("accept-encoding")) fields.append("vary", "Accept-Encoding");
-  return fields;
+function withVary(headers: HeadersList): HeadersList {
+  const vary = varyOf(headers);
+  if (vary.kind === "headers" && !vary.names.includes("accept-encoding")) headers.append("vary", "Accept-Encoding");
+  return headers;
 }

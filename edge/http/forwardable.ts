@@ -3,8 +3,8 @@
 // that decide who may see a response by naming them in `Connection`. The RFC forbids that, and it is a known attack on
 // caches.
 
-import { HOP_BY_HOP, INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
-import { Fields } from "./fields.ts";
+import { HOP_BY_HOP, INTERNAL_PREFIX } from "../../config/schema/reserved-headers.ts";
+import { HeadersList } from "./headers-list.ts";
 import { membersOf } from "./list.ts";
 
 /** Meridian's name in `Via` and `CDN-Loop`. */
@@ -26,11 +26,11 @@ const END_TO_END: ReadonlySet<string> = new Set([
  * A copy without hop-by-hop headers and those that `Connection` names (RFC 9110 section 7.6.1, RFC 9111 section 3.1).
  * Callers apply it before any other rule of this folder reads a message.
  */
-export const withoutHopByHop = (fields: Fields): Fields => fields.only(isEndToEnd(fields));
+export const withoutHopByHop = (headers: HeadersList): HeadersList => headers.only(isEndToEnd(headers));
 
 /** Whether a header of this message is forwarded, by its lower-case name. */
-export function isEndToEnd(fields: Fields): (name: string) => boolean {
-  const connection = fields.get("connection");
+export function isEndToEnd(headers: HeadersList): (name: string) => boolean {
+  const connection = headers.get("connection");
   const isOwn = (name: string) => !HOP_BY_HOP.has(name) && name !== "proxy-authentication-info";
   if (connection === undefined) return isOwn;
   const named = new Set(membersOf(connection).map((name) => name.toLowerCase()));
@@ -41,7 +41,7 @@ export function isEndToEnd(fields: Fields): (name: string) => boolean {
 export const isInternal = (name: string): boolean => name.startsWith(INTERNAL_PREFIX);
 
 /** A copy without internal headers. */
-export const withoutInternal = (fields: Fields): Fields => fields.only((name) => !isInternal(name));
+export const withoutInternal = (headers: HeadersList): HeadersList => headers.only((name) => !isInternal(name));
 
 /** The `Via` value with Meridian appended (RFC 9110 section 7.6.3). */
 export const via = (existing: string | undefined): string =>
@@ -61,11 +61,11 @@ export function loopOf(cdnLoop: string | undefined): number {
 const MAX_FORWARDS = 2 ** 31 - 1;
 
 /** The request's headers for the next hop, or "final-recipient" if the request must not be forwarded. */
-export function countForward(method: string, fields: Fields): Fields | "final-recipient" {
-  const value = method === "OPTIONS" ? fields.get("max-forwards")?.trim() : undefined;
-  if (value === undefined || !/^\d+$/.test(value)) return fields;
+export function countForward(method: string, headers: HeadersList): HeadersList | "final-recipient" {
+  const value = method === "OPTIONS" ? headers.get("max-forwards")?.trim() : undefined;
+  if (value === undefined || !/^\d+$/.test(value)) return headers;
   if (Number(value) === 0) return "final-recipient";
-  const next = Fields.from(fields);
+  const next = HeadersList.from(headers);
   next.set("max-forwards", `${Math.min(Number(value) - 1, MAX_FORWARDS)}`);
   return next;
 }
@@ -76,7 +76,7 @@ export function countForward(method: string, fields: Fields): Fields | "final-re
  * 6.5.1). A length without content must not be forwarded either: the next node would wait for it, or take even 0 for an
  * upload.
  */
-export const forNextNode = (fields: Fields, upload: unknown): Fields =>
-  fields.only(
+export const forNextNode = (headers: HeadersList, upload: unknown): HeadersList =>
+  headers.only(
     (name) => name === "connection" || !(HOP_BY_HOP.has(name) || (upload === undefined && name === "content-length")),
   );

@@ -20,10 +20,10 @@ import {
 import { parseCacheControl } from "./cache-control.ts";
 import { originTag, plainMeta } from "./compression.ts";
 import { isWeak } from "./entity-tag.ts";
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 import { parseHttpDate } from "./http-date.ts";
 import { hasNonce } from "./nonce.ts";
-import { ageField, type Policy } from "./stored-response.ts";
+import { ageHeader, type Policy } from "./stored-response.ts";
 import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import { hasUnsharedName, hasUnsharedQuery } from "./unshared-paths.ts";
@@ -69,7 +69,7 @@ export const isHeuristicallyCacheable = (status: number, selected: Selected): bo
 /** The parts of a response that decide its lifetime. */
 export interface DatedResponse {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly bornAt: EpochMillis;
 }
 
@@ -86,7 +86,7 @@ export function lifetimeOf(
   const lifetime = givenLifetime(response, selected, policy, url);
   const { freshFor, source } = lifetime;
   if (freshFor === 0 || !isFromRoute(lifetime)) return lifetime;
-  return { freshFor: millis(freshFor + toMillis(ageField(response.fields))), source };
+  return { freshFor: millis(freshFor + toMillis(ageHeader(response.headers))), source };
 }
 
 /** Whether a route's setting has given a lifetime. */
@@ -94,7 +94,7 @@ export const isFromRoute = ({ source }: Lifetime): boolean => source === "route"
 
 /** The lifetime as its source states it. */
 function givenLifetime(response: DatedResponse, selected: Selected, policy: Policy, url: string | undefined): Lifetime {
-  const { status, fields } = response;
+  const { status, headers } = response;
   const explicit = explicitLifetime(response, selected);
   const keepable = isHeuristicallyCacheable(status, selected);
   if (isSuccess(status) && policy.edgeSeconds !== undefined && (explicit !== undefined || keepable)) {
@@ -107,7 +107,7 @@ function givenLifetime(response: DatedResponse, selected: Selected, policy: Poli
     return { freshFor: toMillis(policy.assetSeconds), source: "route" };
   }
   if (explicit !== undefined) {
-    const freshFor = fields.get("x-nextjs-cache") === "STALE" ? atMost(RENDERING_FOR, explicit) : explicit;
+    const freshFor = headers.get("x-nextjs-cache") === "STALE" ? atMost(RENDERING_FOR, explicit) : explicit;
     return { freshFor: atMost(policy.maxSeconds, freshFor), source: "origin" };
   }
 
@@ -115,23 +115,23 @@ function givenLifetime(response: DatedResponse, selected: Selected, policy: Poli
   if (byStatus !== undefined) return { freshFor: toMillis(byStatus), source: "route" };
   if (!keepable) return SILENT;
   const assumed = assumedLifetime(response, policy);
-  if (!mayBeLive(streamPartOf(fields, url), assumed, policy)) return assumed;
+  if (!mayBeLive(streamPartOf(headers, url), assumed, policy)) return assumed;
   // A tenth of a new file's age is nothing, and all viewers want a live stream's files while they are new.
-  const isNewFile = assumed.source === "heuristic" && isSuccess(status) && isFileOnDisk(fields);
+  const isNewFile = assumed.source === "heuristic" && isSuccess(status) && isFileOnDisk(headers);
   const freshFor = isNewFile ? atMost(policy.maxSeconds, toMillis(STREAM_PART_FOR)) : assumed.freshFor;
   return { freshFor: atMost(STREAM_PART_FOR, freshFor), source: "stream" };
 }
 
 /** Whether the origin says more against caching than a server's default does. A zero for CDNs alone is meant as it says. */
-function refusesLifetime(fields: Fields, { directives, targeted }: Selected): boolean {
+function refusesLifetime(headers: HeadersList, { directives, targeted }: Selected): boolean {
   if (directives.noCache || directives.noStore || directives.private) return true;
-  return targeted || directives.sMaxAge !== undefined || /\bno-cache\b/i.test(fields.get("pragma") ?? "");
+  return targeted || directives.sMaxAge !== undefined || /\bno-cache\b/i.test(headers.get("pragma") ?? "");
 }
 
 /** Whether a response is an HTML page that nothing marks as personal. */
-function isSharedPage({ status, fields }: DatedResponse, selected: Selected, url = ""): boolean {
-  if (status !== 200 || !isHtml(fields.get("content-type")) || refusesLifetime(fields, selected)) return false;
-  return !hasNonce(fields) && !hasUnsharedName(url) && !hasUnsharedQuery(url);
+function isSharedPage({ status, headers }: DatedResponse, selected: Selected, url = ""): boolean {
+  if (status !== 200 || !isHtml(headers.get("content-type")) || refusesLifetime(headers, selected)) return false;
+  return !hasNonce(headers) && !hasUnsharedName(url) && !hasUnsharedQuery(url);
 }
 
 /** A younger file may have been written for this request. Dates have whole seconds, so one would be too few. */
@@ -139,18 +139,18 @@ const SETTLED_MILLIS = 2_000;
 
 /** Whether a response was not made for its request: it is a file from a disk, or has an earlier date. */
 export function predatesRequest(response: DatedResponse): boolean {
-  const modifiedAt = parseHttpDate(response.fields.get("last-modified"));
+  const modifiedAt = parseHttpDate(response.headers.get("last-modified"));
   if (modifiedAt === undefined) return false;
-  return isFileOnDisk(response.fields) || between(modifiedAt, dateOf(response)) >= SETTLED_MILLIS;
+  return isFileOnDisk(response.headers) || between(modifiedAt, dateOf(response)) >= SETTLED_MILLIS;
 }
 
 /** Whether a response is an asset that existed before its request, and that nothing marks as personal or live. */
 function isSharedAsset(response: DatedResponse, selected: Selected, url: string | undefined): boolean {
-  const { status, fields } = response;
-  if (!isSuccess(status) || !isAsset(fields) || refusesLifetime(fields, selected)) return false;
-  const modifiedAt = parseHttpDate(fields.get("last-modified"));
+  const { status, headers } = response;
+  if (!isSuccess(status) || !isAsset(headers) || refusesLifetime(headers, selected)) return false;
+  const modifiedAt = parseHttpDate(headers.get("last-modified"));
   if (modifiedAt !== undefined && between(modifiedAt, dateOf(response)) < SETTLED_MILLIS) return false;
-  return streamPartOf(fields, url) !== "playlist";
+  return streamPartOf(headers, url) !== "playlist";
 }
 
 /** Whether a `Content-Type` is that of a page. */
@@ -159,7 +159,7 @@ export const isHtml = (type: string | undefined): boolean => /^(?:text\/html|app
 /** Whether a response gets its lifetime from the route's `pageSeconds`. */
 export const hasPageLifetime = (response: DatedResponse, policy: Policy, url: string): boolean =>
   policy.pageSeconds !== undefined &&
-  lifetimeOf(response, selectDirectives(response.fields, policy.targets), policy, url).source === "page";
+  lifetimeOf(response, selectDirectives(response.headers, policy.targets), policy, url).source === "page";
 
 /** Whether a lifetime was assumed without regard to streams. A route that names playlists by their ending means them. */
 function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: Policy): boolean {
@@ -169,20 +169,20 @@ function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: P
 
 /** The route's default or the guess, for a response without a lifetime whose status allows one. */
 function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
-  const { status, fields } = response;
+  const { status, headers } = response;
   // The route's default is meant for content, not for errors; `byStatus` covers those. It precedes the heuristic, as in
   // other caches: otherwise it would have no effect for files, which nearly always have a Last-Modified.
   if (policy.defaultSeconds !== undefined && status < 400) {
     return { freshFor: toMillis(policy.defaultSeconds), source: "route" };
   }
-  if (!isStaticFile(fields)) return SILENT;
+  if (!isStaticFile(headers)) return SILENT;
   if (policy.fileSeconds !== undefined && isSuccess(status)) {
     return { freshFor: toMillis(policy.fileSeconds), source: "route" };
   }
-  const lastModified = parseHttpDate(fields.get("last-modified"));
+  const lastModified = parseHttpDate(headers.get("last-modified"));
   if (lastModified === undefined) return SILENT;
   const unchangedFor = Math.max(0, between(lastModified, dateOf(response)));
-  const longest = MEDIA_TYPES.test(fields.get("content-type") ?? "") ? MEDIA_HEURISTIC_MILLIS : HEURISTIC_MILLIS;
+  const longest = MEDIA_TYPES.test(headers.get("content-type") ?? "") ? MEDIA_HEURISTIC_MILLIS : HEURISTIC_MILLIS;
   const guess = Math.min(unchangedFor * HEURISTIC_SHARE, status < 400 ? longest : ERROR_HEURISTIC_MILLIS);
   return { freshFor: atMost(policy.maxSeconds, millis(guess)), source: "heuristic" };
 }
@@ -191,27 +191,27 @@ function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
 const RENDERED_TYPES = /^(?:text|application)\/[^;]*(?:html|json|xml|x-component|x-script)\s*(?:;|$)/i;
 
 /** Whether a response is a static file, by its type and its validators. */
-export function isStaticFile(fields: Fields): boolean {
-  if (isFileOnDisk(fields)) return true;
-  return !RENDERED_TYPES.test(fields.get("content-type") ?? "") && !hasRenderedTag(fields);
+export function isStaticFile(headers: HeadersList): boolean {
+  if (isFileOnDisk(headers)) return true;
+  return !RENDERED_TYPES.test(headers.get("content-type") ?? "") && !hasRenderedTag(headers);
 }
 
 /**
  * Whether a response is neither a page nor data, and has a file's validators. A type is no evidence: a captcha has an
  * image's. Nor is a tag by itself, which Django adds to what it renders. Netlify's files have no date, but are `public`.
  */
-export function isAsset(fields: Fields): boolean {
-  if (RENDERED_TYPES.test(fields.get("content-type") ?? "")) return false;
-  if (isFileOnDisk(fields)) return true;
-  if (!fields.has("etag") || hasRenderedTag(fields)) return false;
-  return fields.has("last-modified") || parseCacheControl(fields.get("cache-control")).public;
+export function isAsset(headers: HeadersList): boolean {
+  if (RENDERED_TYPES.test(headers.get("content-type") ?? "")) return false;
+  if (isFileOnDisk(headers)) return true;
+  if (!headers.has("etag") || hasRenderedTag(headers)) return false;
+  return headers.has("last-modified") || parseCacheControl(headers.get("cache-control")).public;
 }
 
-const isFileOnDisk = (fields: Fields): boolean => Boolean(plainMeta(fields)?.file) || isFromFileServer(fields);
+const isFileOnDisk = (headers: HeadersList): boolean => Boolean(plainMeta(headers)?.file) || isFromFileServer(headers);
 
 /** Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too. */
-export const hasRenderedTag = (fields: Fields): boolean =>
-  !fields.has("last-modified") && isWeak(originTag(fields) ?? "");
+export const hasRenderedTag = (headers: HeadersList): boolean =>
+  !headers.has("last-modified") && isWeak(originTag(headers) ?? "");
 
 const SILENT: Lifetime = { freshFor: millis(0), source: "silent" };
 const atMost = (limit: Seconds | undefined, freshFor: Millis): Millis =>
@@ -220,15 +220,15 @@ const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
 /** Whether the origin specifies a lifetime. */
 export const hasExplicitLifetime = (
-  response: { readonly fields: Fields; readonly bornAt: EpochMillis },
+  response: { readonly headers: HeadersList; readonly bornAt: EpochMillis },
   { targets }: Policy,
-): boolean => explicitLifetime(response, selectDirectives(response.fields, targets)) !== undefined;
+): boolean => explicitLifetime(response, selectDirectives(response.headers, targets)) !== undefined;
 
 /** Whether a response would be fresh for some time if its route set no lifetime. */
 export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url: string): boolean {
   const unset = { edgeSeconds: undefined, defaultSeconds: undefined, fileSeconds: undefined, pageSeconds: undefined };
   const plain = { ...policy, ...unset, assetSeconds: undefined, byStatus: {} };
-  return lifetimeOf(response, selectDirectives(response.fields, policy.targets), plain, url).freshFor > 0;
+  return lifetimeOf(response, selectDirectives(response.headers, policy.targets), plain, url).freshFor > 0;
 }
 
 /**
@@ -236,24 +236,24 @@ export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url
  * route's lifetime covers such links too, so it does not show that their URL is public. Only further visitors do.
  */
 export function mayBeLink(response: DatedResponse, policy: Policy, url: string): boolean {
-  const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.fields.get("content-type"));
-  return (isAnyPage || !isStaticFile(response.fields)) && !isFreshWithoutRoute(response, policy, url);
+  const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.headers.get("content-type"));
+  return (isAnyPage || !isStaticFile(response.headers)) && !isFreshWithoutRoute(response, policy, url);
 }
 
 /** The origin's lifetime (RFC 9111 section 4.2.1); undefined if it specifies none. */
 function explicitLifetime(
-  response: { readonly fields: Fields; readonly bornAt: EpochMillis },
+  response: { readonly headers: HeadersList; readonly bornAt: EpochMillis },
   { directives, targeted }: Selected,
 ): Millis | undefined {
   if (directives.sMaxAge !== undefined) return toMillis(directives.sMaxAge);
   if (directives.maxAge !== undefined) return toMillis(directives.maxAge);
   // A targeted header also overrides `Expires` (RFC 9213 section 2.2).
-  if (targeted || !response.fields.has("expires")) return undefined;
+  if (targeted || !response.headers.has("expires")) return undefined;
   // An invalid date, typically "0", is in the past (RFC 9111 section 5.3). Two dates are invalid as well.
-  const expires = parseHttpDate(response.fields.get("expires"));
+  const expires = parseHttpDate(response.headers.get("expires"));
   return expires === undefined ? millis(0) : millis(Math.max(0, between(dateOf(response), expires)));
 }
 
 /** When the origin made the response, by its own clock; without a Date, the birth by our clock. */
-const dateOf = (response: { readonly fields: Fields; readonly bornAt: EpochMillis }): EpochMillis =>
-  parseHttpDate(response.fields.get("date")) ?? response.bornAt;
+const dateOf = (response: { readonly headers: HeadersList; readonly bornAt: EpochMillis }): EpochMillis =>
+  parseHttpDate(response.headers.get("date")) ?? response.bornAt;

@@ -7,16 +7,16 @@
 import { listsDirective } from "./cache-control.ts";
 import type { StoredResponse } from "./stored-response.ts";
 
-type Head = Pick<StoredResponse, "status" | "fields">;
+type Head = Pick<StoredResponse, "status" | "headers">;
 
 const HTML = /^\s*(?:text\/html|application\/xhtml\+xml)\b/i;
 
 /** Whether a response has all or part of a file, rather than a page, a redirect or an error. */
-export const hasFile = ({ status, fields }: Head): boolean =>
-  (status === 200 || status === 206) && !HTML.test(fields.get("content-type") ?? "");
+export const hasFile = ({ status, headers }: Head): boolean =>
+  (status === 200 || status === 206) && !HTML.test(headers.get("content-type") ?? "");
 
 /** Whether a response is an immutable file. It depends on no setting, so all tiers and versions agree. */
 export function isImmutable(response: Head): boolean {
   // mutant: pages-are-spared
-  return hasFile(response) && listsDirective(response.fields, "immutable");
+  return hasFile(response) && listsDirective(response.headers, "immutable");
 }

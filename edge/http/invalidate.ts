@@ -2,8 +2,8 @@
 // are safe (RFC 9110 section 9.2). Unknown methods are unsafe. Only URLs and groups of the same origin are invalidated,
 // so that one site cannot remove another's entries.
 
-import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
-import type { Fields } from "./fields.ts";
+import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
+import type { HeadersList } from "./headers-list.ts";
 
 /** Groups that one response may invalidate: each is searched for in every entry. */
 export const INVALIDATED_GROUPS = 32;
@@ -26,7 +26,7 @@ export const isIdempotent = (method: string): boolean => IDEMPOTENT.has(method);
  * same-origin URLs in `Location` and `Content-Location`. Absolute, without fragments and duplicates; none if the
  * request failed.
  */
-export function invalidatedUrls(method: string, status: number, url: string, response: Fields): string[] {
+export function invalidatedUrls(method: string, status: number, url: string, response: HeadersList): string[] {
   if (!isChange(method, status)) return [];
   const urls = new Set<string>([url]);
   for (const name of ["location", "content-location"]) {
@@ -43,7 +43,7 @@ export function invalidatedUrls(method: string, status: number, url: string, res
  * The URL that WebDAV's COPY or MOVE writes to (RFC 4918 section 10.3); none if it belongs to another site. The client
  * may know the site by an alias, which is then its `Host`.
  */
-export function destinationUrls(method: string, url: string, request: Fields): string[] {
+export function destinationUrls(method: string, url: string, request: HeadersList): string[] {
   const reference = method === "COPY" || method === "MOVE" ? request.get("destination") : undefined;
   if (reference === undefined || !URL.canParse(reference, url)) return [];
   const { host, pathname, search } = new URL(reference, url);
@@ -56,7 +56,7 @@ export function destinationUrls(method: string, url: string, request: Fields): s
  * methods only. A failed request invalidates nothing. More groups than the limit are ignored: such a response is more
  * likely broken than intended.
  */
-export function invalidatedGroups(method: string, status: number, response: Fields): string[] {
+export function invalidatedGroups(method: string, status: number, response: HeadersList): string[] {
   if (!isChange(method, status)) return [];
   const groups = [...new Set(groupsIn(response.get("cache-group-invalidation")))];
   return groups.length > INVALIDATED_GROUPS ? [] : groups;

@@ -2,16 +2,16 @@
 // browser or a cache joins the policy of one response with the body of another, no script runs. So a 304 never carries
 // such a policy, and never replaces one.
 
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 
 const POLICIES = ["content-security-policy", "content-security-policy-report-only"];
 
 /** Whether the header `name` is a policy with a nonce. */
-export const isNoncePolicy = (fields: Fields, name: string): boolean =>
-  POLICIES.includes(name) && /'nonce-/i.test(fields.get(name) ?? "");
+export const isNoncePolicy = (headers: HeadersList, name: string): boolean =>
+  POLICIES.includes(name) && /'nonce-/i.test(headers.get(name) ?? "");
 
 /** Whether a response has such a policy. */
-export const hasNonce = (fields: Fields): boolean => POLICIES.some((name) => isNoncePolicy(fields, name));
+export const hasNonce = (headers: HeadersList): boolean => POLICIES.some((name) => isNoncePolicy(headers, name));
 
 /** Whether a page has such a policy in a `meta` element. The time is linear in the page's length. */
 export function hasNonceInMeta(html: string): boolean {

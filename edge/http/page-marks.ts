@@ -4,7 +4,7 @@
 // Invariant: a page is stored or renewed with that TTL only if it has the mark of a reading. Nothing else stands for one.
 // An origin's or a hook's own mark is dropped on arrival (upstream/fetch-from-origin.worker.ts).
 
-import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
+import { INTERNAL_PREFIX } from "../../config/schema/reserved-headers.ts";
 import { type DatedResponse, hasPageLifetime } from "./freshness.ts";
 import type { Policy } from "./stored-response.ts";
 
@@ -16,5 +16,5 @@ export const FORM_TOKEN_MARK = `${INTERNAL_PREFIX}form-token`;
 /** Whether a response would get its TTL from `pageSeconds`, although it lacks the mark of a reading. */
 export function lacksReading(response: DatedResponse, policy: Policy, url: string): boolean {
   // mutant: no-page-needs-a-reading
-  return hasPageLifetime(response, policy, url) && !response.fields.has(READ_MARK);
+  return hasPageLifetime(response, policy, url) && !response.headers.has(READ_MARK);
 }

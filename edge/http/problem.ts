@@ -3,7 +3,7 @@
 // A problem contains only what the caller passes: no stack trace and no origin address.
 
 import { serializeItem, Token } from "structured-headers";
-import { Fields } from "./fields.ts";
+import { HeadersList } from "./headers-list.ts";
 
 export interface Problem {
   /** 400 to 599. */
@@ -41,17 +41,17 @@ export const PROBLEM_TYPE = "urn:meridian:problem:";
 /** The response for a problem: its headers and a JSON body. The sender sets `Content-Length`. */
 export function problem({ status, code, title = TITLES[status], detail, proxyError }: Problem): {
   status: number;
-  fields: Fields;
+  headers: HeadersList;
   body: string;
 } {
-  const fields = Fields.from([
+  const headers = HeadersList.from([
     ["content-type", "application/problem+json"],
     ["cache-control", "no-store"],
     // A browser gets a page in place of the body.
     ["meridian-error", code],
   ]);
   if (proxyError !== undefined) {
-    fields.set("proxy-status", serializeItem(new Token("meridian"), new Map([["error", new Token(proxyError)]])));
+    headers.set("proxy-status", serializeItem(new Token("meridian"), new Map([["error", new Token(proxyError)]])));
   }
-  return { status, fields, body: JSON.stringify({ type: `${PROBLEM_TYPE}${code}`, title, status, detail, code }) };
+  return { status, headers, body: JSON.stringify({ type: `${PROBLEM_TYPE}${code}`, title, status, detail, code }) };
 }

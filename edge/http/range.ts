@@ -5,7 +5,7 @@
 
 import { between, type EpochMillis } from "../../config/runtime/units.ts";
 import { equalsStrongly } from "./entity-tag.ts";
-import { Fields } from "./fields.ts";
+import { HeadersList } from "./headers-list.ts";
 import { parseHttpDate } from "./http-date.ts";
 
 /** Ranges of one request; zsync sends 20. A header with more is ignored: hundreds of small parts are a known attack. */
@@ -42,14 +42,14 @@ const UNSATISFIABLE: RangeSelection = { kind: "unsatisfiable" };
 export function selectRange(
   rangeHeader: string | undefined,
   ifRange: string | undefined,
-  stored: { readonly status: number; readonly fields: Fields },
+  stored: { readonly status: number; readonly headers: HeadersList },
   length: number,
 ): RangeSelection {
   if (rangeHeader === undefined || stored.status !== 200) return WHOLE;
   // Parts of a body that we encoded could come from two different encodings; compression.ts marks such responses with
   // this header.
-  if (stored.fields.get("accept-ranges") === "none") return WHOLE;
-  if (ifRange !== undefined && !isSameVersion(ifRange, stored.fields)) return WHOLE;
+  if (stored.headers.get("accept-ranges") === "none") return WHOLE;
+  if (ifRange !== undefined && !isSameVersion(ifRange, stored.headers)) return WHOLE;
   const specs = rangeSpecs(rangeHeader);
   if (specs === undefined) return WHOLE;
   // The range of an empty body is satisfiable, but cannot be expressed in `Content-Range`.
@@ -93,7 +93,7 @@ export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefine
 
 /** Whether a `Range` gets any other response than a 416 from a body of `length` bytes (RFC 9110 section 14.1.2). */
 export const isSatisfiable = (rangeHeader: string, length: number): boolean =>
-  selectRange(rangeHeader, undefined, { status: 200, fields: new Fields() }, length).kind !== "unsatisfiable";
+  selectRange(rangeHeader, undefined, { status: 200, headers: new HeadersList() }, length).kind !== "unsatisfiable";
 
 /** The bytes that a member selects from `length` bytes; undefined if none. */
 function resolve(spec: RangeSpec, length: number): ByteRange | undefined {
@@ -123,11 +123,11 @@ function joinClose(ranges: readonly ByteRange[]): readonly ByteRange[] {
  * Whether If-Range matches (RFC 9110 section 13.1.5): a strongly equal tag, or exactly the Last-Modified if that is
  * strong.
  */
-function isSameVersion(ifRange: string, fields: Fields): boolean {
+function isSameVersion(ifRange: string, headers: HeadersList): boolean {
   const date = parseHttpDate(ifRange.trim());
-  if (date === undefined) return equalsStrongly(ifRange.trim(), fields.get("etag") ?? "");
-  const lastModified = parseHttpDate(fields.get("last-modified"));
-  return lastModified === date && isStrong(lastModified, parseHttpDate(fields.get("date")));
+  if (date === undefined) return equalsStrongly(ifRange.trim(), headers.get("etag") ?? "");
+  const lastModified = parseHttpDate(headers.get("last-modified"));
+  return lastModified === date && isStrong(lastModified, parseHttpDate(headers.get("date")));
 }
 
 /**

@@ -16,9 +16,9 @@ import {
 } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { deltaSeconds } from "./cache-control.ts";
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 import { namesPlaylist } from "./stream-parts.ts";
-import { OWN_TARGETED_FIELD } from "./targeted.ts";
+import { OWN_TARGETED_HEADER } from "./targeted.ts";
 
 /** How long a stored response is fresh, and how it may be used afterwards. All durations count from `bornAt`. */
 export interface Freshness {
@@ -44,7 +44,7 @@ export interface Freshness {
 /** A response without its body, which the store holds separately. */
 export interface StoredResponse {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly freshness: Freshness;
 }
 
@@ -90,7 +90,7 @@ export interface Policy {
 
 /** Lower-case names of the headers that address this cache above `Cache-Control`, our own first (RFC 9213). */
 export const targetsOf = (route: Route): readonly string[] => [
-  OWN_TARGETED_FIELD,
+  OWN_TARGETED_HEADER,
   ...route.targets.map((name) => name.toLowerCase()),
 ];
 
@@ -135,10 +135,14 @@ const policies = new WeakMap<Route, Policy>();
  * `ageAt` computes its age from that at any later instant. Never after `responseAt`. `Date` does not count, as that
  * section allows: nothing from an origin with a slow clock would ever be fresh.
  */
-export function bornAt(response: { fields: Fields; requestAt: EpochMillis; responseAt: EpochMillis }): EpochMillis {
-  const { fields, requestAt, responseAt } = response;
+export function bornAt(response: {
+  headers: HeadersList;
+  requestAt: EpochMillis;
+  responseAt: EpochMillis;
+}): EpochMillis {
+  const { headers, requestAt, responseAt } = response;
   const responseDelay = Math.max(0, between(requestAt, responseAt));
-  const correctedAge = toMillis(ageField(fields)) + responseDelay;
+  const correctedAge = toMillis(ageHeader(headers)) + responseDelay;
   return addMillis(responseAt, millis(-correctedAge));
 }
 
@@ -150,7 +154,7 @@ export const ttlOf = ({ bornAt: born, freshFor }: Freshness, now: EpochMillis): 
 export const ageAt = (now: EpochMillis, born: EpochMillis): Millis => millis(Math.max(0, between(born, now)));
 
 /** The `Age` header: the first of several values counts, and an invalid one is ignored (RFC 9111 section 5.1). */
-export function ageField(fields: Fields): Seconds {
-  const [first] = (fields.get("age") ?? "").split(",");
+export function ageHeader(headers: HeadersList): Seconds {
+  const [first] = (headers.get("age") ?? "").split(",");
   return deltaSeconds((first ?? "").trim()) ?? seconds(0);
 }

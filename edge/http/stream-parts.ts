@@ -3,7 +3,7 @@
 // change says nothing about the next one. The headers of a broadcast that has ended are those of a video on demand.
 // The media type decides first. File servers often lack these types, so the ending of the path counts too.
 
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 
 /** A `playlist` is also a manifest of DASH or Smooth Streaming. */
 export type StreamPart = "playlist" | "segment";
@@ -19,8 +19,8 @@ const SEGMENT_ENDINGS = /(?:\.(?:ts|m4s|cmf[vat])|-stream\d+(?:-\d+)?\.webm)$/i;
 const OTHER_TYPES = /html|json|script/;
 
 /** Which part of a stream a response is; undefined if none. Without `url`, only the media type counts. */
-export function streamPartOf(fields: Fields, url = ""): StreamPart | undefined {
-  const type = fields.get("content-type")?.split(";", 1)[0]?.trim().toLowerCase() ?? "";
+export function streamPartOf(headers: HeadersList, url = ""): StreamPart | undefined {
+  const type = headers.get("content-type")?.split(";", 1)[0]?.trim().toLowerCase() ?? "";
   if (PLAYLIST_TYPES.test(type)) return "playlist";
   if (SEGMENT_TYPES.test(type)) return "segment";
   if (OTHER_TYPES.test(type)) return undefined;

@@ -1,10 +1,10 @@
 // The tags by which a stored response can be purged, and the headers that clients do not get. A response with more tags
-// than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/http/tag-fields.ts reads
+// than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/http/tag-headers.ts reads
 // the tags from the headers.
 
-import { tagsIn } from "../../config/runtime/http/tag-fields.ts";
-import type { Fields } from "./fields.ts";
-import { OWN_TARGETED_FIELD } from "./targeted.ts";
+import { tagsIn } from "../../config/runtime/http/tag-headers.ts";
+import type { HeadersList } from "./headers-list.ts";
+import { OWN_TARGETED_HEADER } from "./targeted.ts";
 
 /**
  * Tags of one response, as many as other CDNs accept. A response with more is not stored, because a purge by a
@@ -13,35 +13,35 @@ import { OWN_TARGETED_FIELD } from "./targeted.ts";
 export const MAX_TAGS = 1_000;
 
 /** A response's tags as they are written, without duplicates; at most `MAX_TAGS`. */
-export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, MAX_TAGS);
+export const tagsOf = (headers: HeadersList): string[] => tagsIn(headers).slice(0, MAX_TAGS);
 
 /** Whether a response has more tags than the limit, and so must not be stored. */
-export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > MAX_TAGS;
+export const hasTooManyTags = (headers: HeadersList): boolean => tagsIn(headers).length > MAX_TAGS;
 
 /**
  * Moves the tags in a route's `tagHeader` to `Edge-Cache-Tag`. Every tier reads that header without knowing the route,
  * and no client gets it.
  */
-export function adoptTags(fields: Fields, tagHeader: string | undefined): void {
+export function adoptTags(headers: HeadersList, tagHeader: string | undefined): void {
   const name = tagHeader?.toLowerCase();
-  const listed = name === undefined ? undefined : fields.get(name);
+  const listed = name === undefined ? undefined : headers.get(name);
   if (name === undefined || listed === undefined) return;
-  fields.delete(name);
-  fields.append("edge-cache-tag", listed.replace(/[ \t,]+/g, ","));
+  headers.delete(name);
+  headers.append("edge-cache-tag", listed.replace(/[ \t,]+/g, ","));
 }
 
 /**
  * Headers meant for this cache alone. CDN-Cache-Control and Cache-Groups are preserved, because later caches may use
  * them.
  */
-const CONTROL_FIELDS: ReadonlySet<string> = new Set([
+const CONTROL_HEADERS: ReadonlySet<string> = new Set([
   "cache-tag",
   "cloudflare-cdn-cache-control",
   "edge-cache-tag",
   "surrogate-control",
   "surrogate-key",
-  OWN_TARGETED_FIELD,
+  OWN_TARGETED_HEADER,
 ]);
 
 /** Whether a header of this lower-case name is meant only for this cache. Clients do not get it, but other tiers do. */
-export const isControlField = (name: string): boolean => CONTROL_FIELDS.has(name);
+export const isControlHeader = (name: string): boolean => CONTROL_HEADERS.has(name);

@@ -13,13 +13,13 @@ import {
   parseCacheControl,
   UNLIMITED_WINDOW,
 } from "./cache-control.ts";
-import type { Fields } from "./fields.ts";
+import type { HeadersList } from "./headers-list.ts";
 import { membersOf } from "./list.ts";
 
 /** Meridian's own header, the first of every target list (RFC 9213 section 2.2). */
-export const OWN_TARGETED_FIELD = "meridian-cdn-cache-control";
+export const OWN_TARGETED_HEADER = "meridian-cdn-cache-control";
 /** The only target that is not in the syntax of Structured Fields. */
-export const SURROGATE_FIELD = "surrogate-control";
+export const SURROGATE_HEADER = "surrogate-control";
 
 /** The directives that apply here, and whether they come from a header meant for CDNs only. */
 export interface Selected {
@@ -30,14 +30,14 @@ export interface Selected {
 /**
  * The directives of a response that apply to this cache (RFC 9213 section 2.2); `targets` in lower case. Never throws.
  */
-export function selectDirectives(fields: Fields, targets: readonly string[]): Selected {
+export function selectDirectives(headers: HeadersList, targets: readonly string[]): Selected {
   for (const name of targets) {
-    const value = fields.get(name);
+    const value = headers.get(name);
     if (value === undefined) continue;
-    const directives = name === SURROGATE_FIELD ? surrogateDirectives(value, fields) : parseTargeted(value);
+    const directives = name === SURROGATE_HEADER ? surrogateDirectives(value, headers) : parseTargeted(value);
     if (directives !== undefined) return { directives, targeted: true };
   }
-  return { directives: parseCacheControl(fields.get("cache-control")), targeted: false };
+  return { directives: parseCacheControl(headers.get("cache-control")), targeted: false };
 }
 
 function parseTargeted(value: string): Directives | undefined {
@@ -73,7 +73,7 @@ function parseTargeted(value: string): Directives | undefined {
  * in the syntax of `Cache-Control`. A directive with `;target` is for the device of that name; ours is in
  * `Surrogate-Capability`. If the header has no directive about storing (`content="ESI/1.0"`), it is ignored.
  */
-function surrogateDirectives(value: string, fields: Fields): Directives | undefined {
+function surrogateDirectives(value: string, headers: HeadersList): Directives | undefined {
   const ours = membersOf(value)
     .map((member) => membersOf(member, ";"))
     .filter(([, ...targets]) => targets.length === 0 || targets.includes(SURROGATE_NAME))
@@ -81,7 +81,7 @@ function surrogateDirectives(value: string, fields: Fields): Directives | undefi
   const directives = parseCacheControl(ours.join(", "));
   if (directives.maxAge === undefined && !directives.noStore && !directives.private) return undefined;
   // No standard lets this header override `private`, and neither does the CDN that made it popular.
-  return { ...directives, private: directives.private || parseCacheControl(fields.get("cache-control")).private };
+  return { ...directives, private: directives.private || parseCacheControl(headers.get("cache-control")).private };
 }
 
 /** Meridian's device token in `Surrogate-Control` targets and in `Surrogate-Capability`. */

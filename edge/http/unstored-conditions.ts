@@ -6,20 +6,20 @@
 // member who uses a browser keep the previous member's picture, because a date does not say whose response the browser
 // has.
 
-import { Fields } from "./fields.ts";
+import { HeadersList } from "./headers-list.ts";
 import { evaluateConditions } from "./validate.ts";
 
 /** The conditions that a client's whole request keeps. */
-export const conditionsForOrigin = (request: Fields): Fields =>
+export const conditionsForOrigin = (request: HeadersList): HeadersList =>
   request.only((name) => name === "if-match" || name === "if-unmodified-since");
 
 /** The result of the conditions that the origin has not seen. `sent`: the client's whole request, or a fill. */
 export function evaluateUnstored(
-  request: Fields,
-  response: { readonly status: number; readonly fields: Fields },
+  request: HeadersList,
+  response: { readonly status: number; readonly headers: HeadersList },
   sent: "whole" | "fill",
 ): ReturnType<typeof evaluateConditions> {
-  const seen = sent === "whole" ? conditionsForOrigin(request) : new Fields();
+  const seen = sent === "whole" ? conditionsForOrigin(request) : new HeadersList();
   return evaluateConditions(
     request.only((name) => !seen.has(name) && name !== "if-modified-since"),
     response,

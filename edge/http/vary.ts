@@ -9,28 +9,28 @@ import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { acceptedForm } from "./accept-encoding.ts";
 import { credentialDigest, isCredential, SECRET_COOKIE_CHARACTERS } from "./credentials.ts";
-import { Fields } from "./fields.ts";
+import { HeadersList } from "./headers-list.ts";
 import { isToken, membersOf } from "./list.ts";
 
 export type Vary =
   /** Lower-case, sorted and without duplicates; empty for a response that serves every request. */
-  | { readonly kind: "fields"; readonly names: readonly string[] }
+  | { readonly kind: "headers"; readonly names: readonly string[] }
   /** `Vary: *` or an invalid value: the response serves no other request. */
   | { readonly kind: "any" };
 
 /** Parses `Vary`. `*` anywhere in it means anything; so does an invalid name, which may hide a real one. */
-export function varyOf(fields: Fields): Vary {
-  const value = fields.get("vary");
+export function varyOf(headers: HeadersList): Vary {
+  const value = headers.get("vary");
   return value === undefined ? NO_VARY : parseVary(value);
 }
 
-const NO_VARY: Vary = { kind: "fields", names: [] };
+const NO_VARY: Vary = { kind: "headers", names: [] };
 
 /** Every hit needs the parsed value, and a site has few values. */
 const parseVary = memoized((value): Vary => {
   const names = membersOf(value).map((name) => name.toLowerCase());
   if (names.some((name) => name === "*" || !isToken(name))) return { kind: "any" };
-  return { kind: "fields", names: [...new Set(names)].sort() };
+  return { kind: "headers", names: [...new Set(names)].sort() };
 });
 
 /** The value of a selecting request header, as its variant and the origin have it. Idempotent. */
@@ -41,7 +41,7 @@ export const normalizeSelecting = (name: string, value: string): string =>
  * The key of a request's variant, from the values of these headers in their order. An absent header differs from an
  * empty one, except for Accept-Encoding, where both mean that nothing may be encoded.
  */
-export function variantKey(names: readonly string[], request: Fields): string {
+export function variantKey(names: readonly string[], request: HeadersList): string {
   let key = "";
   for (const name of names) {
     const value = request.get(name) ?? (name === "accept-encoding" ? "" : undefined);
@@ -62,9 +62,9 @@ function inVariant(name: string, value: string): string {
 }
 
 /** The request headers that select a variant, from its key. Credentials remain digests. */
-export function fieldsOfVariant(variant: string): Fields {
+export function headersOfVariant(variant: string): HeadersList {
   const lines = variant.split("\n").filter((line) => line.includes(":"));
-  return Fields.from(lines.map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1)]));
+  return HeadersList.from(lines.map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1)]));
 }
 
 /**
@@ -84,11 +84,11 @@ export const candidateNames = memoizedFor((route: Route): readonly string[] => {
 export const ownNames = memoizedFor((route: Route): readonly string[] => {
   const listed = route.variantHeaders.map((name) => name.toLowerCase());
   const isGraphql = route.safePost === "graphql" || route.isForGraphql === true;
-  return isGraphql ? [...new Set([...listed, ...GRAPHQL_FIELDS])] : listed;
+  return isGraphql ? [...new Set([...listed, ...GRAPHQL_HEADERS])] : listed;
 });
 
 /**
  * GraphQL servers vary their responses by these headers without naming them in `Vary`. Accept selects the media type,
  * and Apollo Server refuses a GET that has none of the others as a possible forgery.
  */
-const GRAPHQL_FIELDS = ["accept", "content-type", "apollo-require-preflight", "x-apollo-operation-name"];
+const GRAPHQL_HEADERS = ["accept", "content-type", "apollo-require-preflight", "x-apollo-operation-name"];

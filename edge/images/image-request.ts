@@ -8,8 +8,8 @@ import { hasOwnCredential } from "../http/credentials.ts";
 import { membersOf } from "../http/list.ts";
 import { ownNames } from "../http/vary.ts";
 import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
-import { IMAGE_FIELD, isImage, JPEG, typeByName, widthIn, withoutSize } from "../request/image-url.ts";
-import { withoutCredentials } from "../request/keyed-fields.ts";
+import { IMAGE_HEADER, isImage, JPEG, typeByName, widthIn, withoutSize } from "../request/image-url.ts";
+import { withoutCredentials } from "../request/keyed-headers.ts";
 import { equalsFill } from "../sharing/suitability.ts";
 import { isCookie } from "../sharing/traits.ts";
 import { type VisitorInfo, visitorOf } from "../sharing/visitor.ts";
@@ -27,7 +27,7 @@ const OF_THE_ORIGINAL = /^(?:accept|accept-encoding|range|if-.*)$/;
 
 /** The request to send first for a visitor: that for a rendition, for an original, or `serving` if it is for no image. */
 export function forImage(serving: AdmittedRequest): AdmittedRequest {
-  const { admitted, fields } = serving;
+  const { admitted, headers } = serving;
   const { url, written, route } = admitted;
   if (!route.images || !isImage(url, route) || admitted.handling !== "lookup" || admitted.content) return serving;
   const original = {
@@ -36,21 +36,21 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
   };
   const width = widthIn(url, route);
   if (width === undefined && typeByName(url) !== JPEG) return original;
-  const types = acceptedTypes(fields.get("accept") ?? "");
+  const types = acceptedTypes(headers.get("accept") ?? "");
   const format = route.images.formats.find((each) => types.includes(`image/${each}`));
   // A browser that opens or saves the file itself begins with text/html.
   const isRequested = width !== undefined || (format !== undefined && types[0]?.startsWith("image/"));
-  const visitor = visitorOf(fields, { ...original.admitted, logins: serving.sharing?.logins }, route);
+  const visitor = visitorOf(headers, { ...original.admitted, logins: serving.sharing?.logins }, route);
   const reason = isRequested ? objectionTo(original, visitor) : "not-asked";
   if (reason !== undefined) return { ...original, image: { kind: "original", reason } };
   const forwarded = [...FORWARDED, ...ownNames(route), ...route.key.headers.map((name) => name.toLowerCase())];
   const isForwarded = (name: string): boolean =>
     forwarded.includes(name) || (route.forward === "all" && !OF_THE_ORIGINAL.test(name));
-  const sent = withoutCredentials(fields, route, url).only(isForwarded);
-  sent.set(IMAGE_FIELD, [width, format, route.images.quality].join("."));
+  const sent = withoutCredentials(headers, route, url).only(isForwarded);
+  sent.set(IMAGE_HEADER, [width, format, route.images.quality].join("."));
   const needsNoScout = route.sameForAll && equalsFill(visitor);
   const sharing = { ...serving.sharing, logins: undefined, fill: needsNoScout ? { cookies: [] } : IMAGE_FILL };
-  return { ...original, fields: sent, sharing, image: { kind: "rendition", width, format, original } };
+  return { ...original, headers: sent, sharing, image: { kind: "rendition", width, format, original } };
 }
 
 /** Whether a request is useless if its edge sends it to the origin: only a shield makes renditions, or learns from a scout. */
@@ -65,13 +65,13 @@ const acceptedTypes = (accept: string): string[] =>
 
 /** Why only the origin can say what this visitor gets. As for any asset, cookies count only if it is opened by itself. */
 function objectionTo(
-  { admitted, fields }: AdmittedRequest,
+  { admitted, headers }: AdmittedRequest,
   { traits, wants, isVouchedFor }: VisitorInfo,
 ): ImageReason | undefined {
   const { route, client, host, alias = host } = admitted;
-  const isFromOtherSite = fields.has("origin") && fields.get("origin") !== `${client.scheme}://${alias}`;
+  const isFromOtherSite = headers.has("origin") && headers.get("origin") !== `${client.scheme}://${alias}`;
   if (isFromOtherSite && route.actions?.cors === undefined) return "cors";
   const isInDoubt = traits.some((trait) => trait.proof !== "none" && (wants !== "asset" || !isCookie(trait)));
-  const hasToken = fields.has("authorization") || hasOwnCredential(fields, route);
+  const hasToken = headers.has("authorization") || hasOwnCredential(headers, route);
   return isInDoubt || (hasToken && !isVouchedFor) ? "credentials" : undefined;
 }

@@ -3,19 +3,19 @@
 
 import type { Route } from "../../config/schema/schema.ts";
 import { lengthOf } from "../body/body-parts.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { decideStore } from "../http/store.ts";
 import type { Policy, StoredResponse } from "../http/stored-response.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { hasWidth, JPEG, typeByName } from "../request/image-url.ts";
-import { GUEST_COOKIES_FIELD } from "../sharing/guest-cookies.ts";
+import { GUEST_COOKIES_HEADER } from "../sharing/guest-cookies.ts";
 import { isForBrowsers } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import type { UpstreamResponse } from "../tier/tier.ts";
 import { bornAtOfResponse } from "../upstream/origin-response.ts";
 
 /** A response for an image's URL without its size. */
-export type Original = Pick<UpstreamResponse, "status" | "fields" | "body" | "meta" | "requestAt" | "responseAt">;
+export type Original = Pick<UpstreamResponse, "status" | "headers" | "body" | "meta" | "requestAt" | "responseAt">;
 
 /** Why no rendition is made of an original. */
 export type Objection = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
@@ -30,15 +30,15 @@ interface Wanted {
 
 /** The objection to an original; undefined if there is none. */
 export function objectionTo(original: Original, { url, route, policy, rendition }: Wanted): Objection | undefined {
-  const { status, fields, meta, body } = original;
+  const { status, headers, meta, body } = original;
   if (status !== 200) return "status";
   const freshness = freshnessOf(original, policy);
   const isShared =
-    freshness && isForBrowsers({ status, fields, freshness }, visitorOf(new Fields(), { url }, route), policy);
-  if (!isShared || meta?.isUnconfirmed || fields.has(GUEST_COOKIES_FIELD)) return "private";
-  if (/\bno-transform\b/i.test(fields.get("cache-control") ?? "")) return "no-transform";
-  const type = imageTypeOf(fields, url);
-  if (!/^image\/(?:jpeg|png|webp)$/.test(type) || fields.has("content-encoding")) return "type";
+    freshness && isForBrowsers({ status, headers, freshness }, visitorOf(new HeadersList(), { url }, route), policy);
+  if (!isShared || meta?.isUnconfirmed || headers.has(GUEST_COOKIES_HEADER)) return "private";
+  if (/\bno-transform\b/i.test(headers.get("cache-control") ?? "")) return "no-transform";
+  const type = imageTypeOf(headers, url);
+  if (!/^image\/(?:jpeg|png|webp)$/.test(type) || headers.has("content-encoding")) return "type";
   if (type !== JPEG && !hasWidth(rendition)) return "not-asked";
   if ((lengthOf(body) ?? 0) > EDGE_LIMITS.entryBytes) return "too-large";
   // The rendition could not be stored, so each visitor would cost a transformation.
@@ -49,14 +49,14 @@ export function objectionTo(original: Original, { url, route, policy, rendition 
 const UNTYPED = /^(?:|image\/jpg|image\/pjpeg|\w+\/octet-stream)$/;
 
 /** The media type of an original: the one that its origin states, or else the one that its name suggests. */
-export function imageTypeOf(fields: Fields, url: string): string {
-  const stated = (fields.get("content-type") ?? "").replace(/\s*;.*/, "").toLowerCase();
+export function imageTypeOf(headers: HeadersList, url: string): string {
+  const stated = (headers.get("content-type") ?? "").replace(/\s*;.*/, "").toLowerCase();
   return UNTYPED.test(stated) ? typeByName(url) : stated;
 }
 
 /** The freshness with which a fill's response with this head is stored; undefined if it is not stored. */
 export function freshnessOf(original: Original, policy: Policy): StoredResponse["freshness"] | undefined {
   const response = { ...original, bornAt: bornAtOfResponse(original), receivedAt: original.responseAt };
-  const decision = decideStore({ method: "GET", fields: new Fields() }, response, policy);
+  const decision = decideStore({ method: "GET", headers: new HeadersList() }, response, policy);
   return decision.kind === "store" ? decision.freshness : undefined;
 }

@@ -8,14 +8,14 @@ import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, toSeconds } from "../../config/runtime/units.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";
-import { Fields } from "../http/fields.ts";
 import { withoutInternal } from "../http/forwardable.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { isOriginError } from "../http/store.ts";
 import { type Policy, policyOf } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
-import { OWN_TARGETED_FIELD } from "../http/targeted.ts";
-import { notModifiedFields, versionOf, withoutOwnFields } from "../http/validate.ts";
-import { IMAGE_FIELD } from "../request/image-url.ts";
+import { OWN_TARGETED_HEADER } from "../http/targeted.ts";
+import { notModifiedHeaders, versionOf, withoutConditionsAndRange } from "../http/validate.ts";
+import { IMAGE_HEADER } from "../request/image-url.ts";
 import { withBodies } from "../segments/manifest.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierRequest, TierResponse, UpstreamRequest, UpstreamResponse, UpstreamResult } from "../tier/tier.ts";
@@ -60,11 +60,11 @@ export async function renditionFor(
 }
 
 function withoutOriginal({ counters, now }: RenditionPorts, reason: "private" | typeof NEEDS_SCOUT): UpstreamResponse {
-  const fields = noteFields(reason, new Fields());
-  if (reason === NEEDS_SCOUT) fields.set("cache-control", "no-store");
+  const headers = noteHeaders(reason, new HeadersList());
+  if (reason === NEEDS_SCOUT) headers.set("cache-control", "no-store");
   else counters.count("meridian_images_total", { image: reason });
   const times = { requestAt: now(), responseAt: now(), timings: {} };
-  return { kind: "response", madeOf: "image", status: NOTE_STATUS, fields, body: NO_BODY, ...times };
+  return { kind: "response", madeOf: "image", status: NOTE_STATUS, headers, body: NO_BODY, ...times };
 }
 
 /** Undefined if there is no memory for the original yet. */
@@ -74,31 +74,34 @@ async function madeFrom(
   request: UpstreamRequest,
   route: Route,
 ): Promise<UpstreamResponse | undefined> {
-  const respond = (status: number, fields: Fields, body: Body, own?: Partial<ResponseMeta>): UpstreamResponse => {
+  const respond = (status: number, headers: HeadersList, body: Body, own?: Partial<ResponseMeta>): UpstreamResponse => {
     const { seen, bornAt, validFor, answered = { outcome: "miss", by: "origin" } as const } = original.meta ?? {};
     const meta = { v: 1, answered, cacheStatus: [], timings: {}, seen, bornAt, validFor, ...own } as const;
-    return { ...original, madeOf: "image", status, fields, body, meta, responseAt: now() };
+    return { ...original, madeOf: "image", status, headers, body, meta, responseAt: now() };
   };
   const note = (reason: Objection | Untransformed): UpstreamResponse => {
     if (reason !== "not-asked") counters.count("meridian_images_total", { image: reason });
-    return respond(NOTE_STATUS, noteFields(reason, original.fields), NO_BODY, { seen: request.vector, bornAt: now() });
+    return respond(NOTE_STATUS, noteHeaders(reason, original.headers), NO_BODY, {
+      seen: request.vector,
+      bornAt: now(),
+    });
   };
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const [{ url }, rendition] = [request.context, request.fields.get(IMAGE_FIELD) ?? ""];
+  const [{ url }, rendition] = [request.context, request.headers.get(IMAGE_HEADER) ?? ""];
   const isOwn = original.status === 200 && original.meta?.personal;
   const objection = isOwn ? "private" : objectionTo(original, { url, route, policy, rendition });
   if (objection !== undefined) {
     leaveUnread(original);
     // A note would replace a stale rendition, which may be served during an outage.
     if (!isOriginError(original.status)) return note(objection);
-    return respond(original.status, Fields.from([["cache-control", "no-store"]]), NO_BODY);
+    return respond(original.status, HeadersList.from([["cache-control", "no-store"]]), NO_BODY);
   }
-  const type = imageTypeOf(original.fields, url);
-  const fields = inheritedFields(original, { rendition, type }, policy);
-  if (fields.has("etag") && request.fields.get("if-none-match") === fields.get("etag")) {
+  const type = imageTypeOf(original.headers, url);
+  const headers = inheritedHeaders(original, { rendition, type }, policy);
+  if (headers.has("etag") && request.headers.get("if-none-match") === headers.get("etag")) {
     leaveUnread(original);
     counters.count("meridian_images_total", { image: "unchanged" });
-    return respond(304, fields, NO_BODY);
+    return respond(304, headers, NO_BODY);
   }
   const job = { body: original.body, type, rendition, rank: rankOf(request) };
   const result = await transform({
@@ -109,10 +112,10 @@ async function madeFrom(
   if (result === undefined) return undefined;
   if (typeof result === "string") return note(result);
   counters.count("meridian_images_total", { image: result.outcome });
-  fields.set(IMAGE_FIELD, result.outcome);
-  fields.set("content-type", result.type);
-  fields.set("content-length", `${result.bytes.byteLength}`);
-  return respond(200, fields, { kind: "bytes", bytes: result.bytes });
+  headers.set(IMAGE_HEADER, result.outcome);
+  headers.set("content-type", result.type);
+  headers.set("content-length", `${result.bytes.byteLength}`);
+  return respond(200, headers, { kind: "bytes", bytes: result.bytes });
 }
 
 /** The original. One that may be a one-off is requested twice, so that the origin can confirm it (sharing/one-off.ts). */
@@ -121,9 +124,9 @@ async function confirmedOriginal(
   fill: UpstreamRequest,
 ): Promise<UpstreamResult> {
   // Segments are read through this shard too, since shards must not call each other for them (segments/manifest.ts).
-  const fetchOriginal = withBodies(async ({ method, fields, context }) => {
+  const fetchOriginal = withBodies(async ({ method, headers, context }) => {
     const requestAt = now();
-    const response = await fetchFromOwnCache({ method, fields, context });
+    const response = await fetchFromOwnCache({ method, headers, context });
     if (!("status" in response)) return FAILURES.unknownPurge;
     const { origin } = response.meta.timings;
     return { kind: "response", ...response, requestAt, responseAt: now(), timings: origin ? { origin } : {} };
@@ -139,7 +142,7 @@ function fillOfOriginal(request: UpstreamRequest, fill: RequestContext["fill"]):
   const { takesOvertaken: _old, takesOver: _edge, has: _has, lease: _lease, sentAt: _at, ...rest } = request.context;
   // As a shield, the cache sends nothing stale and contacts no other region.
   const context: RequestContext = { ...rest, tier: "shield", askedAs: "owner", vector: request.vector, fill };
-  return { ...request, method: "GET", fields: withoutInternal(withoutOwnFields(request.fields)), context };
+  return { ...request, method: "GET", headers: withoutInternal(withoutConditionsAndRange(request.headers)), context };
 }
 
 /** A manifest's body has no source yet, and opening it would request a segment. */
@@ -151,33 +154,33 @@ function leaveUnread({ body, meta }: UpstreamResponse): void {
 const NOT_INHERITED = ["etag", "content-type", "accept-ranges"];
 
 /** The headers of a rendition and of its 304. */
-function inheritedFields(
+function inheritedHeaders(
   original: UpstreamResponse,
   { rendition, type }: Readonly<Record<"rendition" | "type", string>>,
   policy: Policy,
-): Fields {
-  const fields = withoutInternal(notModifiedFields(original.fields)).only((name) => !NOT_INHERITED.includes(name));
-  varyByAccept(fields);
-  const version = versionOf(original.fields);
-  if (version === undefined) return fields;
+): HeadersList {
+  const headers = withoutInternal(notModifiedHeaders(original.headers)).only((name) => !NOT_INHERITED.includes(name));
+  varyByAccept(headers);
+  const version = versionOf(original.headers);
+  if (version === undefined) return headers;
   // The tag is weak, because an encoder may not repeat its bytes. So a rendition is never cut into segments.
-  const tagWith = (more: string) => fields.set("etag", `W/"${shortHash(`${version} ${rendition} ${more}`)}"`);
+  const tagWith = (more: string) => headers.set("etag", `W/"${shortHash(`${version} ${rendition} ${more}`)}"`);
   tagWith("");
-  const typed = Fields.from([...fields, ["content-type", type]]);
+  const typed = HeadersList.from([...headers, ["content-type", type]]);
   const freshness = freshnessOf(original, policy);
-  if (freshness === undefined || freshness.freshFor === freshnessOf({ ...original, fields: typed }, policy)?.freshFor)
-    return fields;
+  if (freshness === undefined || freshness.freshFor === freshnessOf({ ...original, headers: typed }, policy)?.freshFor)
+    return headers;
   // The route gives files a lifetime, and only the original's strong tag has shown that this is one.
   const lifetime = `max-age=${Math.floor(toSeconds(freshness.freshFor))}`;
-  fields.set(OWN_TARGETED_FIELD, freshness.mustRevalidate ? `${lifetime}, must-revalidate` : lifetime);
+  headers.set(OWN_TARGETED_HEADER, freshness.mustRevalidate ? `${lifetime}, must-revalidate` : lifetime);
   // A 304 cannot remove that header, so it must not confirm this rendition once the origin sends a lifetime.
   tagWith("lifetime");
-  return fields;
+  return headers;
 }
 
-function noteFields(reason: string, original: Fields): Fields {
-  const fields = Fields.from([[IMAGE_FIELD, reason]]);
-  fields.set("cache-control", `max-age=${IMAGE_LIMITS.noteSeconds}, must-revalidate`);
-  for (const tag of tagsOf(original)) fields.append("edge-cache-tag", tag);
-  return fields;
+function noteHeaders(reason: string, original: HeadersList): HeadersList {
+  const headers = HeadersList.from([[IMAGE_HEADER, reason]]);
+  headers.set("cache-control", `max-age=${IMAGE_LIMITS.noteSeconds}, must-revalidate`);
+  for (const tag of tagsOf(original)) headers.append("edge-cache-tag", tag);
+  return headers;
 }

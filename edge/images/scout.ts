@@ -12,7 +12,7 @@ import { discard } from "../body/source.ts";
 import { policyOf } from "../http/stored-response.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
-import { IMAGE_FIELD, renditionIn } from "../request/image-url.ts";
+import { IMAGE_HEADER, renditionIn } from "../request/image-url.ts";
 import { mayBeOneOff } from "../sharing/one-off.ts";
 import { findingOf } from "../sharing/referral.ts";
 import { type Original, objectionTo } from "./original.ts";
@@ -24,7 +24,7 @@ type Scout = ImageChoice & { readonly kind: "scout" };
 export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { image, sharing } = serving;
   if (image?.kind !== "rendition" || sharing?.original !== undefined) return undefined;
-  if (reply.kind !== "response" || reply.response.fields.get(IMAGE_FIELD) !== NEEDS_SCOUT) return undefined;
+  if (reply.kind !== "response" || reply.response.headers.get(IMAGE_HEADER) !== NEEDS_SCOUT) return undefined;
   discard(reply.response.body);
   // A HEAD would prepare no fill.
   const whole = { ...image.original, method: "GET" };
@@ -57,7 +57,7 @@ export function objectionToScout(
     url,
     route,
     policy,
-    rendition: renditionIn(rendition.fields, route) ?? "",
+    rendition: renditionIn(rendition.headers, route) ?? "",
   });
   if (objection !== undefined || made === "shared") return objection;
   const isCacheable = findingOf(whole, response, response.responseAt) !== undefined;

@@ -5,12 +5,12 @@
 import { IMAGE_REASONS, type ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import { discard } from "../body/source.ts";
 import { parseCacheControl } from "../http/cache-control.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { membersOf } from "../http/list.ts";
 import { varyOf } from "../http/vary.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
-import { IMAGE_FIELD } from "../request/image-url.ts";
+import { IMAGE_HEADER } from "../request/image-url.ts";
 import { mayServe } from "../sharing/recipient.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -27,64 +27,64 @@ export const nextForImage = (serving: AdmittedRequest, reply: RegionsReply): Adm
   scoutFor(serving, reply) ?? afterScout(serving, reply) ?? standInFor(serving, reply);
 
 /** The request for the original, if `reply` lacks the requested rendition. Its body is then discarded. */
-export function standInFor({ image, fields }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
+export function standInFor({ image, headers }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   if (image?.kind !== "rendition") return undefined;
-  const reason = reply.kind === "response" ? whyUnusable(reply.response, fields, image.original) : "unavailable";
+  const reason = reply.kind === "response" ? whyUnusable(reply.response, headers, image.original) : "unavailable";
   if (reason === undefined) return undefined;
   if (reply.kind !== "refused") discard(reply.response.body);
   return { ...image.original, image: { kind: "stand-in", reason } };
 }
 
 /** The reason that a response names, if this release knows it. */
-export function reasonIn(fields: Fields): ImageReason | undefined {
-  const word = fields.get(IMAGE_FIELD) ?? "";
+export function reasonIn(headers: HeadersList): ImageReason | undefined {
+  const word = headers.get(IMAGE_HEADER) ?? "";
   return Object.hasOwn(IMAGE_REASONS, word) ? (word as ImageReason) : undefined;
 }
 
 /** Meridian negotiates the first two itself and handles CORS. `mayServe` checks cookies. */
 const HANDLED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
 
-function whyUnusable(response: UpstreamResponse, sent: Fields, whole: AdmittedRequest): ImageReason | undefined {
-  const { status, fields, meta } = response;
+function whyUnusable(response: UpstreamResponse, sent: HeadersList, whole: AdmittedRequest): ImageReason | undefined {
+  const { status, headers, meta } = response;
   if (meta?.failure === FAILURES.tooLate.code) return "slow";
-  if (!fields.has(IMAGE_FIELD) || (status !== 200 && status !== 304)) return reasonIn(fields) ?? "unavailable";
-  const vary = varyOf(fields);
-  const differs = (name: string) => !HANDLED_HERE.includes(name) && whole.fields.get(name) !== sent.get(name);
+  if (!headers.has(IMAGE_HEADER) || (status !== 200 && status !== 304)) return reasonIn(headers) ?? "unavailable";
+  const vary = varyOf(headers);
+  const differs = (name: string) => !HANDLED_HERE.includes(name) && whole.headers.get(name) !== sent.get(name);
   if (vary.kind === "any" || vary.names.some(differs)) return "private";
-  const visitor = visitorOf(whole.fields, whole.admitted, whole.admitted.route);
+  const visitor = visitorOf(whole.headers, whole.admitted, whole.admitted.route);
   return mayServe(response, visitor, "same-variant") === "yes" ? undefined : "private";
 }
 
 /** Adds `Accept` to a response's `Vary`. */
-export function varyByAccept(fields: Fields): void {
-  const vary = varyOf(fields);
-  if (vary.kind === "fields" && !vary.names.includes("accept")) fields.append("vary", "Accept");
+export function varyByAccept(headers: HeadersList): void {
+  const vary = varyOf(headers);
+  if (vary.kind === "headers" && !vary.names.includes("accept")) headers.append("vary", "Accept");
 }
 
-/** Completes the client's `fields` for an image, after the route's rules. `given` is the response as it was stored. */
-export function markImage(fields: Fields, image: ImageChoice, given: Original): void {
-  varyByAccept(fields);
+/** Completes the client's `headers` for an image, after the route's rules. `given` is the response as it was stored. */
+export function markImage(headers: HeadersList, image: ImageChoice, given: Original): void {
+  varyByAccept(headers);
   const reason = whyOriginal(image, given);
   if (reason === undefined || reason === "not-asked") return;
-  fields.append("cache-status", `meridian-image;detail=${reason}`);
-  if (PASSING_REASONS.includes(reason) && (given.status < 300 || given.status === 304)) shortenLifetime(fields);
+  headers.append("cache-status", `meridian-image;detail=${reason}`);
+  if (PASSING_REASONS.includes(reason) && (given.status < 300 || given.status === 304)) shortenLifetime(headers);
 }
 
 function whyOriginal(image: ImageChoice, given: Original): ImageReason | undefined {
-  if (image.kind === "rendition") return reasonIn(given.fields);
+  if (image.kind === "rendition") return reasonIn(given.headers);
   return image.kind === "scout" ? (objectionToScout(image, given, "own") ?? "unavailable") : image.reason;
 }
 
 const PROLONGING = /^(?:max-age|s-maxage|stale-while-revalidate|immutable)\b/i;
 
 /** Invariant: no cache may store the response longer than before, or share it with more clients. */
-function shortenLifetime(fields: Fields): void {
-  const given = fields.get("cache-control") ?? "";
+function shortenLifetime(headers: HeadersList): void {
+  const given = headers.get("cache-control") ?? "";
   const { maxAge = 0, sMaxAge, noStore, noCache } = parseCacheControl(given);
   if (noStore || noCache) return;
   const shortened = (name: string, seconds: number): string => `${name}=${Math.min(seconds, IMAGE_LIMITS.noteSeconds)}`;
   const directives = membersOf(given).filter((directive) => !PROLONGING.test(directive));
   directives.push(shortened("max-age", maxAge));
   if (sMaxAge !== undefined) directives.push(shortened("s-maxage", sMaxAge));
-  fields.set("cache-control", directives.join(", "));
+  headers.set("cache-control", directives.join(", "));
 }

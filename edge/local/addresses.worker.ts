@@ -1,7 +1,7 @@
 // The address database in a region's process. It takes more memory than the script, and most runs have only clients on
 // this machine. So it is read from disk for the first request that names a public address.
 
-import { CLIENT_FIELD, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
+import { CLIENT_HEADER, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { openDatabase } from "../route/geo/database.worker.ts";
@@ -31,6 +31,6 @@ export const databaseFor = async (headers: Headers, env: Environment): Promise<D
 
 /** Whether the database could know an address in these headers. */
 function namesPublicAddress(headers: Headers): boolean {
-  const addresses = [headers.get("meridian-from"), parseClientAssertion(headers.get(CLIENT_FIELD) ?? "")?.address];
+  const addresses = [headers.get("meridian-from"), parseClientAssertion(headers.get(CLIENT_HEADER) ?? "")?.address];
   return addresses.some((address) => address && parseIpAddress(address.trim())?.lookup !== undefined);
 }

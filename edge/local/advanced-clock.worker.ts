@@ -117,22 +117,22 @@ export class Shard extends LocalShard {
 // An origin's clock does not jump. Meridian compares its dates with its `Date`, which is right for any clock, with two
 // exceptions: a response without `Date` gets one from the region, and a cookie's `Expires` is read by the region's clock.
 
-type OriginField = readonly [name: string, value: string];
+type OriginHeader = readonly [name: string, value: string];
 
 const { request: fetchFromOrigin } = OriginClient.prototype;
 OriginClient.prototype.request = async function (this: OriginClient<unknown>, request) {
   const outcome = await fetchFromOrigin.call(this, request);
-  if (advancedMillis === 0 || !("fields" in outcome)) return outcome;
-  return { ...outcome, fields: datedAt(epochMillis(Date.now() - advancedMillis), outcome.fields) };
+  if (advancedMillis === 0 || !("headers" in outcome)) return outcome;
+  return { ...outcome, headers: datedAt(epochMillis(Date.now() - advancedMillis), outcome.headers) };
 };
 
 /** An origin's headers, in a form that means the same to a clock that has jumped. */
-function datedAt(originNow: EpochMillis, fields: readonly OriginField[]): OriginField[] {
-  const dated = fields.map(([name, value]): OriginField => {
+function datedAt(originNow: EpochMillis, headers: readonly OriginHeader[]): OriginHeader[] {
+  const dated = headers.map(([name, value]): OriginHeader => {
     const isDeletedAt = (now: number): boolean => cookieSetBy(value, epochMillis(now)).isDeleted;
     if (name !== "set-cookie" || isDeletedAt(originNow) || !isDeletedAt(Date.now())) return [name, value];
     const expires = Date.parse(/;\s*expires\s*=([^;]*)/i.exec(value)?.[1] ?? "");
     return [name, `${value}; Max-Age=${Math.ceil((expires - originNow) / 1_000)}`];
   });
-  return fields.some(([name]) => name === "date") ? dated : [...dated, ["date", new Date(originNow).toUTCString()]];
+  return headers.some(([name]) => name === "date") ? dated : [...dated, ["date", new Date(originNow).toUTCString()]];
 }

@@ -3,7 +3,7 @@
 // share what an isolate knows of versions, rings, and lost or drained regions. A request without a data centre, as on a
 // region's own port, is served by an edge at the region's place.
 
-import { DATA_CENTRE_FIELD, type Destinations } from "../../config/rpc/emulated-edges.ts";
+import { DATA_CENTRE_HEADER, type Destinations } from "../../config/rpc/emulated-edges.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
 import { type DataCentre, dataCentre } from "../../config/runtime/geo/data-centres.ts";
@@ -16,7 +16,7 @@ const running = new RunningEdges((env: Environment) => edgeOf(env).bytesOfCopies
 
 /** The environment of the edge that serves a request. */
 export function edgeFor(request: Request, env: Environment): Environment {
-  const centre = dataCentre(request.headers.get(DATA_CENTRE_FIELD) ?? "");
+  const centre = dataCentre(request.headers.get(DATA_CENTRE_HEADER) ?? "");
   return centre === undefined ? env : running.use(centre.code, () => environmentAt(centre, env));
 }
 

@@ -4,7 +4,7 @@
 
 import { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { BINDING_SERVER_FIELD, type Chain } from "../../config/runtime/testing/test-run.ts";
+import { BINDING_SERVER_HEADER, type Chain } from "../../config/runtime/testing/test-run.ts";
 import { outcomeOf, pack, resultOf, unpack } from "../../config/runtime/testing/test-values.web.ts";
 
 interface Address {
@@ -24,12 +24,12 @@ type Callable = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 /** The binding server's port. */
 export class MeridianBindings extends WorkerEntrypoint<WithServer> {
   override async fetch(request: Request): Promise<Response> {
-    const field = request.headers.get(BINDING_SERVER_FIELD);
-    const { key, url, cf, ...address } = JSON.parse(decodeURIComponent(field ?? "{}"));
+    const header = request.headers.get(BINDING_SERVER_HEADER);
+    const { key, url, cf, ...address } = JSON.parse(decodeURIComponent(header ?? "{}"));
     if (key !== this.env.CLUSTER_KEY) return new Response("not from this run\n", { status: 401 });
     if (url === undefined) return Response.json(await outcomeOf(async () => this.#follow(await request.json())));
     const forwarded = new Request(new Request(url, request), { cf });
-    forwarded.headers.delete(BINDING_SERVER_FIELD);
+    forwarded.headers.delete(BINDING_SERVER_HEADER);
     return this.#stub(address).fetch(forwarded);
   }
 
@@ -72,7 +72,7 @@ export function meridianProxyFor(className: string, Own: { readonly prototype: o
     override fetch(request: Request): Promise<Response> {
       const address = { ...ObjectProxy.addressOf(this), key: this.env.CLUSTER_KEY, url: request.url, cf: request.cf };
       const sent = new Request(request, { redirect: "manual" });
-      sent.headers.set(BINDING_SERVER_FIELD, encodeURIComponent(JSON.stringify(address)));
+      sent.headers.set(BINDING_SERVER_HEADER, encodeURIComponent(JSON.stringify(address)));
       return this.env.MERIDIAN_BINDINGS.fetch(sent);
     }
 

@@ -4,7 +4,7 @@
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 
-const MARK_FIELD = "meridian-own-object";
+const MARK_HEADER = "meridian-own-object";
 
 /** Sends a request from the binding server to the nearest region. */
 export async function throughDoor(request: Request, door: Fetcher, env: Environment): Promise<Response> {
@@ -12,15 +12,15 @@ export async function throughDoor(request: Request, door: Fetcher, env: Environm
   const sent = new Request(request, init);
   // The door has no TLS.
   sent.headers.set("x-forwarded-proto", new URL(request.url).protocol.slice(0, -1));
-  sent.headers.set(MARK_FIELD, await makeMac(env.CLUSTER_KEY, MARK_FIELD));
+  sent.headers.set(MARK_HEADER, await makeMac(env.CLUSTER_KEY, MARK_HEADER));
   return door.fetch(sent, init);
 }
 
 /** Such a request without its mark. Undefined for any other. */
 export async function fromOwnObject(request: Request, env: Environment): Promise<Request | undefined> {
-  const mark = request.headers.get(MARK_FIELD);
-  if (mark === null || !(await verifyMac(env.CLUSTER_KEY, MARK_FIELD, mark))) return undefined;
+  const mark = request.headers.get(MARK_HEADER);
+  if (mark === null || !(await verifyMac(env.CLUSTER_KEY, MARK_HEADER, mark))) return undefined;
   const unmarked = new Request(request);
-  unmarked.headers.delete(MARK_FIELD);
+  unmarked.headers.delete(MARK_HEADER);
   return unmarked;
 }

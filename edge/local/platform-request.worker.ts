@@ -1,12 +1,12 @@
 // Gives a team's own code the request that Cloudflare would give it: with `request.cf` for the emulated place, the
 // client's address, and https. The place is the one by which Meridian routes. A client's own `CF-` headers are replaced.
 
-import { DATA_CENTRE_FIELD } from "../../config/rpc/emulated-edges.ts";
+import { DATA_CENTRE_HEADER } from "../../config/rpc/emulated-edges.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { dataCentre, nearestDataCentre } from "../../config/runtime/geo/data-centres.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { CF_FIELD } from "../../config/runtime/testing/test-run.ts";
+import { CF_HEADER } from "../../config/runtime/testing/test-run.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { localAddress } from "../request/client.ts";
 import { locate } from "../route/geo/locate.ts";
@@ -44,7 +44,7 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   } = "kind" in place ? { coordinates: { latitude: 0, longitude: 0 } } : place;
   // `up` has no TLS, so a client or a proxy before it names the scheme.
   const scheme = assertedScheme ?? (headers.get("x-forwarded-proto") === "https" ? "https" : "http");
-  const colo = (dataCentre(headers.get(DATA_CENTRE_FIELD) ?? "") ?? nearestDataCentre(coordinates)).code;
+  const colo = (dataCentre(headers.get(DATA_CENTRE_HEADER) ?? "") ?? nearestDataCentre(coordinates)).code;
   const placedBy = "source" in place && place.source === "database" ? assertedAddress : from;
   const {
     timezone = timeZoneOf(country),
@@ -74,12 +74,12 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   request.headers.set("cf-ipcountry", cf.country);
   request.headers.set("cf-ray", `${crypto.randomUUID().replaceAll("-", "").slice(-16)}-${cf.colo}`);
   request.headers.set("x-forwarded-proto", scheme);
-  request.headers.delete(CF_FIELD);
+  request.headers.delete(CF_HEADER);
   return request;
 }
 
 function chosenMembers(headers: Headers): object | undefined {
-  const members = parseJson(headers.get(CF_FIELD) ?? "");
+  const members = parseJson(headers.get(CF_HEADER) ?? "");
   return typeof members === "object" && members !== null ? members : undefined;
 }
 

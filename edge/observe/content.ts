@@ -10,9 +10,9 @@ const FILE_TYPE = /^(?:image\/|font\/|audio\/|video\/|text\/css|(?:text|applicat
 /** What a request was for. A 304, a redirect and an error do not have the type of that, so the request's Accept decides. */
 export function contentOf({ request: { received }, response: { status, given } }: RequestRecord): Content {
   if (received.method !== "GET" && received.method !== "HEAD") return "other";
-  const sent = status < 300 ? given?.fields.get("content-type") : undefined;
+  const sent = status < 300 ? given?.headers.get("content-type") : undefined;
   if (sent !== undefined && PAGE_TYPE.test(sent)) return "page";
-  const type = sent ?? received.fields.get("accept") ?? "";
+  const type = sent ?? received.headers.get("accept") ?? "";
   if (namesFile(received.url) || FILE_TYPE.test(type)) return "file";
   return PAGE_TYPE.test(type) ? "page" : "other";
 }

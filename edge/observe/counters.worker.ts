@@ -22,7 +22,7 @@ import {
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { sleep } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { COUNTS_FIELD } from "../tier/wire.ts";
+import { COUNTS_HEADER } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";
 import { addComparison, type CookieComparison } from "./comparison.ts";
 import { RequestSums } from "./count.ts";
@@ -83,7 +83,7 @@ export function sendAlong(
   if (push === undefined) return { init, arrived: () => undefined };
   const headers = new Headers(init.headers);
   // A header has only ASCII.
-  headers.set(COUNTS_FIELD, JSON.stringify(push).replaceAll(MASK, "\\u2026"));
+  headers.set(COUNTS_HEADER, JSON.stringify(push).replaceAll(MASK, "\\u2026"));
   return {
     init: { ...init, headers },
     arrived: () => {
@@ -139,7 +139,7 @@ export function countComparison(region: RegionId, comparison: CookieComparison):
 
 /** Adds the counts that an edge has sent along with a request. */
 export function addSentAlong(region: RegionId, headers: Headers): void {
-  const text = headers.get(COUNTS_FIELD);
+  const text = headers.get(COUNTS_HEADER);
   if (text !== null) addCounts(region, JSON.parse(text) as MeterPush);
 }
 

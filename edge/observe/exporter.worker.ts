@@ -149,8 +149,8 @@ async function deliverLog(
 ): Promise<Delivery> {
   const text = lines.join("");
   if (typeof to === "string") {
-    const fields = { "content-type": LOG_TYPE, "meridian-log-batch": id };
-    return post({ to, secretHeader }, text, fields, { env, protocol: { retried: RETRIED }, after });
+    const headers = { "content-type": LOG_TYPE, "meridian-log-batch": id };
+    return post({ to, secretHeader }, text, headers, { env, protocol: { retried: RETRIED }, after });
   }
   const bucket = boundAs(env, to.bucket) as R2Bucket | undefined;
   if (bucket === undefined) throw new Error(`wrangler.toml has no R2 bucket with the binding ${to.bucket}`);

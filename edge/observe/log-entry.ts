@@ -48,7 +48,7 @@ const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionI
   country: ({ line }) => line.country,
   cache: ({ response }) => response.cacheStatus,
   bytes: ({ response }) => response.bytes,
-  userAgent: ({ request }) => request.received.fields.get("user-agent")?.slice(0, MAX),
+  userAgent: ({ request }) => request.received.headers.get("user-agent")?.slice(0, MAX),
   // A page with a signed URL is the referrer of all its pictures.
-  referer: ({ request }) => withoutSignature(request.received.fields.get("referer") ?? "").slice(0, MAX) || undefined,
+  referer: ({ request }) => withoutSignature(request.received.headers.get("referer") ?? "").slice(0, MAX) || undefined,
 };

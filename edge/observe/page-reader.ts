@@ -39,7 +39,7 @@ export class PageReader {
   watch(record: RequestRecord, body: Body, report: (verdict: PageVerdict) => void): Body {
     const { admitted } = record.request;
     if (body.kind === "none" || admitted.kind === "refused" || !this.#takes(record)) return body;
-    const encoding = record.response.given?.fields.get("content-encoding");
+    const encoding = record.response.given?.headers.get("content-encoding");
     const inspect = (bytes: Uint8Array): void => {
       const text = this.#textOf(bytes, encoding);
       if (text === undefined) return;
@@ -57,7 +57,7 @@ export class PageReader {
     const { admitted, received } = record.request;
     const { status, given, respondedAt } = record.response;
     if (status !== 200 || received.method !== "GET" || admitted.kind === "refused") return false;
-    if (!/html/i.test(given?.fields.get("content-type") ?? "")) return false;
+    if (!/html/i.test(given?.headers.get("content-type") ?? "")) return false;
     const period = Math.floor(respondedAt / PERIOD_MILLIS);
     if (period > this.#period) {
       [this.#period, this.#reads] = [period, []];
@@ -65,7 +65,7 @@ export class PageReader {
     }
     if (this.#reads.length >= READS_IN_A_PERIOD || this.#open.size >= OPEN_READS) return false;
     if (!isAdvised(record.cause() ?? "")) return false;
-    const isGuest = cookiesOf(received.fields, admitted.route).every(({ role }) => role === "ignored");
+    const isGuest = cookiesOf(received.headers, admitted.route).every(({ role }) => role === "ignored");
     const name = shortHash(`${isGuest} ${withoutQuery(admitted.url)}`);
     if (this.#reads.filter((read) => read === name).length >= READS_OF_A_PATH) return false;
     this.#reads.push(name);

@@ -77,7 +77,7 @@ export class PathSums {
 /** Notes who was served or refused, so that one robot's refusals are not taken for a failure of the site. */
 function addClient(sum: PathSum, { request: { admitted, received }, response }: RequestRecord): void {
   if (admitted.kind === "refused") return;
-  const client = clientSetOf(admitted.client.address, received.fields.get("user-agent"));
+  const client = clientSetOf(admitted.client.address, received.headers.get("user-agent"));
   if (sum.failedInRow === 0) {
     sum.served = (sum.served ?? 0) | client;
     sum.refused = 0;

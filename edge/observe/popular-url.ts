@@ -13,8 +13,8 @@ import type { TopCounts } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { pathStart } from "../../config/runtime/url/normal-url.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
-import type { Fields } from "../http/fields.ts";
 import { isStaticFile, mayBeLink } from "../http/freshness.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isImmutable } from "../http/immutable.ts";
 import { policyOf } from "../http/stored-response.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
@@ -47,10 +47,10 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
   const isPage = [200, 206, 304].includes(status) && isPublic(record);
   if (given === undefined || !(isPage || isGone)) return undefined;
   const { route, place } = admitted;
-  const { fields } = given;
-  const variant = repeatableVariant(admitted, received.fields, fields);
+  const { headers } = given;
+  const variant = repeatableVariant(admitted, received.headers, headers);
   if (variant === undefined) return undefined;
-  const keyed = admitted.url.slice(0, pathStart(admitted.url)) + keyOfAdmitted(admitted, received.fields).forwardPath;
+  const keyed = admitted.url.slice(0, pathStart(admitted.url)) + keyOfAdmitted(admitted, received.headers).forwardPath;
   // An image's width counts even if `key.query` drops it.
   const [bare, width] = [originalUrl(keyed, route), widthIn(admitted.url, route)];
   const url = width === undefined ? bare : `${bare}${bare.includes("?") ? "&" : "?"}w=${width}`;
@@ -66,12 +66,12 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
     ...entry,
     requests,
     tags:
-      purgeTagsOf(url, { status: wholeStatus(status), fields })
+      purgeTagsOf(url, { status: wholeStatus(status), headers })
         .slice(0, POPULAR_TAGS)
         .map(tagCode)
         .join("") || undefined,
-    type: status === 200 && !selectingIn(route, fields).includes("accept") ? mediaType(fields) : undefined,
-    isImmutable: isImmutable({ status, fields }) || undefined,
+    type: status === 200 && !selectingIn(route, headers).includes("accept") ? mediaType(headers) : undefined,
+    isImmutable: isImmutable({ status, headers }) || undefined,
   };
 }
 
@@ -82,7 +82,7 @@ function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
   if (isFromStore(response)) return true;
   if (admitted.kind === "refused" || given === undefined) return false;
   const policy = policyOf(admitted.route, admitted.config.maxRetentionSeconds);
-  return !mayBeLink({ status: wholeStatus(status), fields: given.fields, bornAt }, policy, admitted.url);
+  return !mayBeLink({ status: wholeStatus(status), headers: given.headers, bornAt }, policy, admitted.url);
 }
 
 /**
@@ -93,7 +93,7 @@ export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
   if (!isPublic(record)) return {};
   const { status, given } = record.response;
   if (isFromStore(record.response) || given === undefined) return SHARED;
-  return holdsFile({ status, fields: given.fields }) || !isStaticFile(given.fields) ? SHARED : {};
+  return holdsFile({ status, headers: given.headers }) || !isStaticFile(given.headers) ? SHARED : {};
 }
 
 const isFromStore = ({ answered }: RecordedResponse): boolean => FROM_STORE.has(answered?.outcome ?? "");
@@ -105,5 +105,5 @@ function isFromStoreOr(member: RegExp, response: RecordedResponse): boolean {
   return member.test(members.at(isCollapsedAtEdge(members) ? -2 : -1) ?? "");
 }
 
-const mediaType = (fields: Fields): string | undefined =>
-  MEDIA_TYPE.exec(fields.get("content-type") ?? "")?.[0].toLowerCase();
+const mediaType = (headers: HeadersList): string | undefined =>
+  MEDIA_TYPE.exec(headers.get("content-type") ?? "")?.[0].toLowerCase();

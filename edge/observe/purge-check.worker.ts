@@ -43,10 +43,10 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
   }
   if (check.purges?.isFor(arrivedAt)) {
     const { seen, answered } = given.meta;
-    const { url } = cacheKey({ url: admitted.url, fields: received.fields }, admitted.route);
-    const { fields } = given;
+    const { url } = cacheKey({ url: admitted.url, headers: received.headers }, admitted.route);
+    const { headers } = given;
     // A 304 stands for the response that it confirms.
-    const whole = { status: status === 304 ? 200 : status, fields };
+    const whole = { status: status === 304 ? 200 : status, headers };
     const [tags, isFile] = [purgeTagsOf(url, whole), isImmutable(whole) || undefined];
     const checked = { url, tags, isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
     const verdict = check.purges.evaluate(checked);

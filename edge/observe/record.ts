@@ -17,7 +17,7 @@ import { isColdKey } from "../../config/runtime/url/cold-path.ts";
 import { pathStart } from "../../config/runtime/url/normal-url.ts";
 import { withoutSignature } from "../../config/runtime/url/signed-url.ts";
 import { isCollapsedAtEdge, VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { cacheKey } from "../request/cache-key.ts";
@@ -31,7 +31,7 @@ export interface RecordedRequest {
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
   /** As the client sent it. */
-  readonly received: { readonly method: string; readonly url: string; readonly fields: Fields };
+  readonly received: { readonly method: string; readonly url: string; readonly headers: HeadersList };
   readonly admitted: Admitted | RefusedRequest;
 }
 
@@ -50,7 +50,7 @@ export interface RecordedResponse {
   readonly code?: string;
   /** The response of a shard or an origin; absent if Meridian made the response itself. */
   readonly given?: {
-    readonly fields: Fields;
+    readonly headers: HeadersList;
     readonly meta?: ResponseMeta | undefined;
     /** From sending the request to the region or origin until the response's headers. */
     readonly took: Millis;
@@ -164,11 +164,11 @@ export class RequestRecord {
 }
 
 /** The parts of a key that come from them are not shown. */
-const NO_FIELDS = new Fields();
+const NO_HEADERS = new HeadersList();
 
 /** The URL in a request's cache key. */
 export const keyedUrl = ({ url, route, place }: Admitted): string =>
-  cacheKey({ url, fields: NO_FIELDS, country: place.country }, route).url;
+  cacheKey({ url, headers: NO_HEADERS, country: place.country }, route).url;
 
 function hitSourceOf({ answered, given }: RecordedResponse): HitSource | undefined {
   if (answered?.outcome !== "hit") return undefined;

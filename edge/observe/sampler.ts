@@ -61,7 +61,7 @@ export class Sampler {
    * request traces, and a collector may charge for each. Their rate is therefore limited.
    */
   trace({ request }: RequestRecord, percent: number, now: EpochMillis): TraceContext | undefined {
-    const context = traceOf(request.received.fields.get("traceparent"), request.requestId, percent);
+    const context = traceOf(request.received.headers.get("traceparent"), request.requestId, percent);
     if ((context.flags & 1) === 0) return undefined;
     if (context.parentId === undefined) return context;
     const { kind, bucket } = takeFrom(this.#clientTraces, CLIENT_TRACES, now);

@@ -5,11 +5,11 @@
 
 import { failureOfStatus } from "../../origin/failure.ts";
 import { type Hook, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { copyHeaders, decoded, type View, withBody, withUrl } from "./decoded.worker.ts";
 import { assertResponse, logOwnCodeError } from "./error.worker.ts";
 import { dropValidators, withMadeBody } from "./made-body.worker.ts";
-import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeFields } from "./whole.worker.ts";
+import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeHeaders } from "./whole.worker.ts";
 
 /** Calls of `next` in one run. They share one slot at the limiter, so a loop by mistake must end. */
 const MAX_CALLS = 50;
@@ -46,14 +46,14 @@ interface Received extends View {
 class HookRun {
   readonly #attempt: HookedAttempt;
   readonly #request: Request;
-  readonly #original: Fields | undefined;
+  readonly #original: HeadersList | undefined;
   readonly #received: Received[] = [];
   /** The errors with which `next` has rejected because of the origin, and the platform's response if it made one. */
   readonly #failures = new Map<unknown, Response | undefined>();
   #calls = 0;
   #isOver = false;
 
-  constructor(attempt: HookedAttempt, request: Request, original: Fields | undefined) {
+  constructor(attempt: HookedAttempt, request: Request, original: HeadersList | undefined) {
     this.#attempt = attempt;
     this.#request = request;
     this.#original = original;
@@ -151,7 +151,7 @@ class HookRun {
         received.filter((one) => one !== headers),
       );
     if ((ok || passedOn.isPartial) && !this.#attempt.isPassed)
-      keepOriginal(wholeFields(passedOn.response, this.#original), restored.headers);
+      keepOriginal(wholeHeaders(passedOn.response, this.#original), restored.headers);
     return restored;
   }
 

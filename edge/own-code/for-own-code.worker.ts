@@ -3,8 +3,8 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
-import { CLIENT_FIELD } from "../../config/rpc/client-assertion.ts";
-import { DATA_CENTRE_FIELD } from "../../config/rpc/emulated-edges.ts";
+import { CLIENT_HEADER } from "../../config/rpc/client-assertion.ts";
+import { DATA_CENTRE_HEADER } from "../../config/rpc/emulated-edges.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/time/timers.worker.ts";
 import { decoded, type View, withUrl } from "./decoded.worker.ts";
@@ -41,7 +41,7 @@ export interface Visit {
 export const visits = new AsyncLocalStorage<Visit | undefined>();
 
 /** The headers that say who and where a visitor is, on the platform and in the local run. */
-const VISITOR_FIELDS = ["cf-connecting-ip", CLIENT_FIELD, DATA_CENTRE_FIELD, "meridian-from"];
+const VISITOR_HEADERS = ["cf-connecting-ip", CLIENT_HEADER, DATA_CENTRE_HEADER, "meridian-from"];
 
 /**
  * Meridian as the team's code calls it, also by a plain `fetch`. `ownEncodings` is given if that code has a decoder of its
@@ -89,7 +89,7 @@ function ofVisitor(request: Request, visitor: Request): Request {
   if (request === visitor || (request.cf?.colo !== undefined && request.headers.has("cf-connecting-ip")))
     return request;
   const placed = new Request(request, { cf: { ...visitor.cf, ...request.cf } });
-  for (const name of VISITOR_FIELDS) {
+  for (const name of VISITOR_HEADERS) {
     const value = placed.headers.get(name) ?? visitor.headers.get(name);
     if (value !== null) placed.headers.set(name, value);
   }

@@ -4,9 +4,9 @@
 
 import { KiB } from "../../config/runtime/units.ts";
 import type { HookedAttempt } from "../../origin/own-code.worker.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { readContentRange } from "../http/range.ts";
-import { HOOK_FIELDS, mergeNotModified } from "../http/validate.ts";
+import { HOOK_HEADERS, mergeNotModified } from "../http/validate.ts";
 import { byteStream, copyHeaders, type View, withBody } from "./decoded.worker.ts";
 
 /** Longer headers are not stored twice. Such a response is fetched again when it has expired. */
@@ -16,23 +16,25 @@ export const CONDITIONS = ["if-none-match", "if-modified-since"] as const;
 export const RANGE = ["range", "if-range"] as const;
 
 /** The headers of an origin's response. Those of a 304 are completed by the `original` ones. */
-export function wholeFields({ status, headers }: Response, original: Fields | undefined): Fields {
-  const fields = Fields.from(headers);
-  return status === 304 && original !== undefined ? mergeNotModified({ fields: original }, { fields }) : fields;
+export function wholeHeaders({ status, headers }: Response, original: HeadersList | undefined): HeadersList {
+  const received = HeadersList.from(headers);
+  return status === 304 && original !== undefined
+    ? mergeNotModified({ headers: original }, { headers: received })
+    : received;
 }
 
 /** Notes the origin's headers in internal headers of the hook's result. A cookie was meant for one response only. */
-export function keepOriginal(original: Fields, result: Headers): void {
+export function keepOriginal(original: HeadersList, result: Headers): void {
   const text = JSON.stringify([...original].filter(([name]) => name !== "set-cookie"));
   if (!(original.has("etag") || original.has("last-modified")) || text.length > ORIGINAL_CHARACTERS) return;
-  result.set(HOOK_FIELDS.added, [...result.keys()].filter((name) => !original.has(name)).join(" "));
-  result.set(HOOK_FIELDS.original, text);
+  result.set(HOOK_HEADERS.added, [...result.keys()].filter((name) => !original.has(name)).join(" "));
+  result.set(HOOK_HEADERS.original, text);
 }
 
 /** What `keepOriginal` has noted in the response that an attempt revalidates. */
-export function originalOf({ stored }: HookedAttempt): Fields | undefined {
+export function originalOf({ stored }: HookedAttempt): HeadersList | undefined {
   try {
-    return Fields.from(JSON.parse(stored?.get(HOOK_FIELDS.original) ?? ""));
+    return HeadersList.from(JSON.parse(stored?.get(HOOK_HEADERS.original) ?? ""));
   } catch {
     // The response was stored without the hook, or the hook has made its body.
     return undefined;
@@ -40,9 +42,9 @@ export function originalOf({ stored }: HookedAttempt): Fields | undefined {
 }
 
 /** The view of a 304 or a 206. Its body cannot be read. */
-export function asWhole(response: Response, original: Fields | undefined): View {
+export function asWhole(response: Response, original: HeadersList | undefined): View {
   const { status, headers } = response;
-  const whole = wholeFields(response, original);
+  const whole = wholeHeaders(response, original);
   const read = (): Promise<never> => Promise.reject(new Error("the origin has not sent the whole body"));
   const body = byteStream({ read, cancel: () => undefined });
   const shown = withBody(body, { status: 200, headers: [...whole] });

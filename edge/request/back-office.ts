@@ -52,7 +52,7 @@ export function purgingRouteOf(completed: CompletedRequest, { config, place }: A
   if (page === undefined || isLoggingIn(completed)) return undefined;
   return backOfficesOfPage(config.routes, page).find((office) => {
     const { mode, match } = office;
-    if (match.when && !meets(match.when, { fields: request, country: place.country })) return false;
+    if (match.when && !meets(match.when, { headers: request, country: place.country })) return false;
     const inOffice = { ...completed, route: office };
     const sender = senderKindOf(inOffice);
     // Guests may read the pages of a route that caches, such as `/wiki/*`.

@@ -2,26 +2,26 @@
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { deviceOf } from "./device.ts";
-import { cookieValue } from "./keyed-fields.ts";
+import { cookieValue } from "./keyed-headers.ts";
 
 /** What conditions depend on. */
 export interface ConditionSubject {
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   /** ISO 3166 code. */
   readonly country: string | undefined;
 }
 
 /** Whether all conditions hold. Without a value, a header or cookie matches no pattern, not even `*`. */
-export function meets(conditions: Conditions, { fields, country }: ConditionSubject): boolean {
+export function meets(conditions: Conditions, { headers, country }: ConditionSubject): boolean {
   const { fields: wanted = {}, cookies = {}, countries, devices, share } = conditions;
   return (
-    Object.entries(wanted).every(([name, patterns]) => matchesAny(patterns, fields.get(name.toLowerCase()))) &&
-    Object.entries(cookies).every(([name, patterns]) => matchesAny(patterns, cookieValue(fields, name))) &&
+    Object.entries(wanted).every(([name, patterns]) => matchesAny(patterns, headers.get(name.toLowerCase()))) &&
+    Object.entries(cookies).every(([name, patterns]) => matchesAny(patterns, cookieValue(headers, name))) &&
     (countries === undefined || countries.includes(country ?? "XX")) &&
-    (devices === undefined || devices.includes(deviceOf(fields))) &&
-    (share === undefined || isInShare(share, cookieValue(fields, share.cookie)))
+    (devices === undefined || devices.includes(deviceOf(headers))) &&
+    (share === undefined || isInShare(share, cookieValue(headers, share.cookie)))
   );
 }
 

@@ -8,7 +8,7 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { withoutUnkeyedToken } from "./jwt.ts";
 
 /** Whether responses to this method may be cached by the request's content. */
@@ -16,28 +16,32 @@ export const isCachedByContent = (method: string, { safePost }: Pick<Route, "saf
   method === "QUERY" || (method === "POST" && safePost !== "never");
 
 /** Whether a candidate with this content only reads. */
-export const onlyReads = (method: string, { safePost }: Pick<Route, "safePost">, fields: Fields, content: Uint8Array) =>
-  method === "QUERY" || safePost === "always" || isGraphqlQuery(fields, content);
+export const onlyReads = (
+  method: string,
+  { safePost }: Pick<Route, "safePost">,
+  headers: HeadersList,
+  content: Uint8Array,
+) => method === "QUERY" || safePost === "always" || isGraphqlQuery(headers, content);
 
 /** The headers of a request that is cached by its content. */
-export function fieldsWithContent(method: string, route: Route, sent: Fields): Fields {
-  const fields = Fields.from(withoutUnkeyedToken(route, sent));
-  for (const name of method === "POST" ? [...RANGES, ...CONDITIONS] : RANGES) fields.delete(name);
-  return fields;
+export function headersWithContent(method: string, route: Route, sent: HeadersList): HeadersList {
+  const headers = HeadersList.from(withoutUnkeyedToken(route, sent));
+  for (const name of method === "POST" ? [...RANGES, ...CONDITIONS] : RANGES) headers.delete(name);
+  return headers;
 }
 
 const RANGES = ["range", "if-range"];
 const CONDITIONS = ["if-none-match", "if-modified-since", "if-match", "if-unmodified-since"];
 
 /** The headers that say what content means. The origin gets them together with it. */
-export const CONTENT_FIELDS = ["content-type", "content-encoding"] as const;
+export const CONTENT_HEADERS = ["content-type", "content-encoding"] as const;
 
 /**
  * What the digest in a cache key is made of: the content and the headers that say what it means (RFC 10008 section
  * 2.7).
  */
-export const keyedBytes = (fields: Fields, content: Uint8Array): Uint8Array => {
-  const meaning = JSON.stringify(CONTENT_FIELDS.map((name) => fields.get(name) ?? null));
+export const keyedBytes = (headers: HeadersList, content: Uint8Array): Uint8Array => {
+  const meaning = JSON.stringify(CONTENT_HEADERS.map((name) => headers.get(name) ?? null));
   const prefix = new TextEncoder().encode(`${meaning}\n`);
   const bytes = new Uint8Array(prefix.byteLength + content.byteLength);
   bytes.set(prefix);
@@ -52,9 +56,9 @@ export const keyedBytes = (fields: Fields, content: Uint8Array): Uint8Array => {
 // document is missing or empty.
 
 /** Whether the content of a POST consists of GraphQL queries alone: one request, or a batch. */
-function isGraphqlQuery(fields: Fields, content: Uint8Array): boolean {
-  const type = fields.get("content-type")?.split(";")[0]?.trim().toLowerCase();
-  if (type !== "application/json" || fields.has("content-encoding")) return false;
+function isGraphqlQuery(headers: HeadersList, content: Uint8Array): boolean {
+  const type = headers.get("content-type")?.split(";")[0]?.trim().toLowerCase();
+  if (type !== "application/json" || headers.has("content-encoding")) return false;
   const parsed = parseJson(new TextDecoder().decode(content));
   const requests = Array.isArray(parsed) ? parsed : [parsed];
   return requests.length > 0 && requests.every(isQuery);

@@ -3,7 +3,7 @@
 // guess from the client's own headers, so it must never decide about access.
 
 import type { DEVICES } from "../../config/schema/conditions.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 
 export type Device = (typeof DEVICES)[number];
 
@@ -15,12 +15,12 @@ const TABLET = /ipad|tablet|kindle|silk\/|playbook|^(?=.*android)(?!.*mobile)/i;
 const MOBILE = /mobi|iphone|ipod|windows phone|opera mini/i;
 
 /** The device class; unknown clients are desktops, whose pages work everywhere. */
-export function deviceOf(fields: Fields): Device {
-  const agent = fields.get("user-agent") ?? "";
+export function deviceOf(headers: HeadersList): Device {
+  const agent = headers.get("user-agent") ?? "";
   if (BOT.test(agent)) return "bot";
   if (TABLET.test(agent)) return "tablet";
   // A structured boolean (RFC 9651 section 3.3.6). A Chromium tablet sends "?0" and no "Mobile" in its User-Agent.
-  const hint = fields.get("sec-ch-ua-mobile")?.trim();
+  const hint = headers.get("sec-ch-ua-mobile")?.trim();
   if (hint === "?1") return "mobile";
   if (hint === "?0") return "desktop";
   return MOBILE.test(agent) ? "mobile" : "desktop";

@@ -7,7 +7,7 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isCredential } from "../http/credentials.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "./cookies.ts";
 
@@ -16,11 +16,11 @@ export interface CompletedRequest {
   readonly method: string;
   readonly url: string;
   readonly route: Route;
-  readonly request: Fields;
+  readonly request: HeadersList;
   /** It had the site's password, which `request` lacks. */
   readonly hasPassword?: boolean | undefined;
   readonly status: number;
-  readonly response: Fields;
+  readonly response: HeadersList;
   readonly at: EpochMillis;
 }
 

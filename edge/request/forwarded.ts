@@ -9,21 +9,21 @@
 // In both, the client's identity comes from trusted information (client.ts), never from its own X-Forwarded-For or
 // similar headers. RFC 9110 section 7.6 (forwarding), RFC 7239 (Forwarded), RFC 8586 (CDN-Loop).
 
-import { DEVICE_AGENTS, FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
-import { isClaim } from "../../config/schema/reserved-fields.ts";
+import { DEVICE_AGENTS, FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
+import { isClaim } from "../../config/schema/reserved-headers.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { Fields } from "../http/fields.ts";
 import { via, withoutHopByHop } from "../http/forwardable.ts";
-import { SURROGATE_CAPABILITY, SURROGATE_FIELD } from "../http/targeted.ts";
+import { HeadersList } from "../http/headers-list.ts";
+import { SURROGATE_CAPABILITY, SURROGATE_HEADER } from "../http/targeted.ts";
 import { candidateNames } from "../http/vary.ts";
-import { CONTENT_FIELDS } from "./content.ts";
+import { CONTENT_HEADERS } from "./content.ts";
 import { deviceOf } from "./device.ts";
-import { type ClientInfo, toOrigin } from "./field-rules.ts";
-import { isPersonal, keyCookieField, selectingValue, wholeCookieField } from "./keyed-fields.ts";
+import { type ClientInfo, toOrigin } from "./header-rules.ts";
+import { isPersonal, keyCookieHeader, selectingValue, wholeCookieHeader } from "./keyed-headers.ts";
 import { traceOf, traceparent } from "./trace.ts";
 
 export interface ForwardInput {
-  readonly request: Fields;
+  readonly request: HeadersList;
   readonly route: Route;
   readonly client: {
     readonly address?: string | undefined;
@@ -51,29 +51,29 @@ export interface ForwardInput {
 }
 
 /** The headers to send to the origin. A fill adds its own conditions and range. */
-export function forwardedFields(input: ForwardInput): Fields {
+export function forwardedHeaders(input: ForwardInput): HeadersList {
   const { route } = input;
   const extent = extentOf(input);
-  const fields = extent === "key" ? keyFields(input) : allFields(input);
-  if (route.key.device) fields.append("meridian-device", deviceOf(input.request));
+  const headers = extent === "key" ? fillHeaders(input) : allHeaders(input);
+  if (route.key.device) headers.append("meridian-device", deviceOf(input.request));
   const rules = route.actions?.request;
-  if (rules !== undefined) toOrigin(fields, rules, clientInfoFor(input, extent));
-  return fields;
+  if (rules !== undefined) toOrigin(headers, rules, clientInfoFor(input, extent));
+  return headers;
 }
 
 /**
  * The headers that the route itself names, for a bucket: those that it sets or adds, and those in its key, such as a
  * `Referer` that the bucket's policy requires. A client's Authorization or `x-amz-*` header would change the signature.
  */
-export function configuredFields(input: ForwardInput): Fields {
+export function configuredHeaders(input: ForwardInput): HeadersList {
   const { request, route } = input;
-  const fields = new Fields();
+  const headers = new HeadersList();
   for (const name of route.key.headers.map((each) => each.toLowerCase())) {
     const value = selectingValue(request, name);
-    if (value !== undefined && name !== "authorization" && !name.startsWith("x-amz-")) fields.set(name, value);
+    if (value !== undefined && name !== "authorization" && !name.startsWith("x-amz-")) headers.set(name, value);
   }
-  toOrigin(fields, route.actions?.request ?? {}, clientInfoFor(input, extentOf(input)));
-  return fields;
+  toOrigin(headers, route.actions?.request ?? {}, clientInfoFor(input, extentOf(input)));
+  return headers;
 }
 
 const extentOf = ({ route, extent }: ForwardInput): "key" | "everything" =>
@@ -91,66 +91,66 @@ function clientInfoFor({ route, request, client }: ForwardInput, extent: "key" |
   };
 }
 
-function keyFields(input: ForwardInput): Fields {
+function fillHeaders(input: ForwardInput): HeadersList {
   const { request, route, client, requestId, tracedPercent, originHost, loop, selecting = [] } = input;
   const { hasContent = false } = input;
-  const fields = new Fields();
-  fields.append("host", originHost);
+  const headers = new HeadersList();
+  headers.append("host", originHost);
   // Set by the key: some origins refuse requests without this header, and the client's own value would be an input that
   // no key contains.
-  fields.append("user-agent", route.key.device ? DEVICE_AGENTS[deviceOf(request)] : FILL_AGENT);
+  headers.append("user-agent", route.key.device ? DEVICE_AGENTS[deviceOf(request)] : FILL_AGENT);
   const own = [...route.key.headers.map((name) => name.toLowerCase()), ...candidateNames(route)];
   const names = new Set([...own, ...selecting]);
   for (const name of names) {
     const value = selectingValue(request, name);
-    if (value !== undefined) fields.set(name, value);
+    if (value !== undefined) headers.set(name, value);
   }
-  for (const name of hasContent ? CONTENT_FIELDS : []) {
+  for (const name of hasContent ? CONTENT_HEADERS : []) {
     const value = request.get(name);
-    if (value !== undefined) fields.set(name, value);
+    if (value !== undefined) headers.set(name, value);
   }
   // The shard has removed all credentials and unkeyed cookies, unless the route trusts them (`storePersonal`).
   const personal = isPersonal(request, route);
   const authorization = request.get("authorization");
-  const cookie = personal ? wholeCookieField(request) : keyCookieField(request, route);
-  if (cookie !== undefined && cookie !== "") fields.append("cookie", cookie);
-  if (authorization !== undefined) fields.set("authorization", authorization);
-  appendClient(fields, { ...client, address: undefined, country: route.key.country ? client.country : undefined });
-  if (obeysSurrogateControl(route)) fields.append("surrogate-capability", SURROGATE_CAPABILITY);
-  fields.append("cdn-loop", loop);
-  fields.append("via", via(undefined));
-  fields.append("traceparent", traceparent(undefined, requestId, tracedPercent));
-  return fields;
+  const cookie = personal ? wholeCookieHeader(request) : keyCookieHeader(request, route);
+  if (cookie !== undefined && cookie !== "") headers.append("cookie", cookie);
+  if (authorization !== undefined) headers.set("authorization", authorization);
+  appendClient(headers, { ...client, address: undefined, country: route.key.country ? client.country : undefined });
+  if (obeysSurrogateControl(route)) headers.append("surrogate-capability", SURROGATE_CAPABILITY);
+  headers.append("cdn-loop", loop);
+  headers.append("via", via(undefined));
+  headers.append("traceparent", traceparent(undefined, requestId, tracedPercent));
+  return headers;
 }
 
-function allFields(input: ForwardInput): Fields {
+function allHeaders(input: ForwardInput): HeadersList {
   const { request, route, client, requestId, tracedPercent, originHost, loop, extent } = input;
-  const fields = new Fields();
-  fields.append("host", originHost);
+  const headers = new HeadersList();
+  headers.append("host", originHost);
   for (const [name, value] of withoutHopByHop(request)) {
-    if (!SET_HERE.has(name) && !isClaim(name)) fields.append(name, value);
+    if (!SET_HERE.has(name) && !isClaim(name)) headers.append(name, value);
   }
   // The runtime opens the next connection's handshake when it sees this value; no other upgrade is forwarded.
-  if (request.get("upgrade")?.trim().toLowerCase() === "websocket") fields.append("upgrade", "websocket");
+  if (request.get("upgrade")?.trim().toLowerCase() === "websocket") headers.append("upgrade", "websocket");
   // A storable response is stored under these values, so the origin must receive them too.
   for (const name of extent === undefined && route.mode === "cache" ? candidateNames(route) : []) {
     const value = selectingValue(request, name);
-    if (value === undefined) fields.delete(name);
-    else fields.set(name, value);
+    if (value === undefined) headers.delete(name);
+    else headers.set(name, value);
   }
-  appendClient(fields, client);
-  if (client.address !== undefined && !addsRealIp(route)) fields.append(REAL_IP, client.address);
+  appendClient(headers, client);
+  if (client.address !== undefined && !addsRealIp(route)) headers.append(REAL_IP, client.address);
   if (extent === undefined && route.mode === "cache" && obeysSurrogateControl(route)) {
-    fields.append("surrogate-capability", SURROGATE_CAPABILITY);
+    headers.append("surrogate-capability", SURROGATE_CAPABILITY);
   }
   const earlier = request.get("cdn-loop")?.trim();
-  fields.append("cdn-loop", earlier ? `${earlier}, ${loop}` : loop);
-  fields.append("via", via(request.get("via")));
+  headers.append("cdn-loop", earlier ? `${earlier}, ${loop}` : loop);
+  headers.append("via", via(request.get("via")));
   const trace = request.get("traceparent");
   // It says more about the client's trace, and means nothing in another one (Trace Context section 3.3).
-  if (traceOf(trace, requestId).parentId === undefined) fields.delete("tracestate");
-  fields.append("traceparent", traceparent(trace, requestId, tracedPercent));
-  return fields;
+  if (traceOf(trace, requestId).parentId === undefined) headers.delete("tracestate");
+  headers.append("traceparent", traceparent(trace, requestId, tracedPercent));
+  return headers;
 }
 
 /**
@@ -165,21 +165,21 @@ const addsRealIp = ({ actions }: Route): boolean =>
 
 /** Only on routes that obey `Surrogate-Control` is the origin told that it may use it. */
 const obeysSurrogateControl = ({ targets }: Route): boolean =>
-  targets.some((name) => name.toLowerCase() === SURROGATE_FIELD);
+  targets.some((name) => name.toLowerCase() === SURROGATE_HEADER);
 
-/** Headers that `allFields` sets itself. */
+/** Headers that `allHeaders` sets itself. */
 const SET_HERE: ReadonlySet<string> = new Set(["host", "cdn-loop", "via", "traceparent"]);
 
 /** Adds the client's address and host, as `X-Forwarded-*` and `Forwarded`. */
-function appendClient(fields: Fields, client: ForwardInput["client"]): void {
+function appendClient(headers: HeadersList, client: ForwardInput["client"]): void {
   const { address, country, scheme, host } = client;
-  if (address !== undefined) fields.append("x-forwarded-for", address);
-  fields.append("x-forwarded-proto", scheme);
-  fields.append("x-forwarded-host", host);
+  if (address !== undefined) headers.append("x-forwarded-for", address);
+  headers.append("x-forwarded-proto", scheme);
+  headers.append("x-forwarded-host", host);
   const node = address?.includes(":") ? `[${address}]` : address;
   const parameters = [...(node === undefined ? [] : [`for=${word(node)}`]), `host=${word(host)}`, `proto=${scheme}`];
-  fields.append("forwarded", parameters.join(";"));
-  if (country !== undefined) fields.append("meridian-country", country);
+  headers.append("forwarded", parameters.join(";"));
+  if (country !== undefined) headers.append("meridian-country", country);
 }
 
 /**

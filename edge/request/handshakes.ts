@@ -10,7 +10,7 @@ import { shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** Handshakes that an isolate tries for one cache key until a connection opens. Each may cost the origin a page. */
@@ -51,9 +51,9 @@ interface KeyState {
 const DECIDING = ["sec-websocket-protocol", "sec-websocket-version", "origin", "cookie", "authorization"];
 
 /** Describes the handshake of a client for a URL with this cache key. */
-export function handshakeOf(key: string, url: string, fields: Fields, address: string | undefined): Handshake {
+export function handshakeOf(key: string, url: string, headers: HeadersList, address: string | undefined): Handshake {
   const client = address === undefined ? "unknown" : clientNetwork(address);
-  const form = shortHash([client, url, ...DECIDING.map((name) => fields.get(name))].join("\n"));
+  const form = shortHash([client, url, ...DECIDING.map((name) => headers.get(name))].join("\n"));
   return { key: shortHash(key), client, form };
 }
 

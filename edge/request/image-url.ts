@@ -3,13 +3,13 @@
 // Only the path's ending decides, so pages on the same route keep their `w` and `q`.
 
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
-import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
+import { INTERNAL_PREFIX } from "../../config/schema/reserved-headers.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { withoutParameters } from "./twins.ts";
 
 /** In a request: width, format and quality, such as `640.webp.75`. In a response: `made`, or why there is none. */
-export const IMAGE_FIELD = `${INTERNAL_PREFIX}image`;
+export const IMAGE_HEADER = `${INTERNAL_PREFIX}image`;
 
 const IMAGE_PATH = /\.(?:jpe?g|png|webp)$/i;
 const WIDTH = /^[^?]*\?(?:[^&]*&)*?(?:w|width)=([^&]*)/;
@@ -29,7 +29,7 @@ export function typeByName(url: string): string {
   return ending === undefined ? JPEG : `image/${ending.toLowerCase()}`;
 }
 
-/** Whether a value of `IMAGE_FIELD` in a request has a width. */
+/** Whether a value of `IMAGE_HEADER` in a request has a width. */
 export const hasWidth = (rendition: string): boolean => !rendition.startsWith(".");
 
 /** The width in an image's URL, rounded up to one of the route's; undefined if it has no positive number. */
@@ -48,4 +48,5 @@ export const withoutSize = (url: string): string => (WIDTH.test(url) ? withoutPa
 export const originalUrl = (url: string, route: Route): string => (isImage(url, route) ? withoutSize(url) : url);
 
 /** The rendition that a request between tiers names, if any. */
-export const renditionIn = (fields: Fields, { images }: Route): string | undefined => images && fields.get(IMAGE_FIELD);
+export const renditionIn = (headers: HeadersList, { images }: Route): string | undefined =>
+  images && headers.get(IMAGE_HEADER);

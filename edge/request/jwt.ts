@@ -6,7 +6,7 @@ import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { keysByToken } from "../http/credentials.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 
 export type JwtRule = NonNullable<Actions["jwt"]>;
@@ -14,26 +14,26 @@ export type JwtRule = NonNullable<Actions["jwt"]>;
 /** The request's token, and its headers without it. */
 export function takeToken(
   { cookie }: JwtRule,
-  fields: Fields,
-): { readonly token: string | undefined; readonly fields: Fields } {
+  headers: HeadersList,
+): { readonly token: string | undefined; readonly headers: HeadersList } {
   if (cookie !== undefined) {
-    const taken = takeCookie(fields, cookie);
-    return { token: taken.value, fields: taken.fields };
+    const taken = takeCookie(headers, cookie);
+    return { token: taken.value, headers: taken.headers };
   }
   // RFC 6750 section 2.1; schemes are case-insensitive.
-  const token = /^bearer +(\S+)$/i.exec(fields.get("authorization") ?? "")?.[1];
-  if (token === undefined) return { token, fields };
-  const without = Fields.from(fields);
+  const token = /^bearer +(\S+)$/i.exec(headers.get("authorization") ?? "")?.[1];
+  if (token === undefined) return { token, headers };
+  const without = HeadersList.from(headers);
   without.delete("authorization");
-  return { token, fields: without };
+  return { token, headers: without };
 }
 
 /** The headers of a request that a cache may serve. The route's token stays only if it is in the key. */
-export function withoutUnkeyedToken(route: Route, fields: Fields): Fields {
+export function withoutUnkeyedToken(route: Route, headers: HeadersList): HeadersList {
   const rule = route.actions?.jwt;
-  if (rule === undefined) return fields;
+  if (rule === undefined) return headers;
   const isKeyed = rule.cookie === undefined ? keysByToken(route) : route.key.cookies.includes(rule.cookie);
-  return isKeyed ? fields : takeToken(rule, fields).fields;
+  return isKeyed ? headers : takeToken(rule, headers).headers;
 }
 
 /** The first claim that has none of the required values; undefined if all are right. A claim may be a list. */

@@ -5,7 +5,7 @@
 // concerns an https visitor. Invariant: such a request is never served from the origin's https port.
 
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 
 /** Why no cache takes part in such a request, as `Cache-Status` names it. */
 export const PLAIN_HTTP = "plain-http";
@@ -14,12 +14,17 @@ export const PLAIN_HTTP = "plain-http";
  * Whether a deployment's visitor uses plain HTTP. Only Cloudflare's proxy sends `CF-Visitor`. The local run and
  * `wrangler dev` lack it, and their plain HTTP stands for https.
  */
-export const isUnencrypted = (url: string, fields: Fields): boolean =>
-  url.startsWith("http:") && /"http"/i.test(fields.get("cf-visitor") ?? "");
+export const isUnencrypted = (url: string, headers: HeadersList): boolean =>
+  url.startsWith("http:") && /"http"/i.test(headers.get("cf-visitor") ?? "");
 
 /** Whether a visitor on plain HTTP requests an https origin. A bucket has neither redirects nor logins. */
-export function isPlainHttp(url: string, fields: Fields, route: Route, { origins }: Pick<Config, "origins">): boolean {
-  if (!isUnencrypted(url, fields)) return false;
+export function isPlainHttp(
+  url: string,
+  headers: HeadersList,
+  route: Route,
+  { origins }: Pick<Config, "origins">,
+): boolean {
+  if (!isUnencrypted(url, headers)) return false;
   const origin = origins[route.origin];
   return origin !== undefined && /^https:/i.test(origin.url) && origin.s3 === undefined;
 }

@@ -10,11 +10,11 @@ import { holdsFile, namesFile } from "./static-files.ts";
 const RENDERED_TEXT = /^text\/(?!css|javascript)/i;
 
 /** Pages include lists, feeds, JSON, redirects and "not found". `url` is absolute. */
-export function purgeTagsOf(url: string, response: Pick<StoredResponse, "status" | "fields">): string[] {
-  const { fields } = response;
-  const isFile = holdsFile(response) && (namesFile(url) || !RENDERED_TEXT.test(fields.get("content-type") ?? ""));
-  if (isFile) return tagsOf(fields);
+export function purgeTagsOf(url: string, response: Pick<StoredResponse, "status" | "headers">): string[] {
+  const { headers } = response;
+  const isFile = holdsFile(response) && (namesFile(url) || !RENDERED_TEXT.test(headers.get("content-type") ?? ""));
+  if (isFile) return tagsOf(headers);
   // A refill knows only the first few tags, so the rarely purged ones come last.
   const ofPages = hostsOf(url).map(pagesTag);
-  return ofPages.toSpliced(1, 0, ...tagsOf(fields));
+  return ofPages.toSpliced(1, 0, ...tagsOf(headers));
 }

@@ -6,13 +6,13 @@
 import { POPULAR_VARIANT_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isCompressible } from "../http/compression.ts";
-import type { Fields } from "../http/fields.ts";
-import { fieldsOfVariant, variantKey, varyOf } from "../http/vary.ts";
+import type { HeadersList } from "../http/headers-list.ts";
+import { headersOfVariant, variantKey, varyOf } from "../http/vary.ts";
 import type { Admitted } from "./admit.ts";
 import { cookiesOf } from "./cookies.ts";
 import { type Device, deviceOf } from "./device.ts";
-import { withoutRemoved } from "./field-rules.ts";
-import { keyCookieField, localeCookies } from "./keyed-fields.ts";
+import { withoutRemoved } from "./header-rules.ts";
+import { keyCookieHeader, localeCookies } from "./keyed-headers.ts";
 import { selectingNames } from "./withheld.ts";
 
 /** The selecting headers that identify no visitor. */
@@ -34,9 +34,9 @@ const AGENTS: Readonly<Record<Device, string>> = {
 };
 
 /** The request headers that select a response: those in its `Vary`, and those in its route's key and variants. */
-export function selectingIn(route: Route, response: Fields): string[] {
+export function selectingIn(route: Route, response: HeadersList): string[] {
   const vary = varyOf(response);
-  const named = vary.kind === "fields" ? vary.names : [];
+  const named = vary.kind === "headers" ? vary.names : [];
   const known = route.key.headers.map((name) => name.toLowerCase());
   return selectingNames(route, { known, named, sent: [], isCoded: response.has("content-encoding") });
 }
@@ -48,7 +48,11 @@ export function selectingIn(route: Route, response: Fields): string[] {
 export const isReachable = ({ match, forward }: Route): boolean => match.when === undefined || forward !== "all";
 
 /** The variant of a visitor's request, as a `variantKey`; undefined if a refill cannot repeat it. */
-export function repeatableVariant({ route, url }: Admitted, sent: Fields, response: Fields): string | undefined {
+export function repeatableVariant(
+  { route, url }: Admitted,
+  sent: HeadersList,
+  response: HeadersList,
+): string | undefined {
   const removed = (route.actions?.request?.remove ?? []).map((name) => name.toLowerCase());
   const request = withoutRemoved(sent, removed);
   if (!isReachable(route) || needsCookies(route, url, request)) return undefined;
@@ -67,8 +71,8 @@ export function repeatableVariant({ route, url }: Admitted, sent: Fields, respon
  * Whether cookies are in the visitor's key. Or they choose the route and are not ignored: then all its visitors have
  * them, and the first after a purge goes to the origin for a comparison.
  */
-function needsCookies(route: Route, url: string, request: Fields): boolean {
-  if (keyCookieField(request, route) !== undefined || localeCookies(request, route, url).length > 0) return true;
+function needsCookies(route: Route, url: string, request: HeadersList): boolean {
+  if (keyCookieHeader(request, route) !== undefined || localeCookies(request, route, url).length > 0) return true;
   const { cookies = {}, share } = route.match.when ?? {};
   return cookiesOf(request, route).some(
     ({ name, role }) => role !== "ignored" && (Object.hasOwn(cookies, name) || name === share?.cookie),
@@ -76,16 +80,16 @@ function needsCookies(route: Route, url: string, request: Fields): boolean {
 }
 
 /** The headers of a request for a variant. */
-export function fieldsToRepeat(variant: string): Record<string, string> {
-  const fields = Object.fromEntries(fieldsOfVariant(variant));
+export function headersToRepeat(variant: string): Record<string, string> {
+  const headers = Object.fromEntries(headersOfVariant(variant));
   for (const [name, value] of Object.entries(USUAL)) {
-    if (value !== undefined && !selects(variant, name)) fields[name] = value;
+    if (value !== undefined && !selects(variant, name)) headers[name] = value;
   }
-  return fields;
+  return headers;
 }
 
 /** Whether a response has begun to vary by a header that every browser sends, and that the variant does not record. */
-export const variesMore = (variant: string, route: Route, response: Fields): boolean =>
+export const variesMore = (variant: string, route: Route, response: HeadersList): boolean =>
   selectingIn(route, response).some((name) => Object.hasOwn(USUAL, name) && !selects(variant, name));
 
 const selects = (variant: string, name: string): boolean =>

@@ -9,7 +9,7 @@ import { now } from "../../config/runtime/time/timers.worker.ts";
 import { KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { type FixedReservation, MemoryPool } from "../body/memory-pool.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import {
   type Admitted,
   CONTENT_OF_GET,
@@ -17,7 +17,7 @@ import {
   type RefusedRequest,
   type SettledRequest,
 } from "./admit.ts";
-import { fieldsWithContent, keyedBytes, onlyReads } from "./content.ts";
+import { headersWithContent, keyedBytes, onlyReads } from "./content.ts";
 import { contentOf, GET_TIMEOUT, type ReadContent, UPLOAD_TIMEOUT, wholeContentOf } from "./content.worker.ts";
 
 /**
@@ -48,10 +48,10 @@ export class RequestContent {
   }
 
   /** The admitted request with its content, or why it cannot be served. */
-  async settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest> {
+  async settle(admitted: Admitted, headers: HeadersList): Promise<SettledRequest | RefusedRequest> {
     const request = this.#request;
     const { method } = request;
-    const settled = { admitted, method, fields };
+    const settled = { admitted, method, headers };
     if (admitted.handling === "lookup-by-content") {
       this.#read ??= await this.#begin();
       return byContent(settled, this.#read);
@@ -94,25 +94,25 @@ export class RequestContent {
 
 /** Decides whether a request is cached by its content, which is now known. */
 export async function byContent(
-  { admitted, method, fields }: SettledRequest,
+  { admitted, method, headers }: SettledRequest,
   content: ReadContent,
 ): Promise<SettledRequest> {
   const { route } = admitted;
   const forwarded = (unkeyed: string, upload: ReadableStream | null): SettledRequest => ({
     admitted: { ...admitted, handling: handlingWithoutCache(method, route), unkeyed },
     method,
-    fields,
+    headers,
     upload: upload ?? undefined,
   });
   if (content.kind !== "whole") return forwarded(content.kind, content.body);
   const { bytes } = content;
-  if (!onlyReads(method, route, fields, bytes)) return forwarded("not-a-query", streamed(bytes));
-  const digest = hex(await crypto.subtle.digest("SHA-256", keyedBytes(fields, bytes) as BufferSource));
+  if (!onlyReads(method, route, headers, bytes)) return forwarded("not-a-query", streamed(bytes));
+  const digest = hex(await crypto.subtle.digest("SHA-256", keyedBytes(headers, bytes) as BufferSource));
   const keyed = { method: method === "QUERY" ? "QUERY" : "POST", digest, length: bytes.byteLength } as const;
   return {
     admitted: { ...admitted, handling: "lookup", content: keyed },
     method: "GET",
-    fields: fieldsWithContent(method, route, fields),
+    headers: headersWithContent(method, route, headers),
     content: bytes,
   };
 }

@@ -10,7 +10,7 @@ import { withoutAlias, withoutPort } from "../../config/runtime/url/host-aliases
 import { originGroup } from "../../config/schema/origin-group.ts";
 import { hostSeenBy, presentedName, THIS_MACHINE } from "../../config/schema/presented-name.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { clientPath } from "./rewrite.ts";
 
@@ -30,45 +30,45 @@ export interface NamedRequest {
  * Makes `Origin` and `Referer` agree with the origin's idea of its name, in an unsafe request or a WebSocket handshake
  * from a page of the site. Some servers compare them with `Host`, others with the forwarded host, so all get one name.
  */
-export function presentAsSameOrigin(fields: Fields, { config, route, origin, site, method }: NamedRequest): void {
-  if (isSafe(method) && !fields.has("upgrade")) return;
+export function presentAsSameOrigin(headers: HeadersList, { config, route, origin, site, method }: NamedRequest): void {
+  if (isSafe(method) && !headers.has("upgrade")) return;
   const own = `${site.scheme}://${site.host}`;
   const restOnSite = (value: string | undefined): string | undefined => {
     const parts = partsOfReference(value ?? "");
     const isOwn = parts && withoutAlias(config.aliases, `${parts.scheme}://${parts.host}/`) === `${own}/`;
     return isOwn ? parts.rest : undefined;
   };
-  const page = restOnSite(fields.get("referer"));
-  if (fields.has("origin") ? restOnSite(fields.get("origin")) !== "" : page === undefined) return;
+  const page = restOnSite(headers.get("referer"));
+  if (headers.has("origin") ? restOnSite(headers.get("origin")) !== "" : page === undefined) return;
 
   const { scheme, host } = presentedName(origin, route, site);
   const presented = `${scheme}://${host}`;
-  if (fields.has("origin")) fields.set("origin", presented);
-  if (page !== undefined) fields.set("referer", presented + page);
+  if (headers.has("origin")) headers.set("origin", presented);
+  if (page !== undefined) headers.set("referer", presented + page);
   if (presented === own) return;
-  fields.set("x-forwarded-host", host);
-  fields.set("x-forwarded-proto", scheme);
-  const client = (fields.get("forwarded") ?? "").split(";").filter((pair) => pair.startsWith("for="));
-  fields.set("forwarded", [...client, `host="${host}"`, `proto=${scheme}`].join(";"));
+  headers.set("x-forwarded-host", host);
+  headers.set("x-forwarded-proto", scheme);
+  const client = (headers.get("forwarded") ?? "").split(";").filter((pair) => pair.startsWith("for="));
+  headers.set("forwarded", [...client, `host="${host}"`, `proto=${scheme}`].join(";"));
 }
 
 /** Rewrites the URLs and cookies in an origin's response headers for clients of the site. */
-export function nameSite(fields: Fields, status: number, request: NamedRequest): void {
-  const cookies = fields.all("set-cookie");
-  if (cookies.length === 0 && !hasReferences(fields)) return;
+export function nameSite(headers: HeadersList, status: number, request: NamedRequest): void {
+  const cookies = headers.all("set-cookie");
+  if (cookies.length === 0 && !hasReferences(headers)) return;
   const hosts = originHosts(request);
   // With a new cookie, a redirect to the same URL has another result the second time.
   const mayLoop = status >= 300 && status < 400 && isSafe(request.method) && cookies.length === 0;
   const { site, target } = request;
-  rewriteReferences(fields, (reference, name) => {
+  rewriteReferences(headers, (reference, name) => {
     const rewritten = siteReference(reference, hosts, request);
     const isSameUrl = rewritten === target || rewritten === `${site.scheme}://${site.host}${target}`;
     if (name !== "location" || !mayLoop || !isSameUrl) return rewritten;
     // The origin insists on TLS, or on a name.
     return site.scheme === "http" && /^https:/i.test(reference) ? `https://${site.host}${target}` : reference;
   });
-  fields.delete("set-cookie");
-  for (const cookie of cookies) fields.append("set-cookie", siteCookie(cookie, hosts, request));
+  headers.delete("set-cookie");
+  for (const cookie of cookies) headers.append("set-cookie", siteCookie(cookie, hosts, request));
 }
 
 /**
@@ -77,26 +77,26 @@ export function nameSite(fields: Fields, status: number, request: NamedRequest):
  * permission stays, because pages at the origin's name may load their fonts and scripts through the CDN.
  */
 export function nameForClient(
-  fields: Fields,
-  sent: { readonly url: string; readonly fields: Fields },
+  headers: HeadersList,
+  sent: { readonly url: string; readonly headers: HeadersList },
   { config, route, host }: Pick<NamedRequest, "config" | "route"> & { readonly host: string },
 ): void {
-  const requestedHost = hasReferences(fields) ? partsOfReference(sent.url)?.host : undefined;
+  const requestedHost = hasReferences(headers) ? partsOfReference(sent.url)?.host : undefined;
   if (requestedHost !== undefined && requestedHost !== host) {
-    rewriteReferences(fields, (reference) => {
+    rewriteReferences(headers, (reference) => {
       const parts = partsOfReference(reference);
       return parts?.host === host ? `${parts.scheme}://${requestedHost}${parts.rest}` : reference;
     });
   }
-  const from = sent.fields.get("origin");
+  const from = sent.headers.get("origin");
   if (from === undefined) return;
   const page = partsOfReference(from);
-  const allowed = partsOfReference(fields.get("access-control-allow-origin") ?? "");
+  const allowed = partsOfReference(headers.get("access-control-allow-origin") ?? "");
   if (page?.rest !== "" || allowed === undefined || !sent.url.startsWith(`${page.scheme}:`)) return;
   const isOwnPage = withoutAlias(config.aliases, `//${page.host}/`) === `//${host}/`;
   const site = { scheme: page.scheme, host };
   if (isOwnPage && (allowed.host === host || originHosts({ config, route, site }).has(allowed.host)))
-    fields.set("access-control-allow-origin", from);
+    headers.set("access-control-allow-origin", from);
 }
 
 /** The hosts by which the origins of a route may call themselves, except those of other sites that are served here. */
@@ -154,19 +154,19 @@ const PATTERNS: ReadonlyMap<string, RegExp> = new Map([
 ]);
 
 /** Whether a response has a header with URLs. */
-function hasReferences(fields: Fields): boolean {
-  for (const [name] of fields) if (PATTERNS.has(name)) return true;
+function hasReferences(headers: HeadersList): boolean {
+  for (const [name] of headers) if (PATTERNS.has(name)) return true;
   return false;
 }
 
 /** Replaces each URL, absolute or relative, in place. `rewrite` also gets the name of the header. */
-function rewriteReferences(fields: Fields, rewrite: (reference: string, name: string) => string): void {
+function rewriteReferences(headers: HeadersList, rewrite: (reference: string, name: string) => string): void {
   for (const [name, pattern] of PATTERNS) {
-    const value = fields.get(name);
+    const value = headers.get(name);
     const rewritten = value?.replace(pattern, (whole, before: string, reference: string | undefined) =>
       reference === undefined ? whole : before + rewrite(reference, name),
     );
-    if (rewritten !== undefined && rewritten !== value) fields.set(name, rewritten);
+    if (rewritten !== undefined && rewritten !== value) headers.set(name, rewritten);
   }
 }
 

@@ -2,7 +2,7 @@
 // which the response's type has to confirm.
 
 import { isEventStream } from "../../config/runtime/http/event-stream.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 
 const setOf = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.flatMap((line) => line.split(" ")));
 
@@ -32,8 +32,8 @@ export function namesFile(url: string): boolean {
 const PAGE_TYPES = /^(?:text\/(?:html|xml|x-component)|application\/(?:[\w.-]+\+)?(?:json|xml))\b/i;
 
 /** Whether a response is a success, and neither a page nor data. */
-export const holdsFile = ({ status, fields }: { readonly status: number; readonly fields: Fields }): boolean =>
-  status < 300 && !PAGE_TYPES.test(fields.get("content-type") ?? "");
+export const holdsFile = ({ status, headers }: { readonly status: number; readonly headers: HeadersList }): boolean =>
+  status < 300 && !PAGE_TYPES.test(headers.get("content-type") ?? "");
 
 /**
  * `asset`: a script, image or the like, by its extension. `download`: any other static file, or an asset that is opened
@@ -45,12 +45,12 @@ export type RequestPurpose = "asset" | "download" | "embedded" | "events" | "pag
 const EMBEDDED = /^(?:image|style|script|font|audio|video|track)$/;
 
 /** What kind of resource a request is for. */
-export function purposeOf(url: string, fields: Fields): RequestPurpose {
-  const accept = fields.get("accept") ?? "";
+export function purposeOf(url: string, headers: HeadersList): RequestPurpose {
+  const accept = headers.get("accept") ?? "";
   const comma = accept.indexOf(",");
   if (isEventStream(comma < 0 ? accept : accept.slice(0, comma))) return "events";
   const extension = extensionOf(url);
-  if (ASSETS.has(extension)) return fields.get("sec-fetch-mode") === "navigate" ? "download" : "asset";
+  if (ASSETS.has(extension)) return headers.get("sec-fetch-mode") === "navigate" ? "download" : "asset";
   if (DOWNLOADS.has(extension)) return "download";
-  return EMBEDDED.test(fields.get("sec-fetch-dest") ?? "") ? "embedded" : "page";
+  return EMBEDDED.test(headers.get("sec-fetch-dest") ?? "") ? "embedded" : "page";
 }

@@ -6,7 +6,7 @@
 // pages out of the cache, and each such request would wait for the edges. URLs here are in the purge spelling.
 
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 
 /** The end of a data URL's path. */
 const DATA_ENDING = /(?:(?<=\/)_(?:root)?)?\.data$|(?<=\/|\.html)__data\.json$/;
@@ -25,7 +25,7 @@ export const wholeDataUrl = (url: string): string => withoutParameters(SELECTS_D
  * The pages to which an unsafe request for `url` has sent a form, with their data URLs; usually three, and at most 21. None if nothing
  * shows that it is a form. `referrer` is the URL in its `Referer`.
  */
-export function twinsOfForm(url: string, referrer: string | undefined, request: Fields): string[] {
+export function twinsOfForm(url: string, referrer: string | undefined, request: HeadersList): string[] {
   const { origin } = new URL(url);
   const own = withoutParameters(SELECTS_FORM, wholeDataUrl(url));
   const { path } = partsOfUrl(own);

@@ -7,7 +7,7 @@
 //              variant.
 //   unlisted   any other header: the whole request goes to the origin, and the response to its client alone.
 //              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and header: the route should
-//              list the header. Every request has the headers that Meridian sets for its client (client-fields.ts).
+//              list the header. Every request has the headers that Meridian sets for its client (client-headers.ts).
 //   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all whose own
 //              responses turn out the same (sharing/traits.ts), and it is reported in the same way.
 //              `key.device` or `variantHeaders` give an origin what it varies by.
@@ -16,19 +16,19 @@
 // headers. Those in `variantHeaders` are always sent and always select.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { whyReserved } from "../../config/schema/reserved-fields.ts";
+import { whyReserved } from "../../config/schema/reserved-headers.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isOwnCredential, keysByToken } from "../http/credentials.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { candidateNames, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { clientFieldsOf } from "./client-fields.ts";
+import { clientHeadersOf } from "./client-headers.ts";
 
 /**
  * Request headers beyond the standard ones by which `detectVary` may select variants of one URL: frameworks name up to
  * five.
  */
-export const DETECTED_FIELDS = 8;
+export const DETECTED_HEADERS = 8;
 
 /** Headers that may select variants of any URL: web standards make origins vary by them. */
 const STANDARD: ReadonlySet<string> = new Set(["accept", "accept-encoding", "accept-language", "origin"]);
@@ -70,7 +70,7 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
   const candidates = candidateNames(route);
   const names = vary.filter((name) => !candidates.includes(name) && selects(route, name) && !isCredential(route, name));
   const others = route.detectVary ? names.filter((name) => !STANDARD.has(name)) : [];
-  const detected = others.sort().slice(0, DETECTED_FIELDS);
+  const detected = others.sort().slice(0, DETECTED_HEADERS);
   return names.filter((name) => STANDARD.has(name) || detected.includes(name));
 }
 
@@ -79,11 +79,11 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
  * is compared by itself. Encodings have the same content, and User-Agent has too many values to learn anything about
  * one.
  */
-export function contentFields(route: Route, vary: readonly string[]): string[] {
+export function contentHeaders(route: Route, vary: readonly string[]): string[] {
   if (route.forward !== "all") return learnable(route, vary);
-  const others = ["accept-encoding", "user-agent", ...clientFieldsOf(route)];
+  const others = ["accept-encoding", "user-agent", ...clientHeadersOf(route)];
   const names = vary.filter((name) => !others.includes(name) && !isCredential(route, name));
-  const detected = names.filter((name) => !STANDARD.has(name)).slice(0, DETECTED_FIELDS);
+  const detected = names.filter((name) => !STANDARD.has(name)).slice(0, DETECTED_HEADERS);
   return names.filter((name) => STANDARD.has(name) || detected.includes(name));
 }
 
@@ -96,14 +96,14 @@ export const isNeverSent = (route: Route, name: string): boolean =>
   !route.detectVary;
 
 /** The headers in `vary` that a request has and that no fill may send. */
-export function unlistedIn(route: Route, vary: readonly string[], request: Fields): string[] {
+export function unlistedIn(route: Route, vary: readonly string[], request: HeadersList): string[] {
   if (route.forward === "all") return [];
   const learned = learnable(route, vary);
   const isSent = (name: string) =>
     alwaysSentOf(route).includes(name) || (learned.includes(name) && !isTooLong(request, name));
   const isUnlisted = (name: string) =>
     selects(route, name) && !isCredential(route, name) && !isSent(name) && request.has(name);
-  return vary.filter((name) => clientFieldsOf(route).includes(name) || isUnlisted(name));
+  return vary.filter((name) => clientHeadersOf(route).includes(name) || isUnlisted(name));
 }
 
 /**
@@ -113,7 +113,7 @@ export function unlistedIn(route: Route, vary: readonly string[], request: Field
 export function withheldFrom(
   route: Route,
   vary: readonly string[],
-  request: Fields,
+  request: HeadersList,
   sent: readonly string[],
 ): Withheld {
   if (route.forward === "all") return { learned: [], unlisted: [], constant: [] };
@@ -136,7 +136,7 @@ const knowsAgent = (route: Route): boolean =>
 /** A request with credentials is personal, or its credentials are in the key. */
 const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);
 
-const isTooLong = (request: Fields, name: string): boolean =>
+const isTooLong = (request: HeadersList, name: string): boolean =>
   (request.get(name)?.length ?? 0) > EDGE_LIMITS.selectingCharacters;
 
 /** The request headers that select a URL's variants: those that its responses name, and all that its fills sent. */
@@ -156,6 +156,6 @@ export function selectingNames(
   },
 ): string[] {
   const encoding = isCoded ? ["accept-encoding"] : [];
-  const names = [...named, ...encoding].filter((name) => selects(route, name) || clientFieldsOf(route).includes(name));
+  const names = [...named, ...encoding].filter((name) => selects(route, name) || clientHeadersOf(route).includes(name));
   return [...new Set([...known, ...names, ...sent, ...ownNames(route)])].sort();
 }

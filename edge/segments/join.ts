@@ -33,7 +33,7 @@ export function joinSegments(
   { ring, isLast, fetchFromOrigin }: JoinOptions,
   ports: JoinPorts,
 ): Promise<UpstreamResponse | RefetchReason> {
-  const { method, fields, admitted } = serving;
+  const { method, headers, admitted } = serving;
   const owners = ports.segmentOwners(serving, region);
   const { segments, details } = response.meta.head;
   // Only a manifest that the edge has copied has a name.
@@ -41,6 +41,6 @@ export function joinSegments(
   const store = name === undefined ? undefined : ports.store(admitted);
   const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };
   const near = nearPorts && name ? new NearSegments(nearPorts, name, segments, details.ttl) : undefined;
-  const request = { method, fields, context: contextOf(serving, ring, millis(0)) };
+  const request = { method, headers, context: contextOf(serving, ring, millis(0)) };
   return new LargeResponse({ ...owners, near, fetchFromOrigin }, request, response, isLast).begin();
 }

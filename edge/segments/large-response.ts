@@ -185,7 +185,7 @@ export class LargeResponse {
       return cause.reason === "replaced" ? { kind: "replaced" } : cause.reason;
     }
     const rest: ByteSource = { read: async () => taken.shift() ?? source.read(), cancel: () => source.cancel() };
-    const length = Number(response.fields.get("content-length"));
+    const length = Number(response.headers.get("content-length"));
     return { kind: "begun", response: { ...response, body: { kind: "stream", length, open: () => rest } }, first };
   }
 
@@ -298,4 +298,4 @@ export class LargeResponse {
  * Whether a request has a range without an end, as from a media player. It should start at once, and may never read the
  * last segment.
  */
-const isPlayed = ({ fields }: TierRequest): boolean => fields.get("range")?.endsWith("-") === true;
+const isPlayed = ({ headers }: TierRequest): boolean => headers.get("range")?.endsWith("-") === true;

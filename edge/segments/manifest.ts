@@ -9,9 +9,9 @@ import { millis } from "../../config/runtime/units.ts";
 import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { type Body, type ByteSource, discard } from "../body/source.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import type { ByteRange } from "../http/range.ts";
-import { withoutOwnFields } from "../http/validate.ts";
+import { withoutConditionsAndRange } from "../http/validate.ts";
 import { selectContent } from "../store/release.ts";
 import { ORIGIN_FAILURES, reportsChallenge, SEGMENT_FAILURES } from "../tier/failures.ts";
 import { contentOf, type ManifestResponse } from "../tier/reply.ts";
@@ -26,38 +26,38 @@ export const takesManifest = ({ takesHead, askedAs, tier }: RequestContext): boo
 
 /** The response to `request` that a manifest stands for, with the request's range applied. `openAt` provides the bytes. */
 export function withContent(
-  { method, fields: requestHeaders, context: { requestId } }: TierRequest,
+  { method, headers: requestHeaders, context: { requestId } }: TierRequest,
   response: ManifestResponse,
   openAt: (range: ByteRange) => ByteSource,
 ): ManifestResponse {
   const length = response.meta.head.segments.total;
-  const fields = Fields.from(response.fields);
-  fields.set("content-length", `${length}`);
+  const headers = HeadersList.from(response.headers);
+  headers.set("content-length", `${length}`);
   const body: Body = { kind: "stream", length, open: () => openAt({ first: 0, last: length - 1 }), openAt };
   return {
     ...response,
-    ...selectContent({ method, fields: requestHeaders, requestId }, { status: response.status, fields }, body),
+    ...selectContent({ method, headers: requestHeaders, requestId }, { status: response.status, headers }, body),
   };
 }
 
 /** The request for a segment of the object whose manifest was the response to `request`. */
 export function segmentRequest(
   request: TierRequest,
-  { fields, meta }: ManifestResponse,
+  { headers, meta }: ManifestResponse,
   segment: Pick<SegmentRequest, "index" | "headSeen">,
   need: Need,
 ): TierRequest {
   const { askedAs: _head, takesHead: _takes, ...context } = request.context;
   return {
     method: "GET",
-    fields: withoutOwnFields(request.fields),
+    headers: withoutConditionsAndRange(request.headers),
     context: {
       ...context,
       // The origin's limiter admits a request that nobody waits for only when no other is queued.
       ...(need === "ahead" && { demand: { uses: context.demand?.uses ?? 0, waits: false } }),
       budgetMillis: millis(LIMITS.requestBudgetMillis),
       vector: join(context.vector, meta.vector ?? EMPTY_VECTOR),
-      segment: { ...meta.head.segments, ...segment, isEncoded: fields.has("content-encoding") || undefined },
+      segment: { ...meta.head.segments, ...segment, isEncoded: headers.has("content-encoding") || undefined },
     },
   };
 }

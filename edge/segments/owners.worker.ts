@@ -23,11 +23,11 @@ import { ownedKey } from "./segments.ts";
 /** The ports for one request. Without `waitUntil` it is no client's, and its bytes are not counted. */
 export function segmentPorts(
   env: Environment,
-  { admitted, fields }: AdmittedRequest,
+  { admitted, headers }: AdmittedRequest,
   region: RegionId,
   waitUntil: ((work: Promise<unknown>) => void) | undefined,
 ): EdgeSegmentPorts {
-  const { key } = keyOfAdmitted(admitted, fields);
+  const { key } = keyOfAdmitted(admitted, headers);
   const counters = edgeCounters(region);
   const ownerOf = (segment: SegmentRequest | undefined): number =>
     knownNodes.rings.of(admitted.config, region).owner(ownedKey(key, segment));

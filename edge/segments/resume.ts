@@ -4,7 +4,7 @@
 
 import { partOf, sourceOf } from "../body/body-parts.ts";
 import { type ByteSource, discard } from "../body/source.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import type { ByteRange } from "../http/range.ts";
 import { ORIGIN_FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
 import type { UpstreamResponse } from "../tier/tier.ts";
@@ -13,7 +13,7 @@ import { SegmentError } from "./assemble.ts";
 import { coveredBy } from "./segments.ts";
 
 /** Sends the client's request to the origin, with these headers in place of its own range and conditions. */
-export type FetchPart = (part: Fields) => Promise<UpstreamResponse>;
+export type FetchPart = (part: HeadersList) => Promise<UpstreamResponse>;
 
 /** The failures that concern only a segment's owner, so that the edge's own request may succeed. */
 const RESUMABLE: readonly SegmentError["reason"][] = [SEGMENT_FAILURES.noStorage, ORIGIN_FAILURES.challenged];
@@ -56,7 +56,7 @@ async function restOf(
   fetchPart: FetchPart,
 ): Promise<ByteSource | undefined> {
   const response = await fetchPart(
-    Fields.from(Object.entries({ range: `bytes=${first}-${last}`, "if-range": set.etag })),
+    HeadersList.from(Object.entries({ range: `bytes=${first}-${last}`, "if-range": set.etag })),
   );
   const covered = coveredBy(response, set);
   if (covered === undefined || covered.first > first || covered.last < last) return void discard(response.body);

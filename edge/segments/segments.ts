@@ -6,7 +6,7 @@
 // reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
 
 import { MiB } from "../../config/runtime/units.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { type ByteRange, rangeSpecs, readContentRange, readUnsatisfiedLength } from "../http/range.ts";
 import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentRequest, SegmentSet } from "../tier/wire.ts";
@@ -29,13 +29,13 @@ export const SEGMENT_ABSENT = 416;
 
 /** The segments for an object of `total` bytes; undefined if it has to stay in one piece. */
 export function segmentSetOf(
-  fields: Fields,
+  headers: HeadersList,
   total: number | undefined,
   above: number,
   listed: Pick<SegmentSet, "variant" | "selecting" | "tags">,
 ): SegmentSet | undefined {
   if (total === undefined || total <= above) return undefined;
-  const etag = tagOfSegments(fields, listed.tags);
+  const etag = tagOfSegments(headers, listed.tags);
   if (etag === undefined) return undefined;
   return { total, size: SEGMENT_BYTES, etag, ...listed };
 }
@@ -71,13 +71,13 @@ export const ownedKey = (key: string, segment: SegmentRequest | undefined): stri
 
 interface ResponseHead {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
 }
 
 /** Whether a response is the requested segment: these bytes of this version, and nothing else. */
 export function isSegment(response: ResponseHead, requested: SegmentRequest): boolean {
-  if (response.status !== 206 || response.fields.get("etag") !== requested.etag) return false;
-  const contentRange = readContentRange(response.fields.get("content-range"));
+  if (response.status !== 206 || response.headers.get("etag") !== requested.etag) return false;
+  const contentRange = readContentRange(response.headers.get("content-range"));
   const { first, last } = rangeOf(requested, requested.index);
   return (
     contentRange !== undefined &&
@@ -91,16 +91,16 @@ export function isSegment(response: ResponseHead, requested: SegmentRequest): bo
  * Why a response is not the requested segment: the object was replaced, or it is the same and the origin sent other
  * bytes than requested, as it may (RFC 9110 sections 14.2, 15.3.7).
  */
-export function mismatchOf({ status, fields }: ResponseHead, { etag, total }: SegmentSet): "replaced" | "unranged" {
-  const contentRange = fields.get("content-range");
+export function mismatchOf({ status, headers }: ResponseHead, { etag, total }: SegmentSet): "replaced" | "unranged" {
+  const contentRange = headers.get("content-range");
   switch (status) {
     case 200:
-      return fields.get("etag") === etag && matchesLength(fields.get("content-length"), total)
+      return headers.get("etag") === etag && matchesLength(headers.get("content-length"), total)
         ? "unranged"
         : "replaced";
     case 206: {
       const given = readContentRange(contentRange);
-      const isSame = fields.get("etag") === etag && (given === undefined || given.total === total);
+      const isSame = headers.get("etag") === etag && (given === undefined || given.total === total);
       return isSame ? "unranged" : "replaced";
     }
     // The requested range lies within the object, so a server that responds with 416 does not support ranges.
@@ -118,11 +118,11 @@ const matchesLength = (value: string | undefined, length: number): boolean =>
 /**
  * The bytes of the object that a response contains; undefined if it has another version or does not identify its range.
  */
-export function coveredBy({ status, fields }: ResponseHead, set: SegmentSet): ByteRange | undefined {
-  if (fields.get("etag") !== set.etag) return undefined;
-  if (status === 200 && matchesLength(fields.get("content-length"), set.total))
+export function coveredBy({ status, headers }: ResponseHead, set: SegmentSet): ByteRange | undefined {
+  if (headers.get("etag") !== set.etag) return undefined;
+  if (status === 200 && matchesLength(headers.get("content-length"), set.total))
     return { first: 0, last: set.total - 1 };
-  const contentRange = status === 206 ? readContentRange(fields.get("content-range")) : undefined;
+  const contentRange = status === 206 ? readContentRange(headers.get("content-range")) : undefined;
   return contentRange?.total === set.total ? contentRange : undefined;
 }
 

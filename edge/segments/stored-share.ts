@@ -15,11 +15,11 @@ export interface ServedBytes {
 
 /** The bytes of the object with this manifest that a request receives. */
 export function bytesWanted(
-  { fields }: TierRequest,
-  head: Pick<TierResponse, "status" | "fields">,
+  { headers }: TierRequest,
+  head: Pick<TierResponse, "status" | "headers">,
   { total }: SegmentSet,
 ): readonly ByteRange[] {
-  const range = selectRange(fields.get("range"), fields.get("if-range"), head, total);
+  const range = selectRange(headers.get("range"), headers.get("if-range"), head, total);
   switch (range.kind) {
     case "part":
       return [range];

@@ -7,7 +7,7 @@
 
 import { millis } from "../../config/runtime/units.ts";
 import { discard } from "../body/source.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type AdmittedRequest, type RefusedRequest, refused } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
@@ -40,10 +40,10 @@ export async function connect(
   edge: EdgeIsolate,
   ports: EdgePorts,
 ): Promise<HandshakeResponse | "ordinary"> {
-  const { admitted, fields } = serving;
+  const { admitted, headers } = serving;
   const { route, url, client } = admitted;
   if (route.websocket === true || route.mode === "bypass") return send(serving, edge, ports);
-  const handshake = handshakeOf(keyOfAdmitted(admitted, fields).key, url, fields, client.address);
+  const handshake = handshakeOf(keyOfAdmitted(admitted, headers).key, url, headers, client.address);
   const verdict = await awaitVerdict(handshake, edge, ports);
   if (verdict !== "send") return verdict === "wait" ? TOO_MANY_HANDSHAKES : verdict;
   const response = await send(serving, edge, ports);
@@ -73,16 +73,16 @@ async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePort
   if (response.kind === "failure") {
     return response.proxyError === TOO_MANY_HANDSHAKES.proxyError ? TOO_MANY_HANDSHAKES : NO_CONNECTION;
   }
-  const { status, fields, body, upgrade } = response;
+  const { status, headers, body, upgrade } = response;
   // A route that forwards every handshake must not become a way to fetch its pages past the cache.
   if (serving.admitted.route.websocket === true && upgrade === undefined && status < 300) {
     discard(body);
     return NO_CONNECTION;
   }
   const answered = { outcome: "bypass", by: "origin" } as const;
-  return { kind: "response", status, fields, body, upgrade, answered, region: ports.ownRegion, took: millis(0) };
+  return { kind: "response", status, headers, body, upgrade, answered, region: ports.ownRegion, took: millis(0) };
 }
 
 /** The fields of a handshake that is served as an ordinary request. */
-export const withoutHandshake = (fields: Fields): Fields =>
-  fields.only((name) => name !== "upgrade" && !name.startsWith("sec-websocket-"));
+export const withoutHandshake = (headers: HeadersList): HeadersList =>
+  headers.only((name) => name !== "upgrade" && !name.startsWith("sec-websocket-"));

@@ -9,7 +9,7 @@ import type { BeforePorts } from "../action/before.ts";
 import type { Body } from "../body/source.ts";
 import type { ReportPorts } from "../changes/edge-change.ts";
 import type { CrowdPorts } from "../coalescing/crowd.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
 import type { Admitted, AdmittedRequest, Arrival, RefusedRequest, SettledRequest } from "../request/admit.ts";
 import type { ShardId } from "../ring/known-rings.ts";
@@ -46,7 +46,7 @@ export interface ShardCall extends ProbeOptions {
 export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPorts {
   actions(): BeforePorts;
   /** Reads the request's content if the cache needs it, or takes it as an upload. */
-  settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
+  settle(admitted: Admitted, headers: HeadersList): Promise<SettledRequest | RefusedRequest>;
   /** The request's context limits the time until the response's header. */
   fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamResponse>>;
   /** Undefined if there is no response in time. */

@@ -47,18 +47,18 @@ export const troubleOf = (code: string): ShardTrouble | undefined =>
   FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
 
 /** The trouble that a shard's answer shows, if any. A shard of an earlier release forwards a challenge as it came. */
-export function troubleIn({ fields, meta }: Pick<UpstreamResponse, "fields" | "meta">): ShardTrouble | undefined {
+export function troubleIn({ headers, meta }: Pick<UpstreamResponse, "headers" | "meta">): ShardTrouble | undefined {
   if (meta?.failure !== undefined) return troubleOf(meta.failure);
-  return isChallenge(fields) ? "challenged" : undefined;
+  return isChallenge(headers) ? "challenged" : undefined;
 }
 
 /** The request as the edge sends it to the origin after this trouble; undefined if the request or its route forbids that. */
 export function fallbackOf(serving: AdmittedRequest, trouble: ShardTrouble): AdmittedRequest | undefined {
-  const { admitted, method, fields, upload } = serving;
+  const { admitted, method, headers, upload } = serving;
   const { route, config } = admitted;
   // mutant: refusing-route-falls-back
   if (route.whenCutOff === "refuse" && (trouble === "unreached" || trouble === "broken")) return undefined;
-  if (onlyIfCached(fields, policyOf(route, config.maxRetentionSeconds))) return undefined;
+  if (onlyIfCached(headers, policyOf(route, config.maxRetentionSeconds))) return undefined;
   // An upload can be read only once, and a POST must not arrive twice.
   const mayHaveArrived = trouble === "broken" || trouble === "challenged";
   const isSpent = upload === undefined ? mayHaveArrived && !isSafe(method) : trouble !== "unreached";

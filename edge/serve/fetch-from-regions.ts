@@ -12,7 +12,7 @@ import { discard } from "../body/source.ts";
 import { afterInvalidation, purgeAfterLink } from "../changes/edge-change.ts";
 import type { Leader } from "../coalescing/leader.ts";
 import type { CopyExchange, CopyLookup } from "../copies/copy-lookup.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { ChosenShard } from "../regions/known-regions.ts";
@@ -135,7 +135,7 @@ export class RegionCalls {
   /** Sends the request to a region that has had it `sends` times. A silent shard counts as lost, but its call continues. */
   async #send(query: RegionQuery, region: RegionId, sends: number): Promise<Decoded> {
     const { serving, keyed, lookup } = query;
-    const { method, fields, upload, content, arrivedAt } = serving;
+    const { method, headers, upload, content, arrivedAt } = serving;
     const { regions, now } = this.#edge;
     const leader = this.#client?.leader;
     const to = regions.shardFor(serving, region, keyed.key);
@@ -165,7 +165,7 @@ export class RegionCalls {
       signal: this.#client?.signal,
       isForAll: leader?.isForAll,
     };
-    const reply = this.#ports.fetchFromShard(to, { method, fields, context, content, upload }, call);
+    const reply = this.#ports.fetchFromShard(to, { method, headers, context, content, upload }, call);
     const take = (response: UpstreamResponse) => this.#take(query, to, response, exchange);
     const sent = await (silence === undefined ? reply : Promise.race([reply, silence.promise]));
     if (sent !== undefined) return sent.kind === "response" ? take(sent.response) : sent;
@@ -211,7 +211,7 @@ export async function fetchAsMeridian(
   edge.regions.probeLost(serving.admitted, ports);
   const regions = only ? [only] : edge.regions.choicesFor(serving.admitted).map(({ region }) => region);
   if (regions.length === 0) return REGION_FAILURES.noRegion;
-  const keyed = keyOfAdmitted(serving.admitted, serving.fields);
+  const keyed = keyOfAdmitted(serving.admitted, serving.headers);
   const { reply } = await new RegionCalls(edge, ports).fetch({ serving, keyed, regions });
   const joined = reply.kind === "manifest" ? await joinObject(serving, reply, edge, ports) : reply;
   return "again" in joined ? fetchAsMeridian(edge, ports, joined.again, only) : joined;
@@ -229,7 +229,7 @@ export async function joinObject(
   // A manifest that lacks its bytes is asked for once more, because no copy answers the second time.
   const isLast = replaced + 1 >= SHARD_LIMITS.fetchAttempts;
   const direct = withoutShards(serving);
-  const fetchFromOrigin = direct && ((part: Fields) => fetchPart(direct, part, edge, ports));
+  const fetchFromOrigin = direct && ((part: HeadersList) => fetchPart(direct, part, edge, ports));
   const response = await joinSegments(serving, manifest, { ring, isLast, fetchFromOrigin }, ports);
   if (typeof response !== "string") return { ...manifest, kind: "response", response };
   return { again: response === "replaced" ? { ...serving, replaced: replaced + 1 } : serving };

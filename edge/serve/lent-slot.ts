@@ -47,8 +47,8 @@ async function hold(
       waitUntil(report({ state: "waiting" }));
     }
   };
-  const { status, fields, meta, busy } = await renewingUntil(fetching);
-  const header = meta?.answered.by === "origin" ? { status, fields: [...fields] } : undefined;
+  const { status, headers, meta, busy } = await renewingUntil(fetching);
+  const header = meta?.answered.by === "origin" ? { status, fields: [...headers] } : undefined;
   const ended = busy && Promise.allSettled([busy]);
   if (ended !== undefined && !(await waitFor(ended, millis(SHORT_BODY_MILLIS), after))) {
     waitUntil(report({ state: "waiting", header }));

@@ -1,27 +1,27 @@
 // Requests that Meridian has sent itself: the check after a deployment, and a fetch from the origin that has returned
 // to the edge. They are no client's, so neither a team's own Worker nor a route sees them.
 
-import { DEPLOYMENT_FIELD, type DeploymentMatch } from "../../config/deployment/deployment-check.ts";
+import { DEPLOYMENT_HEADER, type DeploymentMatch } from "../../config/deployment/deployment-check.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { sendOnward } from "../../origin/fetch.worker.ts";
-import { markedTarget, OWN_FETCH_FIELD } from "../../origin/own-host.worker.ts";
+import { markedTarget, OWN_FETCH_HEADER } from "../../origin/own-host.worker.ts";
 import { problem } from "../http/problem.ts";
-import { headersOf } from "../tier/message.worker.ts";
+import { toPlatformHeaders } from "../tier/message.worker.ts";
 import { matchOfRegions } from "./regions-deployment.worker.ts";
 
 /** Whether a request claims to be Meridian's own. */
 export const isOwnRequest = ({ headers }: Request): boolean =>
-  headers.has(DEPLOYMENT_FIELD) || headers.has(OWN_FETCH_FIELD);
+  headers.has(DEPLOYMENT_HEADER) || headers.has(OWN_FETCH_HEADER);
 
 /** Answers such a request. */
 export async function serveOwnRequest(request: Request, env: Environment): Promise<Response> {
-  if (!request.headers.has(OWN_FETCH_FIELD)) {
-    const isSame = env.VERSION?.id === request.headers.get(DEPLOYMENT_FIELD);
+  if (!request.headers.has(OWN_FETCH_HEADER)) {
+    const isSame = env.VERSION?.id === request.headers.get(DEPLOYMENT_HEADER);
     // Only a client that knows the version's id causes calls to the regions.
     const match: DeploymentMatch = env.VERSION === undefined ? "unknown" : isSame ? await matchOfRegions(env) : "other";
     // An error that must not be stored: no cache in front may keep it as the page.
     return refuse(409, "deployment-check", "This request only asks which deployment answers.", [
-      DEPLOYMENT_FIELD,
+      DEPLOYMENT_HEADER,
       match,
     ]);
   }
@@ -30,8 +30,8 @@ export async function serveOwnRequest(request: Request, env: Environment): Promi
   return sendOnward(request, target);
 }
 
-function refuse(status: number, code: string, detail: string, field?: readonly [string, string]): Response {
-  const { fields, body } = problem({ status, code, title: "Not a page", detail });
-  if (field !== undefined) fields.set(...field);
-  return new Response(body, { status, headers: headersOf(fields) });
+function refuse(status: number, code: string, detail: string, header?: readonly [string, string]): Response {
+  const { headers, body } = problem({ status, code, title: "Not a page", detail });
+  if (header !== undefined) headers.set(...header);
+  return new Response(body, { status, headers: toPlatformHeaders(headers) });
 }

@@ -4,12 +4,12 @@
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { reportedTtl } from "../http/cache-status.ts";
-import type { Fields } from "../http/fields.ts";
 import { isEndToEnd, isInternal, via } from "../http/forwardable.ts";
 import { isFromRoute, lifetimeOf } from "../http/freshness.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isToken } from "../http/list.ts";
-import { ageAt, ageField, policyOf, type StoredResponse } from "../http/stored-response.ts";
-import { isControlField } from "../http/tags.ts";
+import { ageAt, ageHeader, policyOf, type StoredResponse } from "../http/stored-response.ts";
+import { isControlHeader } from "../http/tags.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { Admitted } from "../request/admit.ts";
 import { wholeStatus } from "../sharing/outline.ts";
@@ -26,10 +26,10 @@ export interface ResponseContext {
   readonly regionTook?: Millis;
 }
 
-export function answerFields(fields: Fields, context: ResponseContext): Fields {
+export function responseHeaders(headers: HeadersList, context: ResponseContext): HeadersList {
   const { meta, now } = context;
-  const isForwarded = isEndToEnd(fields);
-  const outgoing = fields.only((name) => isForwarded(name) && !isInternal(name) && !isControlField(name));
+  const isForwarded = isEndToEnd(headers);
+  const outgoing = headers.only((name) => isForwarded(name) && !isInternal(name) && !isControlHeader(name));
   if (meta !== undefined) {
     // Members are in the order of RFC 9211 section 2: the cache nearest to the origin comes first.
     outgoing.set("cache-status", listed(outgoing.get("cache-status"), meta.cacheStatus.join(", ")));
@@ -48,17 +48,17 @@ export function answerFields(fields: Fields, context: ResponseContext): Fields {
  * host's cache would make the browser's copy stale on arrival.
  */
 export function discountOriginAge(
-  outgoing: Fields,
-  { status, fields }: Pick<StoredResponse, "status" | "fields">,
+  outgoing: HeadersList,
+  { status, headers }: Pick<StoredResponse, "status" | "headers">,
   { route, config, url }: Admitted,
   now: EpochMillis,
 ): void {
-  if (!fields.has("age") || route.mode !== "cache") return;
+  if (!headers.has("age") || route.mode !== "cache") return;
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const response = { status: wholeStatus(status), fields, bornAt: now };
-  const lifetime = lifetimeOf(response, selectDirectives(fields, policy.targets), policy, url);
-  if (!isFromRoute(lifetime) || lifetime.freshFor === 0 || ageField(fields) === 0) return;
-  setAge(outgoing, Math.max(0, ageField(outgoing) - ageField(fields)), now);
+  const response = { status: wholeStatus(status), headers, bornAt: now };
+  const lifetime = lifetimeOf(response, selectDirectives(headers, policy.targets), policy, url);
+  if (!isFromRoute(lifetime) || lifetime.freshFor === 0 || ageHeader(headers) === 0) return;
+  setAge(outgoing, Math.max(0, ageHeader(outgoing) - ageHeader(headers)), now);
 }
 
 /**
@@ -66,7 +66,7 @@ export function discountOriginAge(
  * cached, keep their age, so that browsers soon ask again. Removing `Age` would leave the earlier one in place after a 304.
  */
 export function resetAge(
-  headers: Fields,
+  headers: HeadersList,
   { status, meta }: { readonly status: number } & Pick<ResponseContext, "meta">,
   now: EpochMillis,
 ): void {
@@ -77,7 +77,7 @@ export function resetAge(
 }
 
 /** Sets the age that a client computes, in seconds. */
-function setAge(headers: Fields, age: number, now: EpochMillis): void {
+function setAge(headers: HeadersList, age: number, now: EpochMillis): void {
   headers.set("age", `${age}`);
   // Some hosts keep the first `Date` too, and a browser takes the greater of both ages (RFC 9111 section 4.2.3).
   headers.set("date", new Date(now - age * 1000).toUTCString());

@@ -2,7 +2,7 @@
 // `Response`. It decides only which facts about the client are trusted.
 
 import { LIMITS } from "../../config/limits.ts";
-import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/rpc/client-assertion.ts";
+import { CLIENT_HEADER, parseClientAssertion, signedText } from "../../config/rpc/client-assertion.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
@@ -10,12 +10,12 @@ import { now, withRequestClock } from "../../config/runtime/time/timers.worker.t
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { ownHandlers } from "../../origin/own-code.worker.ts";
 import { clientAcceptEncoding } from "../http/accept-encoding.ts";
-import { Fields } from "../http/fields.ts";
 import { withoutInternal } from "../http/forwardable.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import type { Arrival } from "../request/admit.ts";
 import type { CfInfo } from "../request/client.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
-import { headersOf, streamOf } from "../tier/message.worker.ts";
+import { streamOf, toPlatformHeaders } from "../tier/message.worker.ts";
 import type { Delivery } from "./deliver.ts";
 import { EdgeRequest } from "./edge-request.ts";
 import { WorkerPorts } from "./ports.worker.ts";
@@ -36,16 +36,16 @@ async function serveClient(
 ): Promise<Response> {
   const [arrivedAt, requestId] = [now(), newRequestId()];
   const { method, headers } = sent;
-  const fields = withoutInternal(Fields.from(headers));
+  const headersList = withoutInternal(HeadersList.from(headers));
   const ports = new WorkerPorts(env, sent, waitUntil);
   const isLocal = ports.ownRegion !== undefined;
-  if (!isLocal) restoreAcceptEncoding(sent, fields);
-  const cf = isLocal ? undefined : cfInfo(sent, fields);
+  if (!isLocal) restoreAcceptEncoding(sent, headersList);
+  const cf = isLocal ? undefined : cfInfo(sent, headersList);
   const { assertedAddress, assertedScheme } = isLocal ? await vouchedClient(env, headers, arrivedAt) : NOT_VOUCHED;
   const received = {
     method,
     url: assertedScheme === "https" ? sent.url.replace(/^http:/, "https:") : sent.url,
-    fields,
+    headers: headersList,
   };
   const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, recordOf };
   const request = new EdgeRequest(ports.edge, ports, arrived);
@@ -63,8 +63,8 @@ async function serveClient(
   }
 }
 
-function responseOf({ status, fields, body, upgrade }: Delivery, sent: Request): Response {
-  const headers = headersOf(fields);
+function responseOf({ status, headers: headersList, body, upgrade }: Delivery, sent: Request): Response {
+  const headers = toPlatformHeaders(headersList);
   if (upgrade !== undefined) return new Response(null, { status: 101, headers, webSocket: upgrade as WebSocket });
   if (typeof body === "string") return new Response(body, { status, headers });
   return new Response(streamOf(body, sent), { status, headers, encodeBody: "manual" });
@@ -72,10 +72,10 @@ function responseOf({ status, fields, body, upgrade }: Delivery, sent: Request):
 
 // The platform's facts about a client. Only in production, and never from a field that the client could have sent.
 
-function cfInfo(request: Request, fields: Fields): CfInfo {
+function cfInfo(request: Request, headers: HeadersList): CfInfo {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
   return {
-    connectingIp: fields.get("cf-connecting-ip"),
+    connectingIp: headers.get("cf-connecting-ip"),
     scheme: request.url.startsWith("https:") ? "https" : "http",
     country: cf?.country,
     continent: cf?.continent,
@@ -89,13 +89,13 @@ function cfInfo(request: Request, fields: Fields): CfInfo {
  * Gives a request's fields the client's own Accept-Encoding back. The platform decodes a whole response for a client
  * that cannot, but not a range, the length in the answer to HEAD, or a response with `no-transform`.
  */
-function restoreAcceptEncoding(request: Request, fields: Fields): void {
+function restoreAcceptEncoding(request: Request, headers: HeadersList): void {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
   // Another Worker has made this request.
   if (cf === undefined || (cf.colo ?? cf.clientAcceptEncoding) === undefined) return;
-  const value = clientAcceptEncoding(fields.get("accept-encoding"), cf.clientAcceptEncoding);
-  if (value === undefined) fields.delete("accept-encoding");
-  else fields.set("accept-encoding", value);
+  const value = clientAcceptEncoding(headers.get("accept-encoding"), cf.clientAcceptEncoding);
+  if (value === undefined) headers.delete("accept-encoding");
+  else headers.set("accept-encoding", value);
 }
 
 // Verifies the client address that the local front door asserts (config/rpc/client-assertion.ts): signed with the
@@ -106,7 +106,7 @@ const NOT_VOUCHED: VouchedClient = {};
 
 /** The client's address and scheme, as far as the assertion is valid. */
 export async function vouchedClient(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedClient> {
-  const assertion = parseClientAssertion(sent.get(CLIENT_FIELD) ?? "");
+  const assertion = parseClientAssertion(sent.get(CLIENT_HEADER) ?? "");
   if (assertion === undefined) return NOT_VOUCHED;
   if (!(await verifyMac(env.CLUSTER_KEY, signedText(assertion), assertion.signature))) return NOT_VOUCHED;
   const isRecent = Math.abs(now - assertion.timestampMillis) <= LIMITS.peerSignatureWindowMillis;

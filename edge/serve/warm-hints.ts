@@ -25,7 +25,7 @@ export async function sendWarmHints(
   { regions, now }: EdgeIsolate,
   ports: EdgePorts,
 ): Promise<void> {
-  const { admitted, fields } = serving;
+  const { admitted, headers } = serving;
   await new Promise<void>((resolve) => ports.after(millis(DELAY_MILLIS), resolve));
   const skipped = new Set([source, shieldOf(admitted), ...regions.health.unhealthy(now())]);
   const others = regions.choicesFor(admitted).filter(({ region }) => !skipped.has(region));
@@ -33,7 +33,7 @@ export async function sendWarmHints(
     others.map(({ region }) => {
       const ring = regions.rings.of(admitted.config, region);
       const context = contextOf(serving, ring.version, millis(LIMITS.requestBudgetMillis));
-      const request = asWarming({ fields, context });
+      const request = asWarming({ headers, context });
       return ports.reportSharing({ region, shard: ring.owner(keyed.key) }, { ...FINDING, request });
     }),
   );

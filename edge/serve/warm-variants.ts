@@ -2,10 +2,10 @@
 // type and `Vary`, and the route's key, show whether browsers would get other variants. Values of Accept and classes of
 // devices are few, so those of common browsers are all requested. Languages are many: one is requested, and reported.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/http/browser-headers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { policyOf, type StoredResponse } from "../http/stored-response.ts";
 import { ownNames, varyOf } from "../http/vary.ts";
 import type { Admitted } from "../request/admit.ts";
@@ -13,46 +13,46 @@ import { shareabilityOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 
 /** Request fields, by lower-case name. */
-export type VariantFields = Readonly<Record<string, string>>;
+export type VariantHeaders = Readonly<Record<string, string>>;
 
 /** The fields of the first request for a URL. */
-export const FIRST_VARIANT: VariantFields = { accept: "*/*", "accept-encoding": "gzip, br" };
+export const FIRST_VARIANT: VariantHeaders = { accept: "*/*", "accept-encoding": "gzip, br" };
 
 /** Whether browsers would not get this response although it is stored, as with a page that has only an entity tag. */
 export function lacksLifetime(
   { url, route, config }: Admitted,
-  { status, fields }: Pick<StoredResponse, "status" | "fields">,
+  { status, headers }: Pick<StoredResponse, "status" | "headers">,
   now: EpochMillis,
 ): boolean {
-  const browser = { ...visitorOf(new Fields(), { url }, route), unkeyed: "usual" } as const;
+  const browser = { ...visitorOf(new HeadersList(), { url }, route), unkeyed: "usual" } as const;
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const shareability = shareabilityOf({ status, fields, bornAt: now, receivedAt: now }, browser, policy);
+  const shareability = shareabilityOf({ status, headers, bornAt: now, receivedAt: now }, browser, policy);
   return shareability.kind === "private" && shareability.reason === "no-freshness";
 }
 
 export interface BrowserVariants {
   /** The requests to send after the first one; at most eight. */
-  readonly requests: readonly VariantFields[];
+  readonly requests: readonly VariantHeaders[];
   /** The only language that they cover, if the URL varies by language. */
   readonly onlyLanguage: string | undefined;
 }
 
 /** The variants that browsers need besides the first one, whose response has these fields. */
-export function browserVariants(route: Route, response: Fields): BrowserVariants {
+export function browserVariants(route: Route, response: HeadersList): BrowserVariants {
   const vary = varyOf(response);
   const keyed = route.key.headers.map((name) => name.toLowerCase());
-  const selecting = new Set([...(vary.kind === "fields" ? vary.names : []), ...ownNames(route), ...keyed]);
+  const selecting = new Set([...(vary.kind === "headers" ? vary.names : []), ...ownNames(route), ...keyed]);
   const destination = destinationOf(response.get("content-type") ?? "");
   // A URL that gives scripts JSON or text may give browsers a page.
   const negotiated = destination === "empty" ? ["*/*", ...BROWSER_ACCEPT.document] : BROWSER_ACCEPT[destination];
   const onlyLanguage = selecting.has("accept-language") ? BROWSER_LANGUAGE : undefined;
-  const language: VariantFields = onlyLanguage === undefined ? {} : { "accept-language": onlyLanguage };
+  const language: VariantHeaders = onlyLanguage === undefined ? {} : { "accept-language": onlyLanguage };
   const desktop = (selecting.has("accept") ? negotiated : ["*/*"]).map((accept) => ({
     ...FIRST_VARIANT,
     ...language,
     accept,
   }));
-  const mobile = route.key.device ? desktop.map((fields) => ({ ...fields, "sec-ch-ua-mobile": "?1" })) : [];
+  const mobile = route.key.device ? desktop.map((headers) => ({ ...headers, "sec-ch-ua-mobile": "?1" })) : [];
   const others = desktop.filter(({ accept }) => accept !== FIRST_VARIANT.accept || onlyLanguage !== undefined);
   return { requests: [...others, ...mobile], onlyLanguage };
 }

@@ -9,7 +9,7 @@ import { regionPlace } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
 import type { CopyList } from "../changes/copy-list.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { ageAt, ttlOf } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
 import { variantKey } from "../http/vary.ts";
@@ -79,13 +79,13 @@ export function inspect(
 ): Inspection {
   const { store, purgeState, now, canonicalUrls } = ports;
   const { route } = shardRequest;
-  const { fields } = shardRequest.request;
+  const { headers } = shardRequest.request;
   const candidates = store.variantsOf(shardRequest);
-  const matches = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, fields) === variant;
+  const matches = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, headers) === variant;
   const stored = candidates.map((candidate): StoredVariant => {
     const { response, body, segments, target, seen } = candidate.entry;
     const { status, freshness } = response;
-    const length = segments?.total ?? body?.byteLength ?? response.fields.get("content-length");
+    const length = segments?.total ?? body?.byteLength ?? response.headers.get("content-length");
     return {
       tiers: candidate.tiers,
       memoryOnly: candidate.tiers.includes("disk") ? undefined : whyMemoryOnly(candidate.entry, now()),
@@ -96,7 +96,7 @@ export function inspect(
       bytes: length === undefined ? undefined : Number(length),
       ageSeconds: Math.floor(toSeconds(ageAt(now(), freshness.bornAt))),
       freshSeconds: Math.floor(toSeconds(ttlOf(freshness, now()))),
-      tags: tagsOf(response.fields),
+      tags: tagsOf(response.headers),
       purges: matchingPurges(purgeState.purges, canonicalUrls, target, seen),
     };
   });
@@ -113,7 +113,7 @@ export function inspect(
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy: whole?.cause,
-    whyOriginal: own && lookup === "fresh" ? reasonIn(own.entry.response.fields) : undefined,
+    whyOriginal: own && lookup === "fresh" ? reasonIn(own.entry.response.headers) : undefined,
     learned: learnedFrom(reuseCheck.knownOf(shardRequest).known.comparisons, now()),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, encoding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.copyList.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
@@ -128,7 +128,7 @@ export async function withDoubt(
 ): Promise<Inspection> {
   const route = routeOfRequest(config, request.context);
   if (route === undefined || config.origins[route.origin]?.replicas === undefined) return inspection;
-  const stored = Fields.from([["cache-tag", inspection.stored[0]?.tags.join(",") ?? ""]]);
+  const stored = HeadersList.from([["cache-tag", inspection.stored[0]?.tags.join(",") ?? ""]]);
   const fetch = { ...request, keyed: keyOf(request, route), vector: request.context.vector, stored };
   return { ...inspection, doubt: await lag.readerFor(fetch, route, regionPlace(config, region)).doubt() };
 }
@@ -143,7 +143,7 @@ function whyWhole(
   const usable = own !== undefined && reuseCheck.entryVerdict(own) !== "hard" ? own : undefined;
   const { sharing, vary } = reuseCheck.planWith(shardRequest, usable);
   if (sharing.kind === "private") return { cause: sharing.reason, isPrivate: true };
-  if (sharing.kind !== "stored" && reuseCheck.hasUnlistedField(shardRequest, vary))
+  if (sharing.kind !== "stored" && reuseCheck.hasUnlistedHeader(shardRequest, vary))
     return { cause: "vary-withheld", isPrivate: true };
   if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
   // One private response does not end the scouts, but the next one is likely to be private for the same reason.

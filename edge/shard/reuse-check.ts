@@ -128,8 +128,8 @@ export class ReuseCheck {
   }
 
   /** Whether a request has a header that its URL varies by, but that fills never send. `learned` adds to `Vary`. */
-  hasUnlistedField({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
-    return unlistedIn(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.fields).length > 0;
+  hasUnlistedHeader({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
+    return unlistedIn(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.headers).length > 0;
   }
 
   /** Whether the known purges have invalidated an entry, or made it stale. */
@@ -166,7 +166,7 @@ export class ReuseCheck {
     if (result.buffer !== undefined && !result.buffer.joinable) return false;
     if (!canServeFromPart(shardRequest.request, result.entry)) return false;
     // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
-    const pairing = { requestHeaders: shardRequest.request.fields, madeFor: result };
+    const pairing = { requestHeaders: shardRequest.request.headers, madeFor: result };
     return mayServe(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }
 
@@ -197,7 +197,7 @@ export class ReuseCheck {
     const { response } = result;
     const { purgeState, now } = this.#ports;
     const isNew =
-      response.status !== 304 || (result.kind === "stored" && isProvenByConfirmation(result.entry.response.fields));
+      response.status !== 304 || (result.kind === "stored" && isProvenByConfirmation(result.entry.response.headers));
     if (!isNew) return epochMillis(0);
     const wasLeasedFor = response.meta?.validFor ?? LIMITS.leaseMillis;
     // mutant: sync-with-a-hub-that-is-cut-off, with now() - purgeState.syncAge
@@ -224,7 +224,7 @@ export class ReuseCheck {
     // A 304 would not bring the bytes that a part lacks.
     if (!canServeFromPart(shardRequest.request, found.entry)) return undefined;
     // mutant: a-date-proves-without-a-lease
-    return this.trust(shardRequest) !== "ask" || isProvenByConfirmation(found.entry.response.fields)
+    return this.trust(shardRequest) !== "ask" || isProvenByConfirmation(found.entry.response.headers)
       ? found.entry
       : undefined;
   }

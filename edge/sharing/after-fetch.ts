@@ -50,7 +50,7 @@ export interface Unstored {
 
 /** A request that has waited for a fetch. */
 export interface Waiter extends Visit {
-  readonly request: Pick<TierRequest, "method" | "fields">;
+  readonly request: Pick<TierRequest, "method" | "headers">;
   /** Its client's address. */
   readonly sender: string;
   /** Whether this request started the fetch, and whether the fetch was a whole request instead of a fill. */
@@ -117,12 +117,12 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
 function contradictsWord({ visitor, policy }: Waiter, { response, shared, reason }: Unstored): boolean {
   if (!visitor.isVouchedFor || shared) return false;
   if (reason === "vary-withheld") return true;
-  const { status, fields } = response;
-  const named = varyOf(fields);
-  if (named.kind === "fields" && named.names.some((name) => visitor.withheld.includes(name))) return true;
+  const { status, headers } = response;
+  const named = varyOf(headers);
+  if (named.kind === "headers" && named.names.some((name) => visitor.withheld.includes(name))) return true;
   if (mayServe(response, visitor, "same-variant") !== "yes") return true;
-  const { directives } = selectDirectives(fields, policy.targets);
-  const isPrivate = directives.private || (directives.noStore && status < 400) || fields.has("set-cookie");
+  const { directives } = selectDirectives(headers, policy.targets);
+  const isPrivate = directives.private || (directives.noStore && status < 400) || headers.has("set-cookie");
   return visitor.traits.length > 0 && (isPrivate || status === 401 || status === 403);
 }
 
@@ -139,7 +139,7 @@ export function mayBeLimitOfFills(known: Known, { visitor }: Visit, { response, 
 function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): AfterFetch {
   const { visitor, request, failedFor } = waiter;
   // mutant: errors-for-all-waiters
-  const verdict = mayServe(error, visitor, { requestHeaders: request.fields, madeFor });
+  const verdict = mayServe(error, visitor, { requestHeaders: request.headers, madeFor });
   if (verdict === "other-variant") return { kind: "retry", learned: madeFor.vary };
   if (verdict !== "yes") return retryAs("own-request");
   const { sender } = madeFor;
@@ -177,7 +177,7 @@ function insteadOfResponse(
  * have caused a 500, so Bob must not get it. One shared fill spares a failing origin a request from each client.
  */
 export const afterFailedScout = ({ policy }: Pick<Visit, "policy">, error: Head | undefined): FlightKind =>
-  error === undefined || isErrorForAll(error, selectDirectives(error.fields, policy.targets))
+  error === undefined || isErrorForAll(error, selectDirectives(error.headers, policy.targets))
     ? "shared-fill"
     : "own-request";
 

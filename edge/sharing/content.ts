@@ -2,7 +2,7 @@
 // is digested on its way, so that no response waits for it. A body that cannot be digested has unknown content.
 
 import type { ByteSource } from "../body/source.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 
 /** Takes a body in one encoding, chunk by chunk. It never throws. */
 export interface Digester {
@@ -19,8 +19,8 @@ export type BeginDigest = (encoding: string | undefined) => Digester;
 /** By body, so that a response which is revalidated again and again is hashed only once. */
 const digests = new WeakMap<Uint8Array, string | undefined>();
 
-export function digestOf(begin: BeginDigest, fields: Fields, bytes: Uint8Array): string | undefined {
-  if (!digests.has(bytes)) digests.set(bytes, begin(fields.get("content-encoding")).end(bytes));
+export function digestOf(begin: BeginDigest, headers: HeadersList, bytes: Uint8Array): string | undefined {
+  if (!digests.has(bytes)) digests.set(bytes, begin(headers.get("content-encoding")).end(bytes));
   return digests.get(bytes);
 }
 

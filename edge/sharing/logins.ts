@@ -11,8 +11,8 @@
 import { hash32, shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { Fields } from "../http/fields.ts";
 import { hasExplicitLifetime } from "../http/freshness.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { decideStore } from "../http/store.ts";
 import { policyOf } from "../http/stored-response.ts";
@@ -45,7 +45,7 @@ type Login = NonNullable<RequestContext["logins"]>[number];
 
 interface ResponseHead {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
 }
 
 export class KnownLogins {
@@ -55,14 +55,14 @@ export class KnownLogins {
   /** Learns from a request. `response` is absent if it has failed: the origin may still have carried it out. */
   learn(
     site: Site,
-    request: { readonly method: string; readonly fields: Fields },
+    request: { readonly method: string; readonly headers: HeadersList },
     response: ResponseHead | undefined,
     now: EpochMillis,
   ): void {
     const isForm = !isSafe(request.method);
-    const lines = response?.fields.all("set-cookie").slice(0, MAX_COOKIES) ?? [];
+    const lines = response?.headers.all("set-cookie").slice(0, MAX_COOKIES) ?? [];
     if (!isForm && lines.length === 0) return;
-    const sent = unknownIn(site, request.fields).slice(0, MAX_COOKIES);
+    const sent = unknownIn(site, request.headers).slice(0, MAX_COOKIES);
     for (const cookie of isForm ? sent : []) {
       // With "ignore", the owner has decided about all cookies but logins.
       if (site.route.unknownCookies !== "ignore" || this.#isLogin(site, cookie, now)) this.#void(site, cookie, now);
@@ -79,9 +79,9 @@ export class KnownLogins {
   }
 
   /** The logins among a request's cookies; undefined if it has none. */
-  of(site: Site, fields: Fields, now: EpochMillis): RequestContext["logins"] {
+  of(site: Site, headers: HeadersList, now: EpochMillis): RequestContext["logins"] {
     if (this.#names.size + this.#values.size === 0) return undefined;
-    const logins = unknownIn(site, fields).flatMap((cookie): Login[] => {
+    const logins = unknownIn(site, headers).flatMap((cookie): Login[] => {
       const { name } = cookie;
       const value = recent(this.#values.get(valueId(site, cookie)), now);
       if (value !== undefined && value.clients.length < COMMON_VALUE_CLIENTS) return [{ name, since: value.at }];
@@ -117,21 +117,21 @@ export class KnownLogins {
 /** Classifies an `HttpOnly` cookie that is set in response to a GET. `sent`: the request's cookie of that name. */
 function cookieStatusBy(
   site: Site,
-  { status, fields }: ResponseHead,
+  { status, headers }: ResponseHead,
   sent: Cookie | undefined,
   now: EpochMillis,
 ): CookieStatus {
   if (sent !== undefined) return "hidden";
   if (status >= 300 && status < 400 && status !== 304) return "issued";
   const policy = policyOf(site.route, site.config.maxRetentionSeconds);
-  const page = { status, fields: fields.only((name) => name !== "set-cookie"), bornAt: now, receivedAt: now };
-  const decision = decideStore({ method: "GET", fields, personal: false }, page, policy);
+  const page = { status, headers: headers.only((name) => name !== "set-cookie"), bornAt: now, receivedAt: now };
+  const decision = decideStore({ method: "GET", headers, personal: false }, page, policy);
   const isCacheable = decision.kind === "store" && decision.freshness.freshFor > 0 && hasExplicitLifetime(page, policy);
   return status === 200 && isCacheable ? "guest" : "hidden";
 }
 
-const unknownIn = ({ route }: Site, fields: Fields): readonly Cookie[] =>
-  cookiesOf(fields, route).filter(({ name, role }) => role === "unknown" && !isNoLogin(name));
+const unknownIn = ({ route }: Site, headers: HeadersList): readonly Cookie[] =>
+  cookiesOf(headers, route).filter(({ name, role }) => role === "unknown" && !isNoLogin(name));
 
 const recent = <Of extends Remembered>(known: Of | undefined, now: EpochMillis): Of | undefined =>
   known !== undefined && now - known.at < LOGIN_KNOWN_MILLIS ? known : undefined;

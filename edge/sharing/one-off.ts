@@ -28,22 +28,22 @@ export interface Unconfirmed {
 
 /** Whether nothing in a cacheable response or its route says that it is for more than one request. */
 export function mayBeOneOff(
-  { status, fields, responseAt }: Pick<StoreResponse, "status" | "fields"> & { readonly responseAt: EpochMillis },
+  { status, headers, responseAt }: Pick<StoreResponse, "status" | "headers"> & { readonly responseAt: EpochMillis },
   { policy, url }: { readonly policy: Policy; readonly url: string },
 ): boolean {
-  const response = { status: wholeStatus(status), fields, bornAt: responseAt };
-  const selected = selectDirectives(fields, policy.targets);
+  const response = { status: wholeStatus(status), headers, bornAt: responseAt };
+  const selected = selectDirectives(headers, policy.targets);
   const { noCache, staleIfError, staleWhileRevalidate = policy.staleWhileRevalidateSeconds } = selected.directives;
   // With the owner's word, a TTL that is only assumed counts too.
   if (policy.sameForAll && !noCache && lifetimeOf(response, selected, policy, url).freshFor > 0) return false;
   // `assetSeconds` is for files, and whether this is one is the question.
   const { freshFor, source } = lifetimeOf(response, selected, { ...policy, assetSeconds: undefined }, url);
   if (freshFor > 0 && source !== "heuristic" && !noCache) return false;
-  if (isOriginError(status) || predatesRequest(response) || streamPartOf(fields, url) !== undefined) return false;
+  if (isOriginError(status) || predatesRequest(response) || streamPartOf(headers, url) !== undefined) return false;
   const mayBeServedStale = !noCache && source !== "silent" && Boolean(staleWhileRevalidate || staleIfError);
   if (!mayBeServedStale) return true;
   // The origin's own window is its word for any type. A route's also covers captchas.
-  return isStaticFile(fields) && !selected.directives.staleWhileRevalidate;
+  return isStaticFile(headers) && !selected.directives.staleWhileRevalidate;
 }
 
 /** The record of a URL after an unconfirmed `fill`. */

@@ -4,8 +4,8 @@
 
 import { originTag } from "../http/compression.ts";
 import { equalsStrongly } from "../http/entity-tag.ts";
-import type { Fields } from "../http/fields.ts";
 import { isHtml, isStaticFile } from "../http/freshness.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { varyOf } from "../http/vary.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { guestCookiesOf } from "./guest-cookies.ts";
@@ -18,23 +18,25 @@ const LANGUAGE_LENGTH = 64;
 
 interface Outlined {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
 }
 
 /** Outlines a header. The visitor's unkeyed `parameters`, such as `utm_id=7`, are removed from a redirect's target. */
-export function outlineOf({ status, fields }: Outlined, parameters: readonly string[] = []): ResponseOutline {
-  const vary = varyOf(fields);
-  const type = (fields.get("content-type") ?? "").replace(/;.*/s, "").trim().toLowerCase();
-  const cookies = guestCookiesOf(fields);
+export function outlineOf({ status, headers }: Outlined, parameters: readonly string[] = []): ResponseOutline {
+  const vary = varyOf(headers);
+  const type = (headers.get("content-type") ?? "").replace(/;.*/s, "").trim().toLowerCase();
+  const cookies = guestCookiesOf(headers);
   return {
     status: wholeStatus(status),
     type: status === 304 || type === "multipart/byteranges" ? undefined : type,
-    location: isRedirect(status) ? targetWithout(fields.get("location") ?? "", parameters) : undefined,
-    language: isHtml(type) ? (fields.get("content-language") ?? "").slice(0, LANGUAGE_LENGTH).toLowerCase() : undefined,
-    etag: originTag(fields),
-    length: status === 200 && !fields.has("content-encoding") ? fields.get("content-length") : undefined,
-    allowsOrigins: fields.has("access-control-allow-origin"),
-    vary: vary.kind === "fields" ? vary.names : [],
+    location: isRedirect(status) ? targetWithout(headers.get("location") ?? "", parameters) : undefined,
+    language: isHtml(type)
+      ? (headers.get("content-language") ?? "").slice(0, LANGUAGE_LENGTH).toLowerCase()
+      : undefined,
+    etag: originTag(headers),
+    length: status === 200 && !headers.has("content-encoding") ? headers.get("content-length") : undefined,
+    allowsOrigins: headers.has("access-control-allow-origin"),
+    vary: vary.kind === "headers" ? vary.names : [],
     cookies: cookies.length === 0 ? undefined : cookies,
   };
 }
@@ -53,8 +55,8 @@ export const withoutContent = (outline: ResponseOutline): ResponseOutline => {
 };
 
 /** Whether a response is a static file whose entity tag names its bytes (RFC 9110 section 8.8.1). */
-export const isTaggedFile = ({ status, fields }: Outlined): boolean =>
-  wholeStatus(status) === 200 && isStrong(originTag(fields)) && isStaticFile(fields);
+export const isTaggedFile = ({ status, headers }: Outlined): boolean =>
+  wholeStatus(status) === 200 && isStrong(originTag(headers)) && isStaticFile(headers);
 
 export const hasContent = ({ location, digest, isFile }: ResponseOutline): boolean =>
   location !== undefined || digest !== undefined || isFile === true;

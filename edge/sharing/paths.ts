@@ -3,7 +3,7 @@
 // URL turns this off for its path.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { GUESTS, markersFor, PRIVATE_IDLE_MILLIS } from "./hit-for-pass.ts";
 import { type Known, NOTHING_KNOWN } from "./known.ts";
@@ -25,7 +25,7 @@ export type KnownPath = { readonly at: EpochMillis } & (
 export function guessFrom(
   path: KnownPath | undefined,
   url: string,
-  { fields, hasOwnCookie }: { readonly fields: Fields; readonly hasOwnCookie: boolean },
+  { headers, hasOwnCookie }: { readonly headers: HeadersList; readonly hasOwnCookie: boolean },
   now: EpochMillis,
 ): Known {
   // mutant: no-path-predictor
@@ -35,7 +35,7 @@ export function guessFrom(
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
   // A crawler with a browser's headers and cookies looks like a member (limited.ts). As a scout, it waits at the limiter.
-  if (path.isHtml && hasOwnCookie && fields.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
+  if (path.isHtml && hasOwnCookie && headers.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at, isHtml } = path;
   return {
     ...NOTHING_KNOWN,

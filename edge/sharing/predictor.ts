@@ -13,7 +13,7 @@ import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../http/vary.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
-import { contentFields } from "../request/withheld.ts";
+import { contentHeaders } from "../request/withheld.ts";
 import type { CacheKey, TierRequest } from "../tier/tier.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { visitorGroupOf } from "./hit-for-pass.ts";
@@ -35,7 +35,7 @@ const ITEM_BYTES = 400;
 
 export interface Predicted extends Pick<CacheKey, "key" | "url"> {
   readonly route: Route;
-  readonly request: Pick<TierRequest, "fields">;
+  readonly request: Pick<TierRequest, "headers">;
   readonly visitor: VisitorInfo;
 }
 
@@ -80,7 +80,7 @@ interface Item {
   readonly records: Map<number, string>;
 }
 
-const NO_FIELDS = { vary: [], selecting: [] } as const;
+const NO_VARY = { vary: [], selecting: [] } as const;
 
 export class Predictor {
   readonly #items = new LRUCache<string, Item>({ maxSize: PREDICTOR_BYTES });
@@ -100,7 +100,7 @@ export class Predictor {
     const item = this.#items.get(idOf(request, present));
     if (item !== undefined) return { known: this.#knownIn(item, request, present), vary: item.vary };
     const path = this.#pathOf(request, present);
-    const sender = { fields: request.request.fields, hasOwnCookie: request.visitor.hasOwnCookie };
+    const sender = { headers: request.request.headers, hasOwnCookie: request.visitor.hasOwnCookie };
     return { known: guessFrom(path, request.url, sender, present.now), vary: [] };
   }
 
@@ -171,7 +171,7 @@ export class Predictor {
 
   /** A name for the variant of a request, in any encoding. */
   variantOf(request: Predicted, present: Present): string {
-    return `${variantOf(this.#items.get(idOf(request, present)) ?? NO_FIELDS, request)} ${request.key}`;
+    return `${variantOf(this.#items.get(idOf(request, present)) ?? NO_VARY, request)} ${request.key}`;
   }
 
   #knownIn(item: Item, request: Predicted, present: Present): Known {
@@ -223,7 +223,7 @@ function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): strin
 }
 
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>
-  hash32(variantKey([...ownNames(route), ...selecting], request.fields));
+  hash32(variantKey([...ownNames(route), ...selecting], request.headers));
 
 /** Compares the vectors first, because building a purge target is costly. */
 const isPurged = ({ seen, tags }: Stored<unknown>, { url }: Predicted, { purges }: Present): boolean =>
@@ -240,8 +240,8 @@ function afterPurges(stored: Stored<Known>, request: Predicted, present: Present
 }
 
 function withVary(earlier: Item | undefined, route: Route, named?: readonly string[]): Item {
-  const item: Item = earlier ?? { ...NO_FIELDS, records: new Map() };
+  const item: Item = earlier ?? { ...NO_VARY, records: new Map() };
   if (named === undefined || named.join() === item.vary.join()) return item;
   const vary = named.map(ownCopy);
-  return { ...item, vary, selecting: contentFields(route, [...new Set([...item.selecting, ...vary])]) };
+  return { ...item, vary, selecting: contentHeaders(route, [...new Set([...item.selecting, ...vary])]) };
 }

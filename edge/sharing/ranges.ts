@@ -3,7 +3,7 @@
 // huge map without an ETag cost the origin 16 KB.
 
 import { KiB } from "../../config/runtime/units.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { membersOf } from "../http/list.ts";
 import { readContentRange } from "../http/range.ts";
 import type { Freshness, StoredResponse } from "../http/stored-response.ts";
@@ -28,9 +28,9 @@ const mayHaveRanges = (acceptRanges: string | undefined): boolean =>
   acceptRanges === undefined || membersOf(acceptRanges).some((unit) => unit.toLowerCase() === "bytes");
 
 /** The entity tag under which a file with these cache tags can be stored in segments; undefined if it cannot. */
-export function tagOfSegments(fields: Fields, tags: readonly string[]): string | undefined {
-  const etag = fields.get("etag");
-  if (etag === undefined || !STRONG_TAG.test(etag) || !mayHaveRanges(fields.get("accept-ranges"))) return undefined;
+export function tagOfSegments(headers: HeadersList, tags: readonly string[]): string | undefined {
+  const etag = headers.get("etag");
+  if (etag === undefined || !STRONG_TAG.test(etag) || !mayHaveRanges(headers.get("accept-ranges"))) return undefined;
   const letters = tags.reduce((sum, tag) => sum + tag.length + 3, 0);
   return letters > SEGMENT_TAG_CHARACTERS ? undefined : etag;
 }
@@ -47,15 +47,15 @@ export const isReusable = (response: StoredResponse): boolean =>
  * Why the rest of a file is not worth fetching, according to the headers of a cacheable 206; undefined if it may be.
  */
 export function objectionToRest(part: StoredResponse): PrivateReason | undefined {
-  const { fields } = part;
+  const { headers } = part;
   if (!isReusable(part)) return "never-usable";
   // A response with several ranges has the length only in its body.
-  if (!fields.has("content-range")) return undefined;
-  const total = readContentRange(fields.get("content-range"))?.total;
+  if (!headers.has("content-range")) return undefined;
+  const total = readContentRange(headers.get("content-range"))?.total;
   if (total === undefined) return "status";
   if (total <= EDGE_LIMITS.entryBytes) return undefined;
   // mutant: every-range-is-filled
-  return tagOfSegments(fields, tagsOf(fields)) === undefined ? "too-large" : undefined;
+  return tagOfSegments(headers, tagsOf(headers)) === undefined ? "too-large" : undefined;
 }
 
 /** Whether an earlier download has shown that a file fits neither one entry nor segments. */

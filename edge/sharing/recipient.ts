@@ -4,7 +4,7 @@
 // differ. Freshness and purges are checked elsewhere.
 
 import type { Route } from "../../config/schema/schema.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { isOutage } from "../http/store.ts";
 import type { StoredResponse } from "../http/stored-response.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
@@ -19,14 +19,14 @@ export interface MadeFor {
   readonly variant: string;
 }
 
-export interface OfferedResponse extends Pick<StoredResponse, "status" | "fields"> {
+export interface OfferedResponse extends Pick<StoredResponse, "status" | "headers"> {
   /** The names of its guest cookies, if its headers may lack them, as those of a 304 do. */
   readonly guestCookies?: readonly string[] | undefined;
 }
 
 /** The headers that the recipient's own fill would have, and the request for which the response was fetched. */
 export interface Pairing {
-  readonly requestHeaders: Fields;
+  readonly requestHeaders: HeadersList;
   readonly madeFor: MadeFor;
 }
 
@@ -48,12 +48,12 @@ export function mayServe(
   visitor: VisitorInfo,
   pairing: Pairing | "same-variant",
 ): "yes" | Mismatch {
-  const { fields, guestCookies = guestCookiesOf(fields) } = response;
-  const vary = varyOf(fields);
+  const { headers, guestCookies = guestCookiesOf(headers) } = response;
+  const vary = varyOf(headers);
   if (vary.kind === "any") return "vary";
   const { names } = vary;
-  // mutant: vary-on-client-fields-ignored
-  if (names.some((name) => visitor.clientFields.includes(name))) return "vary";
+  // mutant: vary-on-client-headers-ignored
+  if (names.some((name) => visitor.clientHeaders.includes(name))) return "vary";
   // mutant: any-variant-is-served
   if (pairing !== "same-variant" && !isSameVariant(pairing)) return "other-variant";
   // mutant: guest-without-a-cookie

@@ -2,17 +2,17 @@
 // which redirects to /new. The visitor is sent to /new?utm_source=mail, where analytics scripts read the parameter.
 // This applies only within the site: only the origin knows whether another site should get the parameters.
 
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import type { Admitted } from "../request/admit.ts";
 import { droppedParameters } from "../request/cache-key.ts";
 
 interface MaybeRedirect {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
 }
 
-const locationOf = ({ status, fields }: MaybeRedirect): string | undefined =>
-  status >= 300 && status < 400 ? fields.get("location") : undefined;
+const locationOf = ({ status, headers }: MaybeRedirect): string | undefined =>
+  status >= 300 && status < 400 ? headers.get("location") : undefined;
 
 /** Whether the response to a request for `url` redirects to another host. */
 export function leavesSite(response: MaybeRedirect, url: string): boolean {
@@ -27,17 +27,17 @@ export function leavesSite(response: MaybeRedirect, url: string): boolean {
 export function withOwnParameters(
   response: MaybeRedirect,
   { url, written, route }: Pick<Admitted, "url" | "written" | "route">,
-): Fields {
+): HeadersList {
   const location = locationOf(response);
-  if (location === undefined) return response.fields;
+  if (location === undefined) return response.headers;
   const parameters = droppedParameters(written ?? url, route);
-  if (parameters.length === 0 || leavesSite(response, url)) return response.fields;
+  if (parameters.length === 0 || leavesSite(response, url)) return response.headers;
   const { path, own, fragment } = partsOf(location);
   const taken = new Set(own.map(nameOf));
   const all = [...own, ...parameters.filter((parameter) => !taken.has(nameOf(parameter)))];
-  const fields = Fields.from(response.fields);
-  fields.set("location", `${path}?${all.join("&")}${fragment}`);
-  return fields;
+  const headers = HeadersList.from(response.headers);
+  headers.set("location", `${path}?${all.join("&")}${fragment}`);
+  return headers;
 }
 
 /** A redirect's target without these parameters, however it spells them. */

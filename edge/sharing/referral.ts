@@ -43,18 +43,18 @@ export function referred(serving: AdmittedRequest, privateBy: string): AdmittedR
 /** What the shard that referred `serving` should learn; undefined if the origin's response was private, as predicted. */
 export function findingOf(
   serving: AdmittedRequest,
-  { status, fields }: Pick<StoredResponse, "status" | "fields">,
+  { status, headers }: Pick<StoredResponse, "status" | "headers">,
   now: EpochMillis,
 ): Finding | undefined {
   const { admitted, method } = serving;
   const { route, config } = admitted;
-  const response = { status, fields, bornAt: now, receivedAt: now };
-  const visitor = visitorOf(serving.fields, admitted, route);
+  const response = { status, headers, bornAt: now, receivedAt: now };
+  const visitor = visitorOf(serving.headers, admitted, route);
   const shareability = shareabilityOf(response, visitor, policyOf(route, config.maxRetentionSeconds));
   // mutant: no-reports
   if (method !== "GET" || shareability.kind !== "shareable") return undefined;
   // A browser revalidates its ranges too. That 304 does not show whether the file is still too large (ranges.ts).
-  if (status === 304 && serving.fields.has("range")) return undefined;
+  if (status === 304 && serving.headers.has("range")) return undefined;
   return { kind: "cacheable", outline: outlineOf(response, visitor.parameters) };
 }
 
@@ -65,11 +65,11 @@ export function reportCacheable(
   rings: KnownRings,
   ports: { reportSharing(to: ShardId, report: SharingReport): Promise<void> },
 ): Promise<void> {
-  const { admitted, method, fields, content } = serving;
+  const { admitted, method, headers, content } = serving;
   const ring = rings.of(admitted.config, region);
   const context = contextOf({ ...serving, sharing: {} }, ring.version, millis(LIMITS.requestBudgetMillis));
-  const shard = ring.owner(keyOfAdmitted(admitted, fields).key);
-  const request = { method, fields, content, context };
+  const shard = ring.owner(keyOfAdmitted(admitted, headers).key);
+  const request = { method, headers, content, context };
   return ports.reportSharing({ region, shard }, { ...finding, isAtShield, request });
 }
 

@@ -3,8 +3,8 @@
 // the same rules. decide.ts combines them with the results of comparisons (traits.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { Fields } from "../http/fields.ts";
 import { hasRenderedTag } from "../http/freshness.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { allowsOthers, decideStore, isListedError, isOriginError, type StoreResponse } from "../http/store.ts";
 import type { Policy, StoredResponse } from "../http/stored-response.ts";
 import { selectDirectives } from "../http/targeted.ts";
@@ -12,7 +12,7 @@ import { varyOf } from "../http/vary.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
 import { holdsFile } from "../request/static-files.ts";
 import type { Clearance, ResponseOutline } from "../tier/wire.ts";
-import { cookiesSetBy, GUEST_COOKIES_FIELD, isDeletion, missesCookies } from "./guest-cookies.ts";
+import { cookiesSetBy, GUEST_COOKIES_HEADER, isDeletion, missesCookies } from "./guest-cookies.ts";
 import { wholeStatus } from "./outline.ts";
 import { hasLifetime, objectionToRest } from "./ranges.ts";
 import type { PrivateReason } from "./reasons.ts";
@@ -29,27 +29,27 @@ export const isOwnPage = ({ unkeyed, wants }: VisitorInfo): boolean =>
 export const suits = (response: StoredResponse, visitor: VisitorInfo, policy: Policy): boolean =>
   objectionTo(response, visitor, policy) === undefined;
 
-export type Head = Pick<StoredResponse, "status" | "fields">;
+export type Head = Pick<StoredResponse, "status" | "headers">;
 
 /** Rebuilds a response's head from an outline, so that these rules can evaluate the response before it is fetched. */
 export function headOf({ status, type, location, vary, allowsOrigins, cookies }: ResponseOutline): Head {
-  const fields = new Fields();
-  if (type) fields.set("content-type", type);
-  if (location !== undefined) fields.set("location", location);
-  if (vary.length > 0) fields.set("vary", vary.join(", "));
-  if (allowsOrigins) fields.set("access-control-allow-origin", "*");
-  if (cookies !== undefined) fields.set(GUEST_COOKIES_FIELD, cookies.join(";"));
-  return { status, fields };
+  const headers = new HeadersList();
+  if (type) headers.set("content-type", type);
+  if (location !== undefined) headers.set("location", location);
+  if (vary.length > 0) headers.set("vary", vary.join(", "));
+  if (allowsOrigins) headers.set("access-control-allow-origin", "*");
+  if (cookies !== undefined) headers.set(GUEST_COOKIES_HEADER, cookies.join(";"));
+  return { status, headers };
 }
 
 /** The traits of a visitor for which the origin may send another response than this one. */
 export function doubtedTraits(response: Head, visitor: VisitorInfo): readonly Trait[] {
-  const { fields } = response;
-  const vary = varyOf(fields);
+  const { headers } = response;
+  const vary = varyOf(headers);
   const status = wholeStatus(response.status);
-  const allowsOrigins = fields.has("access-control-allow-origin");
-  const shared = { status, allowsOrigins, vary: vary.kind === "fields" ? vary.names : [] };
-  return traitsInDoubt(visitor, shared, isFileFor(visitor, { status, fields }));
+  const allowsOrigins = headers.has("access-control-allow-origin");
+  const shared = { status, allowsOrigins, vary: vary.kind === "headers" ? vary.names : [] };
+  return traitsInDoubt(visitor, shared, isFileFor(visitor, { status, headers }));
 }
 
 /** The traits that keep a visitor from a shared response. */
@@ -106,13 +106,13 @@ export function shareabilityOf(response: StoreResponse, visitor: VisitorInfo, po
 
 function shareabilityOfContent(received: StoreResponse, visitor: VisitorInfo, policy: Policy): Shareability {
   if (received.status === 412 || received.status === 416) return { kind: "nothing" };
-  const given = withoutPlatformCookies(received.fields);
+  const given = withoutPlatformCookies(received.headers);
   const unless = cookiesSetBy(given, received.receivedAt);
   // Deleting a cookie that the visitor lacks changes nothing.
   const isIdle = unless.length > 0 && unless.every(isDeletion) && !missesCookies(visitor, unless);
-  const fields = isIdle ? given.only((name) => name !== "set-cookie") : given;
-  const response = { ...received, fields, status: wholeStatus(received.status) };
-  const decision = decideStore({ method: "GET", url: visitor.url, fields, personal: false }, response, policy);
+  const headers = isIdle ? given.only((name) => name !== "set-cookie") : given;
+  const response = { ...received, headers, status: wholeStatus(received.status) };
+  const decision = decideStore({ method: "GET", url: visitor.url, headers, personal: false }, response, policy);
   if (decision.kind === "refuse") {
     const { reason } = decision;
     const isOfGuests = reason === "set-cookie" && missesCookies(visitor, unless);
@@ -120,30 +120,30 @@ function shareabilityOfContent(received: StoreResponse, visitor: VisitorInfo, po
   }
   const stored = { ...response, freshness: decision.freshness };
   // `Vary: Meridian-Country` does not make the URL private here. request/withheld.ts handles it, and counts its cost.
-  const clientFields = visitor.isForwarded ? visitor.clientFields : [];
+  const clientHeaders = visitor.isForwarded ? visitor.clientHeaders : [];
   const reason =
-    objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy) ??
+    objectionTo(stored, { ...visitor, parameters: [], clientHeaders }, policy) ??
     (received.status === 206 ? objectionToRest(stored) : undefined);
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 
 /** Whether a stored response is a static file, or a page that the origin means caches to share. */
 export const isForBrowsers = (response: StoredResponse, visitor: VisitorInfo, policy: Policy): boolean =>
-  (isFileFor(visitor, response) && !hasRenderedTag(response.fields)) || isMeantForCaches(response, policy);
+  (isFileFor(visitor, response) && !hasRenderedTag(response.headers)) || isMeantForCaches(response, policy);
 
 /**
  * RFC 9111 lets a cache store a page that has only a validator. But servers add an entity tag to every personal page,
  * so a page is shared only if it has a lifetime or a stale window, or is a public file on the origin's disk.
  */
-function isMeantForCaches({ fields, freshness }: StoredResponse, policy: Policy): boolean {
+function isMeantForCaches({ headers, freshness }: StoredResponse, policy: Policy): boolean {
   if (hasLifetime(freshness)) return true;
-  const { directives } = selectDirectives(fields, policy.targets);
-  return directives.staleIfError !== undefined || (directives.public && fields.has("last-modified"));
+  const { directives } = selectDirectives(headers, policy.targets);
+  return directives.staleIfError !== undefined || (directives.public && headers.has("last-modified"));
 }
 
 /** RFC 9111 section 3.5, or the route overrides the origin. */
-const isPublic = ({ fields }: StoredResponse, policy: Policy): boolean =>
-  policy.edgeSeconds !== undefined || allowsOthers(selectDirectives(fields, policy.targets));
+const isPublic = ({ headers }: StoredResponse, policy: Policy): boolean =>
+  policy.edgeSeconds !== undefined || allowsOthers(selectDirectives(headers, policy.targets));
 
 const isFileFor = ({ wants }: VisitorInfo, response: Head): boolean =>
   (wants === "asset" || wants === "download") && holdsFile(response);

@@ -14,7 +14,7 @@ import { waitFor } from "../body/in-flight.ts";
 import { MemoryPool } from "../body/memory-pool.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type DataCentreStore, STORE_RECORD_BYTES, type StoreRecord } from "./data-centre-store.ts";
-import { FolderCache, type RecordCache, SIZE_FIELD } from "./folder-cache.worker.ts";
+import { FolderCache, type RecordCache, SIZE_HEADER } from "./folder-cache.worker.ts";
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
 import { StoreHealth } from "./store-health.ts";
 
@@ -136,7 +136,7 @@ class CacheApiStore implements DataCentreStore {
     const outcome = await this.#write(async (cache) => {
       const seal = await this.#sealOf(name);
       const [url, bytes] = [this.#urlOf(seal), await sealed(seal, record)];
-      const headers = { "cache-control": `max-age=${seconds}`, [SIZE_FIELD]: `${bytes.byteLength}` };
+      const headers = { "cache-control": `max-age=${seconds}`, [SIZE_HEADER]: `${bytes.byteLength}` };
       await cache.put(url, new Response(bytes, { headers }));
     });
     held.end();
@@ -193,7 +193,7 @@ class CacheApiStore implements DataCentreStore {
     reader: ReadableStreamBYOBReader,
   ): Promise<StoreRecord | "invalid" | "skipped" | "late"> {
     const { reading, now, after } = this.#isolate;
-    const size = Number(headers.get(SIZE_FIELD));
+    const size = Number(headers.get(SIZE_HEADER));
     if (!(Number.isInteger(size) && size > 0 && size <= STORE_RECORD_BYTES)) return "invalid";
     const held = reading.reserve(size + STORE_CALL_BYTES, now());
     if (held === undefined) return "skipped";

@@ -10,9 +10,9 @@ import { MiB } from "../../config/runtime/units.ts";
 export const LOCAL_STORE = { records: 10_000, bytes: 256 * MiB };
 
 /** The header with a record's size. The platform does not promise to return a `Content-Length`. */
-export const SIZE_FIELD = "meridian-record-bytes";
+export const SIZE_HEADER = "meridian-record-bytes";
 
-/** The part of the Cache API that a store uses. A response has `SIZE_FIELD` and a `max-age`. */
+/** The part of the Cache API that a store uses. A response has `SIZE_HEADER` and a `max-age`. */
 export interface RecordCache {
   match(url: string): Promise<Response | undefined>;
   put(url: string, response: Response): Promise<void>;
@@ -45,14 +45,14 @@ export class FolderCache implements RecordCache {
     if (file === undefined || file.expiresAt <= this.#now()) return undefined;
     const { ok, body, headers } = await this.#folder.fetch(file.address);
     // The index is ahead of the folder during a write, and after one that has failed.
-    if (ok) return new Response(body, { headers: { [SIZE_FIELD]: headers.get("content-length") ?? "" } });
+    if (ok) return new Response(body, { headers: { [SIZE_HEADER]: headers.get("content-length") ?? "" } });
     await body?.cancel();
     return undefined;
   }
 
   /** Rejects if the file cannot be written. */
   async put(url: string, { body, headers }: Response): Promise<void> {
-    const size = Number(headers.get(SIZE_FIELD));
+    const size = Number(headers.get(SIZE_HEADER));
     const seconds = Number(headers.get("cache-control")?.replace("max-age=", ""));
     const address = this.#forget(url)?.address ?? `http://folder/${this.#named++}`;
     this.#files.set(url, { address, size, expiresAt: this.#now() + 1_000 * seconds });

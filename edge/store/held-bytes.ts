@@ -4,7 +4,7 @@
 // count with the live heap. They err on the high side, since an isolate that exceeds its memory is terminated.
 
 import type { PurgeTarget } from "../../control-plane/purge/purge-target.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import type { CopyGrant } from "../tier/wire.ts";
 import type { Entry } from "./entry.ts";
 
@@ -37,7 +37,7 @@ export function bytesHeld(
 
 const entryBytes = ({ response, body, segments }: Entry): number =>
   RESPONSE_BYTES +
-  fieldsBytes(response.fields) +
+  headerBytes(response.headers) +
   (body?.byteLength ?? 0) +
   (segments === undefined ? 0 : 2 * JSON.stringify(segments).length);
 
@@ -47,9 +47,9 @@ function targetBytes({ url, tags, prefixes, hosts }: PurgeTarget, listedAs: stri
   return own + stringsBytes(tags) + PIECE_BYTES * prefixes.length + stringsBytes(hosts);
 }
 
-function fieldsBytes(fields: Fields): number {
+function headerBytes(headers: HeadersList): number {
   let sum = 0;
-  for (const [name, value] of fields) sum += LINE_BYTES + characterBytes(name) + characterBytes(value);
+  for (const [name, value] of headers) sum += LINE_BYTES + characterBytes(name) + characterBytes(value);
   return sum;
 }
 

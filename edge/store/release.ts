@@ -8,11 +8,11 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import { canReadInOrder, lengthOf, partOf, partsOf } from "../body/body-parts.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";
 import { cacheStatusMember, type Outcome } from "../http/cache-status.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { problem } from "../http/problem.ts";
 import { selectRange } from "../http/range.ts";
 import type { StoredResponse } from "../http/stored-response.ts";
-import { evaluateConditions, notModifiedFields } from "../http/validate.ts";
+import { evaluateConditions, notModifiedHeaders } from "../http/validate.ts";
 import { isCausedByClient } from "../tier/failures.ts";
 import type { TierRequest, TierResponse, UpstreamFailure } from "../tier/tier.ts";
 import type { Answered, ResponseMeta, Tier, Timings } from "../tier/wire.ts";
@@ -87,31 +87,31 @@ function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseMeta | undef
 
 /** A response from an entry. `body` is the entry's body, or its stream if it is still arriving. */
 export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseMeta): TierResponse {
-  const { method, fields, context } = request;
+  const { method, headers, context } = request;
   const stored = entry.response;
   const meta = metaOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.freshness.bornAt });
-  return { ...responseFrom({ method, fields, requestId: context.requestId }, stored, body), meta };
+  return { ...responseFrom({ method, headers, requestId: context.requestId }, stored, body), meta };
 }
 
 /** A request, as far as it selects what a response contains. */
 interface Selecting {
   readonly method: string;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly requestId: string;
 }
 
-function bodiless(status: number, fields: Fields, body: Body): Omit<TierResponse, "meta"> {
+function bodiless(status: number, headers: HeadersList, body: Body): Omit<TierResponse, "meta"> {
   discard(body);
-  return { status, fields, body: NO_BODY };
+  return { status, headers, body: NO_BODY };
 }
 
 /** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
 export function responseFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "meta"> {
-  switch (evaluateConditions(request.fields, stored)) {
+  switch (evaluateConditions(request.headers, stored)) {
     case "not-modified":
-      return bodiless(304, notModifiedFields(stored.fields), body);
+      return bodiless(304, notModifiedHeaders(stored.headers), body);
     case "precondition-failed":
-      return bodiless(412, new Fields(), body);
+      return bodiless(412, new HeadersList(), body);
     case "proceed":
       return selectContent(request, stored, body);
   }
@@ -120,37 +120,37 @@ export function responseFrom(request: Selecting, stored: StoredResponse, body: B
 /** A whole response for a request whose conditions have passed: its range is applied, and HEAD gets no body. */
 export function selectContent(
   request: Selecting,
-  stored: Pick<StoredResponse, "status" | "fields">,
+  stored: Pick<StoredResponse, "status" | "headers">,
   body: Body,
 ): Omit<TierResponse, "meta"> {
-  const respond = (status: number, fields: Fields, part: Body) =>
+  const respond = (status: number, headers: HeadersList, part: Body) =>
     request.method === "HEAD"
-      ? bodiless(status, withLength(status, fields, part), body)
-      : { status, fields, body: part };
+      ? bodiless(status, withLength(status, headers, part), body)
+      : { status, headers, body: part };
   const length = lengthOf(body);
-  if (request.method !== "GET" || length === undefined) return respond(stored.status, stored.fields, body);
-  const range = selectRange(request.fields.get("range"), request.fields.get("if-range"), stored, length);
+  if (request.method !== "GET" || length === undefined) return respond(stored.status, stored.headers, body);
+  const range = selectRange(request.headers.get("range"), request.headers.get("if-range"), stored, length);
   switch (range.kind) {
     case "whole":
-      return respond(stored.status, stored.fields, body);
+      return respond(stored.status, stored.headers, body);
     case "unsatisfiable": {
-      return bodiless(416, Fields.from([["content-range", `bytes */${length}`]]), body);
+      return bodiless(416, HeadersList.from([["content-range", `bytes */${length}`]]), body);
     }
     case "part": {
-      const fields = Fields.from(stored.fields);
-      fields.set("content-range", `bytes ${range.first}-${range.last}/${length}`);
-      fields.set("content-length", `${range.last - range.first + 1}`);
-      return respond(206, fields, partOf(body, range));
+      const headers = HeadersList.from(stored.headers);
+      headers.set("content-range", `bytes ${range.first}-${range.last}/${length}`);
+      headers.set("content-length", `${range.last - range.first + 1}`);
+      return respond(206, headers, partOf(body, range));
     }
     case "parts": {
-      if (!canReadInOrder(body, range.parts)) return respond(stored.status, stored.fields, body);
-      const { fields: of } = stored;
+      if (!canReadInOrder(body, range.parts)) return respond(stored.status, stored.headers, body);
+      const { headers: of } = stored;
       // The bytes were written before this request had an id, so the boundary cannot occur in them.
-      const several = partsOf(body, range.parts, { fields: of, length }, `meridian-${request.requestId}`);
-      const fields = Fields.from(of);
-      fields.set("content-type", several.contentType);
-      fields.set("content-length", `${several.length}`);
-      return respond(206, fields, several.body);
+      const several = partsOf(body, range.parts, { headers: of, length }, `meridian-${request.requestId}`);
+      const headers = HeadersList.from(of);
+      headers.set("content-type", several.contentType);
+      headers.set("content-length", `${several.length}`);
+      return respond(206, headers, several.body);
     }
   }
 }
@@ -159,22 +159,22 @@ export function selectContent(
  * Adds the length of a body that HEAD does not send. An encoded body has no length field of its own; the platform adds
  * one to the response to GET. Responses that cannot have a body have no length (RFC 9110 section 8.6).
  */
-function withLength(status: number, fields: Fields, body: Body): Fields {
+function withLength(status: number, headers: HeadersList, body: Body): HeadersList {
   const length = body.kind === "none" || status === 204 ? undefined : lengthOf(body);
-  if (length === undefined || fields.has("content-length")) return fields;
-  const withLengthField = Fields.from(fields);
-  withLengthField.set("content-length", `${length}`);
-  return withLengthField;
+  if (length === undefined || headers.has("content-length")) return headers;
+  const withLengthHeader = HeadersList.from(headers);
+  withLengthHeader.set("content-length", `${length}`);
+  return withLengthHeader;
 }
 
 /** This shard's own error, as a problem document that is never cached. */
 export function releaseFailure(request: TierRequest, failure: UpstreamFailure, releasing: ReleaseMeta): TierResponse {
-  const { status, fields, body } = problem(failure);
-  if (failure.retryAfterSeconds !== undefined) fields.set("retry-after", `${Math.ceil(failure.retryAfterSeconds)}`);
+  const { status, headers, body } = problem(failure);
+  if (failure.retryAfterSeconds !== undefined) headers.set("retry-after", `${Math.ceil(failure.retryAfterSeconds)}`);
   const bytes = new TextEncoder().encode(body);
   return {
     status,
-    fields,
+    headers,
     body: request.method === "HEAD" ? NO_BODY : { kind: "bytes", bytes },
     meta: { ...metaOf(request.context.tier, releasing), personal: true },
   };

@@ -1,7 +1,7 @@
 // Reads and writes what nodes of earlier releases have in another form, so that no decision needs to know those forms.
 
 import { NO_BODY } from "../body/source.ts";
-import { Fields } from "../http/fields.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import type { SharingReport, TierRequest, TierResponse } from "./tier.ts";
 import type { RequestContext, ResponseMeta, ResponseOutline } from "./wire.ts";
 
@@ -27,7 +27,7 @@ export function reportIn(request: TierRequest): SharingReport | undefined {
 /** The response that a report's sender expects. After any other, an edge would send the request again. */
 export const reportTaken = (): TierResponse => ({
   status: 204,
-  fields: new Fields(),
+  headers: new HeadersList(),
   body: NO_BODY,
   meta: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
 });

@@ -6,13 +6,13 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { CancelSignal, LentSlot, Urgency } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
 import type { PrimaryReason } from "../http/cache-status.ts";
-import type { Fields } from "../http/fields.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { type Finding, type Handover, type RequestContext, type ResponseMeta, timeSpent } from "./wire.ts";
 
 /** A request that a tier receives. */
 export interface TierRequest {
   readonly method: string;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly context: RequestContext;
   /** An upload, in the shell's own form; forwarded, never read. */
   readonly upload?: unknown;
@@ -28,7 +28,7 @@ export interface SharingReport extends Finding {
 /** The response of a tier to the previous one. */
 export interface TierResponse {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly body: Body;
   readonly meta: ResponseMeta;
   /** A WebSocket or similar connection that came with the response, in the shell's own form. */
@@ -55,7 +55,7 @@ export interface KeyedRequest extends TierRequest {
 /** A shard's request to the next tier: the shield, or the origin if the shard is the shield itself. */
 export interface UpstreamRequest extends KeyedRequest {
   /** The headers of the stored response that it revalidates. */
-  readonly stored?: Fields | undefined;
+  readonly stored?: HeadersList | undefined;
   /** The purges known now: the response must not be based on an older purge state. */
   readonly vector: Vector;
   /** Cancels the request: no client waits for its response any more. */
@@ -75,7 +75,7 @@ export interface UpstreamRequest extends KeyedRequest {
 export interface UpstreamResponse {
   readonly kind: "response";
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly body: Body;
   /** The shield's metadata; absent from an origin's response. */
   readonly meta?: ResponseMeta;

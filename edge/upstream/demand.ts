@@ -41,15 +41,15 @@ export function rankOf(request: UpstreamRequest): number {
 }
 
 /** The kind of a fetch at its origin's limiter. */
-export function wantedBy({ fields, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
+export function wantedBy({ headers, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
   if (context.passes) return undefined;
   // Crawlers avoid the whole site while they cannot read this file (RFC 9309 section 2.3.1.4).
-  if (deviceOf(fields) === "bot") return context.url.endsWith("/robots.txt") ? "file" : "crawl";
-  const purpose = purposeOf(context.url, fields);
+  if (deviceOf(headers) === "bot") return context.url.endsWith("/robots.txt") ? "file" : "crawl";
+  const purpose = purposeOf(context.url, headers);
   if (purpose !== "page" && purpose !== "events") return "file";
   // A fill lacks the browser's headers.
   const type = context.fill?.like?.type ?? stored?.get("content-type");
-  return (type === undefined ? fields.get("sec-fetch-mode") === "navigate" : /html/i.test(type)) ? "page" : "data";
+  return (type === undefined ? headers.get("sec-fetch-mode") === "navigate" : /html/i.test(type)) ? "page" : "data";
 }
 
 /**

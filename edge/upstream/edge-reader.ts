@@ -27,7 +27,7 @@ export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader
   const doubt: Reader["doubt"] = async (response) => {
     // mutant: edges-trust-replicas
     if (route.mode !== "cache") return undefined;
-    if (response === undefined) return fallback !== undefined || request.fields.has("range") ? CACHEABLE : undefined;
+    if (response === undefined) return fallback !== undefined || request.headers.has("range") ? CACHEABLE : undefined;
     return response === "unseen" || isCacheable(response, request, admitted) ? CACHEABLE : undefined;
   };
   return { place, doubt };
@@ -35,15 +35,15 @@ export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader
 
 function isCacheable(
   received: UpstreamResponse,
-  { fields, context }: UpstreamRequest,
+  { headers, context }: UpstreamRequest,
   { route, config }: Admitted,
 ): boolean {
   // A renewed session adds a cookie to the same page that guests get from the cache.
-  const given = received.fields.only((name) => name !== "set-cookie");
-  const response = { ...received, fields: given, bornAt: received.responseAt, receivedAt: received.responseAt };
-  const own = visitorOf(fields, context, route);
+  const given = received.headers.only((name) => name !== "set-cookie");
+  const response = { ...received, headers: given, bornAt: received.responseAt, receivedAt: received.responseAt };
+  const own = visitorOf(headers, context, route);
   // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may cache it.
-  const { sMaxAge, maxAge } = selectDirectives(received.fields, targetsOf(route)).directives;
+  const { sMaxAge, maxAge } = selectDirectives(received.headers, targetsOf(route)).directives;
   const expiresLater = (parseHttpDate(given.get("expires")) ?? 0) > received.responseAt;
   const visitor = (sMaxAge ?? maxAge ?? expiresLater) ? asFill(own) : own;
   return shareabilityOf(response, visitor, policyOf(route, config.maxRetentionSeconds)).kind === "shareable";

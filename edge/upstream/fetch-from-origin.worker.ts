@@ -4,7 +4,7 @@
 // origin/failover.ts. A visitor on plain HTTP passes none of them (request/plain-http.ts).
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
 import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Counters } from "../../config/runtime/metrics/counters.ts";
@@ -16,20 +16,20 @@ import { fetchWithFailover, type Tried } from "../../origin/failover.ts";
 import { FAILURES, originFailure } from "../../origin/failure.ts";
 import { asReached, isBoundBucket, type WorkerBody, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import { aroundOrigin } from "../../origin/own-code.worker.ts";
-import { RETURNED_FIELD } from "../../origin/own-host.worker.ts";
+import { RETURNED_HEADER } from "../../origin/own-host.worker.ts";
 import { fetchFromPort80 } from "../../origin/port-80.worker.ts";
 import type { OriginCheck, OriginMetric, OriginRequest, OriginResponse, Urgency } from "../../origin/ports.ts";
 import { resendable } from "../../origin/resend.worker.ts";
 import { hostOf } from "../../origin/resolve-origin.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";
-import { Fields } from "../http/fields.ts";
 import { PSEUDONYM, via } from "../http/forwardable.ts";
+import { HeadersList } from "../http/headers-list.ts";
 import { READ_MARK } from "../http/page-marks.ts";
 import { adoptTags } from "../http/tags.ts";
 import { originTarget } from "../request/cache-key.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
-import { configuredFields, type ForwardInput, forwardedFields } from "../request/forwarded.ts";
+import { configuredHeaders, type ForwardInput, forwardedHeaders } from "../request/forwarded.ts";
 import { allowsPort80, atPort80, isCertificateChallenge, PLAIN_HTTP } from "../request/plain-http.ts";
 import { originPath } from "../request/rewrite.ts";
 import { type NamedRequest, nameSite, presentAsSameOrigin } from "../request/site-names.ts";
@@ -93,7 +93,7 @@ async function fetchOverPlainHttp(
     return originFailed(originFailure("not-configured"), name);
   // The route's rules do not apply to a challenge, so its client must not send the headers that they would replace.
   const request = isChallenge
-    ? { ...original, fields: original.fields.only((field) => field === "user-agent") }
+    ? { ...original, headers: original.headers.only((header) => header === "user-agent") }
     : original;
   const { sent, named } = addressed(
     name,
@@ -118,8 +118,8 @@ function sendShadow(
   access: OriginAccess,
 ): void {
   const { origin } = shadow;
-  const { context, method, fields } = request;
-  const isSafe = (method === "GET" || method === "HEAD") && !fields.has("upgrade");
+  const { context, method, headers } = request;
+  const isSafe = (method === "GET" || method === "HEAD") && !headers.has("upgrade");
   if (!isSafe || !isShadowed(shadow, context.requestId)) return;
   if (!hasRoomFor(access.clientOf(origin).state, context.tier)) return;
   const urgency = (): Urgency => ({ priority: "low", queueTimeout: millis(0) });
@@ -148,11 +148,11 @@ async function fetchInTurn(
   const { clientOf, counters, waitUntil } = access;
   const { method, upload, context, signal } = request;
   const until = Date.now() + context.budgetMillis;
-  const check = { fields: CHECK_FIELDS, clientHost: context.client.host };
+  const check = { headers: CHECK_HEADERS, clientHost: context.client.host };
   const reopen =
     upload === undefined
       ? undefined
-      : resendable(upload as ReadableStream<Uint8Array>, request.fields.get("content-length"));
+      : resendable(upload as ReadableStream<Uint8Array>, request.headers.get("content-length"));
   const whole = (): UpstreamRequest => (reopen === undefined ? request : { ...request, upload: reopen() });
   const isSafe = upload === undefined && (method === "GET" || method === "HEAD");
   const { result, by } = await fetchWithFailover(
@@ -186,7 +186,7 @@ function discardResult(result: UpstreamResult): void {
 }
 
 /** The headers of a check: as on a shared fill, nothing in them comes from a client. */
-export const CHECK_FIELDS = [
+export const CHECK_HEADERS = [
   ["user-agent", FILL_AGENT],
   ["cdn-loop", PSEUDONYM],
   ["via", via(undefined)],
@@ -233,13 +233,13 @@ function addressed(
   const reached = asReached(env, name, origin, context.client.host);
   const named = { config, route, origin: reached, site: context.client, method, target };
   const input = forwardInput(request, route, config, hostOf(reached.url));
-  const fields = fieldsFor(request, input);
-  presentAsSameOrigin(fields, named);
+  const headers = headersFor(request, input);
+  presentAsSameOrigin(headers, named);
   const sent: OriginRequest<WorkerBody> = {
     method: request.method,
     path: originPath(route, target),
-    fields,
-    configured: reached.s3 && configuredFields(input),
+    headers,
+    configured: reached.s3 && configuredHeaders(input),
     body: (request.upload as WorkerBody | undefined) ?? null,
     content: contentFor(request),
     clientHost: context.client.host,
@@ -267,20 +267,20 @@ function responseOf(
   sentAt: number,
 ): UpstreamResponse {
   const { status, requestAt, responseAt, socket, busy } = response;
-  const given = Fields.from(response.fields);
-  given.delete(RETURNED_FIELD);
+  const given = HeadersList.from(response.headers);
+  given.delete(RETURNED_HEADER);
   // mutant: origins-mark-their-pages
   given.delete(READ_MARK);
   // A response for one client keeps the platform's cookies: one of them binds the client to a server.
-  const fields = context.passes || isOwn ? given : withoutPlatformCookies(given);
-  nameSite(fields, status, named);
-  adoptTags(fields, named.route.tagHeader);
+  const headers = context.passes || isOwn ? given : withoutPlatformCookies(given);
+  nameSite(headers, status, named);
+  adoptTags(headers, named.route.tagHeader);
   const timings = { origin: millis(responseAt - sentAt) };
   return {
     kind: "response",
     status,
-    fields,
-    body: bodyOf(response, fields),
+    headers,
+    body: bodyOf(response, headers),
     requestAt,
     responseAt,
     timings,
@@ -290,10 +290,10 @@ function responseOf(
 }
 
 /** The body of a response. Its `Content-Length` is valid, if it has one (origin/framing.ts). */
-function bodyOf({ whole, body }: OriginResponse<unknown>, fields: Fields): Body {
+function bodyOf({ whole, body }: OriginResponse<unknown>, headers: HeadersList): Body {
   if (whole !== undefined) return { kind: "bytes", bytes: whole };
   if (body === null) return NO_BODY;
-  const length = fields.get("content-length");
+  const length = headers.get("content-length");
   return { kind: "stream", length: length === undefined ? undefined : Number(length), open: () => body };
 }
 
@@ -310,14 +310,14 @@ function contentFor({ content, context }: UpstreamRequest): OriginRequest<never>
 /**
  * Whether a response with status 200 will be stored or passed on as a whole, so that a short body is best read at once.
  */
-export const isForWhole = ({ method, fields, context }: UpstreamRequest): boolean =>
-  method === "GET" && !context.passes && !fields.has("range");
+export const isForWhole = ({ method, headers, context }: UpstreamRequest): boolean =>
+  method === "GET" && !context.passes && !headers.has("range");
 
 function forwardInput(request: UpstreamRequest, route: Route, { telemetry }: Config, originHost: string): ForwardInput {
   const { client, requestId, passes, content } = request.context;
   const { selecting, isOwn } = request;
   return {
-    request: request.fields,
+    request: request.headers,
     route,
     client,
     requestId,
@@ -331,18 +331,18 @@ function forwardInput(request: UpstreamRequest, route: Route, { telemetry }: Con
 }
 
 /** The headers sent to the origin, including the conditions and range of this fetch. */
-function fieldsFor(request: UpstreamRequest, input: ForwardInput): Fields {
+function headersFor(request: UpstreamRequest, input: ForwardInput): HeadersList {
   const { content } = request.context;
-  const fields = forwardedFields(input);
+  const headers = forwardedHeaders(input);
   for (const name of ["if-none-match", "if-modified-since", "range", "if-range"]) {
-    const value = request.fields.get(name);
+    const value = request.headers.get(name);
     // To a POST whose entity tag has not changed, an origin would respond with 412 instead of 304 (RFC 9110 section
     // 13.1.2).
-    if (value === undefined || content?.method === "POST") fields.delete(name);
+    if (value === undefined || content?.method === "POST") headers.delete(name);
     // A stored tag has the mark if a team's `fetchOrigin` has decoded the body.
-    else fields.set(name, unmarked(value));
+    else headers.set(name, unmarked(value));
   }
-  return fields;
+  return headers;
 }
 
 /** Counts and logs the transitions of one origin's breaker. */

@@ -2,7 +2,7 @@
 // that is unsigned, old, repeated or for an unknown node is refused before any node sees it.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { NODE_FIELD, nodesOf, ownRegion, warmerOf } from "../../config/rpc/nodes.worker.ts";
+import { NODE_HEADER, nodesOf, ownRegion, warmerOf } from "../../config/rpc/nodes.worker.ts";
 import { verifyPeer } from "../../config/rpc/peer-signature.worker.ts";
 import type { Node } from "../../config/rpc/ports.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -22,10 +22,10 @@ export async function respondToPeer(request: Request, env: Environment): Promise
   const self = { region, startedAt: Number(env.MERIDIAN_STARTED_AT ?? 0) };
   const verified = await verifyPeer(env.CLUSTER_KEY, request, Date.now(), self);
   if (verified.kind === "refused") return new Response(`${verified.reason}\n`, { status: 401 });
-  const node = nodeNamed(env, region, verified.request.headers.get(NODE_FIELD));
+  const node = nodeNamed(env, region, verified.request.headers.get(NODE_HEADER));
   if (node === undefined) return new Response("no such node\n", { status: 404 });
   const headers = new Headers(verified.request.headers);
-  headers.delete(NODE_FIELD);
+  headers.delete(NODE_HEADER);
   try {
     return await node.fetch(verified.request.url, {
       method: verified.request.method,

@@ -7,7 +7,7 @@
 import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
-import { cookieValue } from "../request/keyed-fields.ts";
+import { cookieValue } from "../request/keyed-headers.ts";
 import type { UpstreamRequest } from "../tier/tier.ts";
 
 /** The names of the origins for a request with this key. `name`: the route's origin, which must be configured. */
@@ -27,7 +27,7 @@ const uniform = (key: string, origin: string): number => (hash32(key, hash32(ori
  * What selects the origin of a request: the object for a fill that clients share, else what the origin is `sticky` by.
  */
 export function orderKey(
-  { context, fields, keyed, isOwn }: Pick<UpstreamRequest, "context" | "fields" | "keyed" | "isOwn">,
+  { context, headers, keyed, isOwn }: Pick<UpstreamRequest, "context" | "headers" | "keyed" | "isOwn">,
   sticky: Origin["sticky"],
 ): string {
   if (!context.passes && !isOwn) return keyed.key;
@@ -37,6 +37,6 @@ export function orderKey(
       ? address && clientNetwork(address)
       : sticky === undefined
         ? undefined
-        : cookieValue(fields, sticky.cookie);
+        : cookieValue(headers, sticky.cookie);
   return value ?? context.requestId;
 }

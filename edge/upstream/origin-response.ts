@@ -10,8 +10,8 @@
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { Fields } from "../http/fields.ts";
 import { withoutHopByHop } from "../http/forwardable.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { isNoncePolicy } from "../http/nonce.ts";
 import { readContentRange } from "../http/range.ts";
@@ -22,11 +22,15 @@ import type { Upstream, UpstreamFailure, UpstreamRequest, UpstreamResponse, Upst
 
 /** When the response had age 0, by the shield's metadata or by the response's headers, whichever is earlier. */
 export function bornAtOfResponse(
-  response: Pick<UpstreamResponse, "fields" | "meta" | "requestAt" | "responseAt">,
+  response: Pick<UpstreamResponse, "headers" | "meta" | "requestAt" | "responseAt">,
 ): EpochMillis {
-  const byFields = bornAt({ fields: response.fields, requestAt: response.requestAt, responseAt: response.responseAt });
-  // mutant: age-lost-between-tiers, with byFields
-  return response.meta?.bornAt === undefined ? byFields : epochMillis(Math.min(response.meta.bornAt, byFields));
+  const byHeaders = bornAt({
+    headers: response.headers,
+    requestAt: response.requestAt,
+    responseAt: response.responseAt,
+  });
+  // mutant: age-lost-between-tiers, with byHeaders
+  return response.meta?.bornAt === undefined ? byHeaders : epochMillis(Math.min(response.meta.bornAt, byHeaders));
 }
 
 /** The next tier, with an origin's responses normalized. */
@@ -41,30 +45,30 @@ export const normalizeResponses =
   };
 
 /** Whether Cloudflare has responded with a challenge, instead of the origin ("Detect a Challenge Page response"). */
-export const isChallenge = (fields: Fields): boolean => fields.get("cf-mitigated") === "challenge";
+export const isChallenge = (headers: HeadersList): boolean => headers.get("cf-mitigated") === "challenge";
 
 /** The response, if it fits this request. */
 function fitting(
-  { method, fields, context }: UpstreamRequest,
+  { method, headers, context }: UpstreamRequest,
   response: UpstreamResponse,
   config: Config,
 ): UpstreamResult {
   const isForCache = context.tier !== "edge" && !context.passes;
-  if (isForCache && isChallenge(response.fields)) return rejected(response, ORIGIN_FAILURES.challenged);
+  if (isForCache && isChallenge(response.headers)) return rejected(response, ORIGIN_FAILURES.challenged);
   const isRead = method === "GET" || method === "HEAD";
-  const isConditional = fields.has("if-none-match") || fields.has("if-modified-since");
+  const isConditional = headers.has("if-none-match") || headers.has("if-modified-since");
   if (response.status === 304 && isRead && !isConditional) {
     // Requests on a cached route pass too, but the rules of sharing would count their 304 as a cacheable 200.
     const isBypassed = context.passes && routeNamed(config, context.route)?.mode === "bypass";
     return isBypassed ? response : rejected(response, ORIGIN_FAILURES.unsolicitedNotModified);
   }
-  if (response.status !== 206 || method !== "GET" || fields.has("range")) return response;
-  const contentRange = readContentRange(response.fields.get("content-range"));
+  if (response.status !== 206 || method !== "GET" || headers.has("range")) return response;
+  const contentRange = readContentRange(response.headers.get("content-range"));
   if (contentRange?.first !== 0 || contentRange.last !== contentRange.total - 1)
     return rejected(response, ORIGIN_FAILURES.unsolicitedPart);
-  const whole = withoutHopByHop(response.fields);
+  const whole = withoutHopByHop(response.headers);
   whole.delete("content-range");
-  return { ...response, status: 200, fields: whole };
+  return { ...response, status: 200, headers: whole };
 }
 
 function rejected({ body }: UpstreamResponse, failure: UpstreamFailure): UpstreamFailure {
@@ -73,10 +77,10 @@ function rejected({ body }: UpstreamResponse, failure: UpstreamFailure): Upstrea
 }
 
 function received(response: UpstreamResponse): UpstreamResponse {
-  const sent = withoutHopByHop(response.fields);
-  const fields = response.status === 304 ? sent.only((name) => !isNoncePolicy(sent, name)) : sent;
-  if (parseHttpDate(fields.get("date")) === undefined) {
-    fields.set("date", new Date(response.responseAt).toUTCString());
+  const sent = withoutHopByHop(response.headers);
+  const headers = response.status === 304 ? sent.only((name) => !isNoncePolicy(sent, name)) : sent;
+  if (parseHttpDate(headers.get("date")) === undefined) {
+    headers.set("date", new Date(response.responseAt).toUTCString());
   }
-  return { ...response, fields };
+  return { ...response, headers };
 }

@@ -35,7 +35,7 @@ export async function pass(
   const result = await upstream(request);
   if (result.kind === "failure") return result;
   const extent = extentOf(request.method, route);
-  const change = extent && changeOf(request.method, request.context.url, result, routes, request.fields);
+  const change = extent && changeOf(request.method, request.context.url, result, routes, request.headers);
   const failed = change && (await invalidate(change, extent, result));
   const { reason, detail } = bypassReason(request, route);
   const { status, origin, whyPrimary } = result;

@@ -4,7 +4,7 @@
 
 import { millis } from "../../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";
-import type { LentSlot, OriginPorts, ResponseHeader } from "../ports.ts";
+import type { LentSlot, OriginPorts, ReportedHead } from "../ports.ts";
 
 /** One renewal may be lost, and the next may be late. */
 export const LENT_SLOT_LAPSES_MILLIS = 2.5 * ORIGIN_LIMITS.lentSlotRenewedMillis;
@@ -16,7 +16,7 @@ export interface SlotReport {
   /** `waiting`: for the header, or for the rest of the body. */
   readonly state: "waiting" | "ended";
   /** Present once the origin has answered. */
-  readonly header?: ResponseHeader | undefined;
+  readonly header?: ReportedHead | undefined;
 }
 
 type Clock = Pick<OriginPorts<never, never>, "now" | "after">;
@@ -36,7 +36,7 @@ export class LentSlots {
     const { now, after } = this.#clock;
     // The time keeps a restarted shard from taking reports that are meant for its predecessor.
     const id = `${now()}.${++this.#count}`;
-    const header = Promise.withResolvers<ResponseHeader | undefined>();
+    const header = Promise.withResolvers<ReportedHead | undefined>();
     const returned = Promise.withResolvers<void>();
     const end = (): void => {
       stopTimer();

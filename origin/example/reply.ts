@@ -2,39 +2,39 @@
 // ranges (section 14). Pure; server.node.ts and shop.worker.ts send replies.
 
 /** A reply's fields, in their order. A name may repeat. */
-export type ReplyFields = readonly (readonly [name: string, value: string])[];
+export type ReplyHeaders = readonly (readonly [name: string, value: string])[];
 
 /** What a handler answers. */
 export interface Reply {
   readonly status: number;
-  readonly fields: ReplyFields;
+  readonly headers: ReplyHeaders;
   readonly body: string | Uint8Array;
 }
 
 /** A reply of this media type. */
-export const typed = (status: number, type: string, body: string | Uint8Array, fields: ReplyFields): Reply => ({
+export const typed = (status: number, type: string, body: string | Uint8Array, headers: ReplyHeaders): Reply => ({
   status,
-  fields: [["Content-Type", type], ...fields],
+  headers: [["Content-Type", type], ...headers],
   body,
 });
 
 /** A page. */
-export const html = (body: string, fields: ReplyFields, status = 200): Reply =>
-  typed(status, "text/html; charset=utf-8", body, fields);
+export const html = (body: string, headers: ReplyHeaders, status = 200): Reply =>
+  typed(status, "text/html; charset=utf-8", body, headers);
 
-/** A JSON document, which is not stored unless `fields` say so. */
-export const json = (value: unknown, fields: ReplyFields = [["Cache-Control", "no-store"]], status = 200): Reply =>
-  typed(status, "application/json", `${JSON.stringify(value)}\n`, fields);
+/** A JSON document, which is not stored unless `headers` say so. */
+export const json = (value: unknown, headers: ReplyHeaders = [["Cache-Control", "no-store"]], status = 200): Reply =>
+  typed(status, "application/json", `${JSON.stringify(value)}\n`, headers);
 
 /** A request's fields, by lower-case name. */
-export type RequestFields = Readonly<Record<string, string | string[] | undefined>>;
+export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
 const text = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(", ") : value;
 
 /** The value of a reply's field. */
-const fieldOf = (reply: Reply, name: string): string | undefined =>
-  reply.fields.find((field) => field[0].toLowerCase() === name)?.[1];
+const headerOf = (reply: Reply, name: string): string | undefined =>
+  reply.headers.find((header) => header[0].toLowerCase() === name)?.[1];
 
 /**
  * Fields that a 304 repeats from the 200 that it stands for (RFC 9110 section 15.4.5), and the tags that go with them.
@@ -50,20 +50,20 @@ const REPEATED_IN_304 = new Set([
 ]);
 
 /** The reply, or 304 when the client has this version already (RFC 9110 section 13.2.2). */
-export function conditional(reply: Reply, request: RequestFields): Reply {
+export function conditional(reply: Reply, request: RequestHeaders): Reply {
   if (reply.status !== 200 || !isCurrent(reply, request)) return reply;
-  return { status: 304, fields: reply.fields.filter(([name]) => REPEATED_IN_304.has(name.toLowerCase())), body: "" };
+  return { status: 304, headers: reply.headers.filter(([name]) => REPEATED_IN_304.has(name.toLowerCase())), body: "" };
 }
 
-function isCurrent(reply: Reply, request: RequestFields): boolean {
+function isCurrent(reply: Reply, request: RequestHeaders): boolean {
   const noneMatch = text(request["if-none-match"]);
-  const etag = fieldOf(reply, "etag");
+  const etag = headerOf(reply, "etag");
   if (noneMatch !== undefined) {
     const weak = (tag: string): string => tag.trim().replace(/^W\//, "");
     return noneMatch.trim() === "*" || (etag !== undefined && noneMatch.split(",").map(weak).includes(weak(etag)));
   }
   const since = Date.parse(text(request["if-modified-since"]) ?? "");
-  return since >= Date.parse(fieldOf(reply, "last-modified") ?? "");
+  return since >= Date.parse(headerOf(reply, "last-modified") ?? "");
 }
 
 /** A part of a representation: first and last byte, both included. */
@@ -76,7 +76,7 @@ export interface ReplyRange {
  * The part of `length` bytes that a `Range` field selects: one range; everything (no field, another unit, several
  * ranges, or an `If-Range` other than `etag`); or nothing (416).
  */
-export function readRange(request: RequestFields, length: number, etag: string): ReplyRange | "all" | "unsatisfiable" {
+export function readRange(request: RequestHeaders, length: number, etag: string): ReplyRange | "all" | "unsatisfiable" {
   const ifRange = text(request["if-range"]);
   const match = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(text(request.range) ?? "");
   if (match === null || (ifRange !== undefined && ifRange !== etag)) return "all";

@@ -61,7 +61,7 @@ async function serve(shop: Shop, request: IncomingMessage, response: ServerRespo
   if (how !== null) return breakOff(how, response);
   const body = await readForm(request);
   if (body === undefined) {
-    write(response, { status: 413, fields: [["Connection", "close"]], body: "" });
+    write(response, { status: 413, headers: [["Connection", "close"]], body: "" });
     return;
   }
   const reply = shop.respond({ method, url, headers: request.headers, body });
@@ -86,7 +86,7 @@ async function readForm(request: IncomingMessage): Promise<string | undefined> {
 
 function write(response: ServerResponse, reply: Reply): void {
   const length = Buffer.byteLength(reply.body);
-  const fields = reply.status === 304 || reply.status === 204 ? [] : ["Content-Length", String(length)];
-  response.writeHead(reply.status, [...reply.fields.flat(), ...fields]);
+  const lengthHeader = reply.status === 304 || reply.status === 204 ? [] : ["Content-Length", String(length)];
+  response.writeHead(reply.status, [...reply.headers.flat(), ...lengthHeader]);
   response.end(reply.body);
 }

@@ -5,12 +5,12 @@
 import { findProduct } from "./catalogue.ts";
 import { plainPage } from "./pages.ts";
 import { drawPng } from "./pictures.node.ts";
-import { html, json, type Reply, type ReplyFields } from "./reply.ts";
+import { html, json, type Reply, type ReplyHeaders } from "./reply.ts";
 import { RequestLog } from "./request-log.ts";
 import { pictureReply, respondToVisit, type ShopVisit } from "./storefront.ts";
 
 /** Errors are sent as many frameworks send them: not to be stored, and with a cookie. */
-const FAILED: ReplyFields = [
+const FAILED: ReplyHeaders = [
   ["Cache-Control", "no-store"],
   ["Set-Cookie", "notice=failed; Path=/; Max-Age=10"],
 ];
@@ -60,7 +60,7 @@ export class Shop {
   #admin(kind: string, id: string, visit: ShopVisit): Reply | undefined {
     if (kind === "requests" && visit.method === "DELETE") {
       this.log.clear();
-      return { status: 204, fields: [["Cache-Control", "no-store"]], body: "" };
+      return { status: 204, headers: [["Cache-Control", "no-store"]], body: "" };
     }
     if (kind === "requests") {
       const path = visit.url.searchParams.get("path");

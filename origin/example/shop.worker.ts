@@ -22,5 +22,5 @@ export class ExampleShop extends WorkerEntrypoint {
   }
 }
 
-const responseOf = ({ status, fields, body }: Reply): Response =>
-  new Response(body === "" ? null : body, { status, headers: fields.map(([name, value]) => [name, value]) });
+const responseOf = ({ status, headers, body }: Reply): Response =>
+  new Response(body === "" ? null : body, { status, headers: headers.map(([name, value]) => [name, value]) });

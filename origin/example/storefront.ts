@@ -24,7 +24,7 @@ import {
   productPage,
   STYLE,
 } from "./pages.ts";
-import { html, json, type Reply, type ReplyFields, type RequestFields, typed } from "./reply.ts";
+import { html, json, type Reply, type ReplyHeaders, type RequestHeaders, typed } from "./reply.ts";
 
 /** The largest form that is read. */
 export const MAX_FORM_BYTES = 64 * 1024;
@@ -33,7 +33,7 @@ export const MAX_FORM_BYTES = 64 * 1024;
 export interface ShopVisit {
   readonly method: string;
   readonly url: URL;
-  readonly headers: RequestFields;
+  readonly headers: RequestHeaders;
   /** At most `MAX_FORM_BYTES`. */
   readonly body: string;
 }
@@ -95,7 +95,7 @@ function route(visit: ShopVisit, edition: Edition): Reply | undefined {
     case "redirect":
       return {
         status: 302,
-        fields: [
+        headers: [
           ["Location", "/products/1"],
           ["Cache-Control", "public, max-age=60"],
         ],
@@ -117,7 +117,7 @@ function productDetails(id: string, edition: Edition): Reply {
   const product = findProduct(id, versionsOf(edition));
   if (product === undefined) return notFound("No such product", `Products are numbered from 1 to ${PRODUCT_COUNT}.`);
   if (edition.kind === "public") return html(productPage(product, edition.now), [TIMED, tagsOf(product)]);
-  return html(productPage(product), fieldsOf(product));
+  return html(productPage(product), headersOf(product));
 }
 
 function image(file: string, edition: Edition): Reply | undefined {
@@ -127,14 +127,14 @@ function image(file: string, edition: Edition): Reply | undefined {
 
 /** A picture of a product, with the product's tags and validators. */
 export const pictureReply = (product: Product, type: string, body: Reply["body"]): Reply =>
-  typed(200, type, body, [...fieldsOf(product), ["Surrogate-Key", "images"]]);
+  typed(200, type, body, [...headersOf(product), ["Surrogate-Key", "images"]]);
 
 const tagsOf = ({ id, kind }: Product): readonly [string, string] => [
   "Surrogate-Key",
   `product-${id} products kind-${kind}`,
 ];
 
-function fieldsOf(product: Product): ReplyFields {
+function headersOf(product: Product): ReplyHeaders {
   const { etag, lastModified } = validatorsOf(product);
   return [SHARED, tagsOf(product), ["ETag", etag], ["Last-Modified", lastModified]];
 }
@@ -153,24 +153,24 @@ function sitemap({ headers }: ShopVisit): Reply {
 function cart(visit: ShopVisit, edition: Edition): Reply {
   const added = visit.method === "POST" ? new URLSearchParams(visit.body).get("product") : null;
   const items = [...cookieOf(visit, "cart").split("."), added ?? ""].filter((item) => /^\d{1,4}$/.test(item));
-  const own: ReplyFields = [["Cache-Control", "private, no-store"]];
+  const own: ReplyHeaders = [["Cache-Control", "private, no-store"]];
   if (visit.method !== "POST")
     return html(plainPage("Your cart", `Products in it: ${items.join(", ") || "none"}.`), own);
   const cookie = `cart=${items.slice(-50).join(".")}; ${cookieAttributes("/cart", edition)}`;
-  return { status: 303, fields: [...own, ["Location", "/cart"], ["Set-Cookie", cookie]], body: "" };
+  return { status: 303, headers: [...own, ["Location", "/cart"], ["Set-Cookie", cookie]], body: "" };
 }
 
 function account(page: string, visit: ShopVisit, edition: Edition): Reply | undefined {
-  const own: ReplyFields = [["Cache-Control", "private, no-store"]];
+  const own: ReplyHeaders = [["Cache-Control", "private, no-store"]];
   const session = cookieOf(visit, "session");
   if (page === "login" && visit.method === "POST") {
     const name = (new URLSearchParams(visit.body).get("name") ?? "guest").replaceAll(/[^\w.-]/g, "").slice(0, 40);
-    const fields: ReplyFields = [
+    const headers: ReplyHeaders = [
       ...own,
       ["Location", "/account/me"],
       ["Set-Cookie", `session=${name}; ${cookieAttributes("/account", edition)}`],
     ];
-    return { status: 303, fields, body: "" };
+    return { status: 303, headers, body: "" };
   }
   if (page === "login")
     return html(loginPage(), [
@@ -178,7 +178,7 @@ function account(page: string, visit: ShopVisit, edition: Edition): Reply | unde
       ["Set-Cookie", "seen-login=1; Path=/account"],
     ]);
   if (page !== "me") return undefined;
-  if (session === "") return { status: 303, fields: [...own, ["Location", "/account/login"]], body: "" };
+  if (session === "") return { status: 303, headers: [...own, ["Location", "/account/login"]], body: "" };
   return html(plainPage(`Hello, ${session}`, "This page is yours alone."), own);
 }
 
@@ -208,11 +208,11 @@ function greeting(visit: ShopVisit): Reply {
     .split(",")
     .map((range) => range.trim().slice(0, 2));
   const language = wanted.find((code) => code in LANGUAGES) ?? "en";
-  const fields: ReplyFields = [
+  const headers: ReplyHeaders = [
     SHARED,
     ["Vary", "Accept-Language"],
     ["Content-Language", language],
     ["Surrogate-Key", "pages"],
   ];
-  return html(plainPage(LANGUAGES[language] ?? "", `You asked for ${wanted.join(", ") || "no language"}.`), fields);
+  return html(plainPage(LANGUAGES[language] ?? "", `You asked for ${wanted.join(", ") || "no language"}.`), headers);
 }

@@ -27,7 +27,7 @@ export async function sendLargeFile(url: URL, request: IncomingMessage, response
   const mib = Math.max(1, Math.floor(numberOf(url, "mib", 50, MAX_MIB)));
   const length = mib * MiB;
   const etag = `"large-${mib}"`;
-  const fields = {
+  const headers = {
     "Content-Type": "application/octet-stream",
     "Accept-Ranges": "bytes",
     "Cache-Control": "public, max-age=3600",
@@ -36,7 +36,7 @@ export async function sendLargeFile(url: URL, request: IncomingMessage, response
     ETag: etag,
   };
   if (request.headers["if-none-match"] === etag) {
-    response.writeHead(304, fields).end();
+    response.writeHead(304, headers).end();
     return;
   }
   const range = readRange(request.headers, length, etag);
@@ -46,7 +46,7 @@ export async function sendLargeFile(url: URL, request: IncomingMessage, response
   }
   const { first, last } = range === "all" ? { first: 0, last: length - 1 } : range;
   const part = range === "all" ? {} : { "Content-Range": `bytes ${first}-${last}/${length}` };
-  response.writeHead(range === "all" ? 200 : 206, { ...fields, ...part, "Content-Length": last - first + 1 });
+  response.writeHead(range === "all" ? 200 : 206, { ...headers, ...part, "Content-Length": last - first + 1 });
   if (request.method !== "HEAD") await sendBytes(response, first, last);
   response.end();
 }
@@ -105,14 +105,14 @@ export async function mirror(request: IncomingMessage, response: ServerResponse)
     size += chunk.byteLength;
     digest.update(chunk);
   }
-  const fields: [string, string][] = [];
+  const headers: [string, string][] = [];
   for (let index = 0; index + 1 < request.rawHeaders.length; index += 2) {
-    fields.push([request.rawHeaders[index] ?? "", request.rawHeaders[index + 1] ?? ""]);
+    headers.push([request.rawHeaders[index] ?? "", request.rawHeaders[index + 1] ?? ""]);
   }
   const seen = {
     method: request.method,
     target: request.url,
-    fields,
+    fields: headers,
     bodyBytes: size,
     bodySha256: digest.digest("hex"),
   };

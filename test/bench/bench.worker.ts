@@ -6,7 +6,7 @@
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { allowance } from "../../edge/shard/isolate.worker.ts";
-import { CONTEXT_FIELD, FACTS_FIELD, type RequestContext } from "../../edge/tier/wire.ts";
+import { CONTEXT_HEADER, META_HEADER, type RequestContext } from "../../edge/tier/wire.ts";
 import edge from "../../edge/worker.ts";
 import { storeCalls, withStore } from "./default-route.worker.ts";
 
@@ -28,7 +28,7 @@ const targetOf = (url: string): string => url.slice(url.indexOf("/", "https://".
 /**
  * What the runtime needs for a hit's headers alone: reads those of the request, and sends as many as an edge hit has.
  */
-function withFields(request: Request): Response {
+function withHeaders(request: Request): Response {
   const received = [...request.headers].length;
   const headers = {
     age: `${received}`,
@@ -51,7 +51,7 @@ function withFields(request: Request): Response {
  */
 function withMeta(request: Request): Response {
   const received = [...request.headers].length;
-  const context = JSON.parse(request.headers.get(CONTEXT_FIELD) ?? "{}") as Partial<RequestContext>;
+  const context = JSON.parse(request.headers.get(CONTEXT_HEADER) ?? "{}") as Partial<RequestContext>;
   const now = Date.now();
   const meta = {
     v: 1,
@@ -69,7 +69,7 @@ function withMeta(request: Request): Response {
     "content-length": `${BODY.byteLength}`,
     "content-type": "text/plain",
     date: "Mon, 21 Dec 2026 10:00:00 GMT",
-    [FACTS_FIELD]: JSON.stringify(meta),
+    [META_HEADER]: JSON.stringify(meta),
   };
   return new Response(BODY, { headers, encodeBody: "manual" });
 }
@@ -130,7 +130,7 @@ export default {
   async fetch(request, env, ctx) {
     const target = targetOf(request.url);
     if (target === "/bare") return new Response(BODY);
-    if (target === "/bare-fields") return withFields(request);
+    if (target === "/bare-fields") return withHeaders(request);
     if (target === "/hub/weur/purges") return env.HUB.getByName("hub:weur").fetch("https://node/purges", request);
     if (target === "/bare-fetch") return fromOrigin(env, "/bare");
     if (target === "/shard-alone" || target === "/bare-object-facts") {

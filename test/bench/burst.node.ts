@@ -5,7 +5,7 @@
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { request } from "undici";
-import { subresourceFields } from "../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { type Side, startSides } from "./beside-floor.node.ts";
 import { cpuMicrosByProgram } from "./local-run.node.ts";
 import { checkoutAt, readOptions, wholeNumber } from "./options.node.ts";
@@ -29,7 +29,7 @@ type Burst = Readonly<Record<"clock" | "door" | "workerd" | "edgeHits", number>>
 
 /** Loads a file, and returns whether it was a hit at the edge. */
 async function loadFile(url: string, size: number, visitor: number): Promise<boolean> {
-  const sent = { headers: subresourceFields("image", visitor) };
+  const sent = { headers: subresourceHeaders("image", visitor) };
   const { statusCode, headers, body } = await request(`${url}/bytes/${size}.png`, sent);
   const { length } = await body.bytes();
   if (statusCode !== 200 || length !== size)

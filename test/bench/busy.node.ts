@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { Agent, type Dispatcher, request } from "undici";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { Chance } from "../sim/chance.ts";
 import { isRuntime, type LocalRun, memoryOf, startLocalRun } from "./local-run.node.ts";
@@ -82,7 +82,7 @@ async function load({ ports, token }: LocalRun): Promise<Record<string, Outcomes
 
   const visit = (number: number): Promise<void> => {
     const from = COUNTRIES[number % COUNTRIES.length];
-    const headers = { ...navigationFields(number), "accept-encoding": "identity", "meridian-from": from };
+    const headers = { ...navigationHeaders(number), "accept-encoding": "identity", "meridian-from": from };
     const kind = chance.number();
     const isOnce = kind < SHARES.forms + SHARES.newPages;
     const path = isOnce ? `/once-${number}` : `/page-${Math.floor(PAGES * chance.number() ** 2)}`;

@@ -3,7 +3,7 @@
 // cookies with a probability of 60 %. Of the visitors, 40 % are new, and have no cookies until their second page.
 
 import { zipf } from "../cost/visits.ts";
-import { type BrowserFields, navigationFields, withCookie } from "../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders, withCookie } from "../fixtures/browser-headers.ts";
 import type { Chance } from "../sim/chance.ts";
 
 /** The cookies that scripts set, and that change no page. */
@@ -45,13 +45,13 @@ export function viewsOf(perDay: number, duration: number, chance: Chance): View[
 /**
  * A browser's headers for this view, with the visitor's own address, analytics cookies, and values of `more` cookies.
  */
-export function fieldsOf({ visitor, cookies }: View, more: readonly string[]): BrowserFields {
+export function headersOf({ visitor, cookies }: View, more: readonly string[]): BrowserHeaders {
   const address = {
     "cf-connecting-ip": `2001:db8:${(visitor >> 16).toString(16)}:${(visitor & 0xffff).toString(16)}::1`,
   };
-  if (cookies === undefined) return { ...navigationFields(), ...address };
+  if (cookies === undefined) return { ...navigationHeaders(), ...address };
   const own = [...cookies, ...more].map((name) => `${name}=${name.length}-${visitor}`);
-  return { ...own.reduce(withCookie, navigationFields(visitor)), ...address };
+  return { ...own.reduce(withCookie, navigationHeaders(visitor)), ...address };
 }
 
 /** The views that reach the origin through a cache that ignores cookies, and keeps each page for `lifetime` ms. */

@@ -11,7 +11,7 @@ import { Usage } from "../cost/usage.ts";
 import { SITE } from "../cost/visits.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
-import { fieldsOf, missesIgnoringCookies, UNKNOWN_COOKIES, type View, viewsOf } from "./cookie-views.ts";
+import { headersOf, missesIgnoringCookies, UNKNOWN_COOKIES, type View, viewsOf } from "./cookie-views.ts";
 
 const HELP = `Usage: npm run bench -- cookies [options]
 
@@ -131,8 +131,10 @@ async function originRequests(start: StartIsolate, traffic: Traffic, row: Row): 
   }));
   let pending = traffic.views.length;
   const visit = async (view: View): Promise<void> => {
-    const fields = fieldsOf(view, row.setsId ? [VISITOR_ID] : []);
-    const response = await platform.serve(edges[view.visitor % edges.length] as Edge, `pages/${view.page}`, { fields });
+    const headers = headersOf(view, row.setsId ? [VISITOR_ID] : []);
+    const response = await platform.serve(edges[view.visitor % edges.length] as Edge, `pages/${view.page}`, {
+      headers,
+    });
     await verify(response, `/pages/${view.page}`, row.setsId && view.cookies === undefined ? 1 : 0);
     pending -= 1;
   };

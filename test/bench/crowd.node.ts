@@ -10,7 +10,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 
 const FRESH = { "content-type": "text/html", "cache-control": "max-age=600" };
 const whole = (length: number) => (response: ServerResponse) =>
@@ -55,7 +55,7 @@ async function send({ url, clients }: Crowd): Promise<CrowdResult> {
   const startedAt = performance.now();
   const visit = (visitor: number) =>
     new Promise<string>((resolve) => {
-      const headers = { ...navigationFields(visitor), "accept-language": LANGUAGES[visitor % LANGUAGES.length] };
+      const headers = { ...navigationHeaders(visitor), "accept-language": LANGUAGES[visitor % LANGUAGES.length] };
       get(url, { headers, agent: false }, (response) => {
         const { statusCode } = response;
         let problem = "";

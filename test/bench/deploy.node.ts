@@ -6,7 +6,7 @@
 import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { CLIENTS, type ClientOf, startSite } from "../scenario/deploys/site.node.ts";
 import { quantile } from "./ratios.ts";
 
@@ -37,7 +37,8 @@ const phases = [phaseNamed("before"), phaseNamed("in progress when it began"), p
 const site = await startSite();
 site.respondsIn = Number(values["origin-millis"]);
 for (const region of REGIONS)
-  for (let page = 0; page < pages; page += 1) await site.visit(region, `/${page}`, { headers: navigationFields(page) });
+  for (let page = 0; page < pages; page += 1)
+    await site.visit(region, `/${page}`, { headers: navigationHeaders(page) });
 
 let sent = 0;
 let deployedAt: number | undefined;
@@ -49,7 +50,7 @@ async function visit(region: ClientOf, number: number): Promise<void> {
   const isNew = number % 5 === 0;
   const path = isNew ? `${region === "weur" ? "/bound" : ""}/new-${number}` : `/${(number * 37) % pages}`;
   const { status, region: from } = await site
-    .visit(region, path, { headers: navigationFields(number) })
+    .visit(region, path, { headers: navigationHeaders(number) })
     .catch(() => ({ status: 0, region: null }));
   const phase = deployedAt === undefined ? phases[0] : startedAt < deployedAt ? phases[1] : phases[2];
   phase.took.push(performance.now() - startedAt);

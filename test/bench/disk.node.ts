@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import Table from "cli-table3";
 import { Pool } from "undici";
 import { KiB } from "../../config/runtime/units.ts";
-import { subresourceFields } from "../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 import { spreadOf } from "./ratios.ts";
@@ -20,8 +20,8 @@ const CONNECTIONS = 16;
 
 const page = Buffer.alloc(16 * KiB, "x");
 const origin = createServer((_request, response) => {
-  const fields = { "content-type": "image/png", "cache-control": "max-age=3600", "content-length": page.length };
-  response.writeHead(200, fields).end(page);
+  const headers = { "content-type": "image/png", "cache-control": "max-age=3600", "content-length": page.length };
+  response.writeHead(200, headers).end(page);
 });
 origin.listen(0, "127.0.0.1");
 await once(origin, "listening");
@@ -52,7 +52,7 @@ async function request(count: number, among: number): Promise<{ readonly micros:
       const { headers, body } = await pool.request({
         method: "GET",
         path: `/${next++ % among}`,
-        headers: subresourceFields("image", next),
+        headers: subresourceHeaders("image", next),
       });
       await body.dump();
       if (/detail=shelf/.test(String(headers["cache-status"]))) fromDisk += 1;

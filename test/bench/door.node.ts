@@ -3,7 +3,7 @@
 // time.
 
 import { Pool } from "undici";
-import { subresourceFields } from "../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { type Compared, microsFor, printCompared, startSides } from "./beside-floor.node.ts";
 
 const ROUNDS = 7;
@@ -14,7 +14,7 @@ const CONNECTIONS = 16;
 
 async function load(url: string): Promise<number> {
   const pool = new Pool(url, { connections: CONNECTIONS });
-  const headers = subresourceFields("image", 1);
+  const headers = subresourceHeaders("image", 1);
   const visit = async (): Promise<void> => {
     for (let count = 0; count < REQUESTS / CONNECTIONS; count += 1) {
       const { statusCode, body } = await pool.request({ path: "/small.png", method: "GET", headers });

@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { bytes, epochMillis, KiB, MiB } from "../../config/runtime/units.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { Eviction } from "../../edge/shard/disk-cache/eviction.ts";
 import { byFrequency } from "../../edge/shard/disk-cache/eviction-policy.ts";
 import { Frequencies } from "../../edge/shard/disk-cache/frequencies.ts";
@@ -88,7 +88,7 @@ function timeRefusals(tags: number) {
     const url = `http://site.test/${page}`;
     const entry = entryOf({ key: url, url, size: 16 * KiB }, NOW);
     const names = Array.from({ length: tags }, (_, tag) => `product-${page + tag}`);
-    const response = { ...entry.response, fields: Fields.from([["cache-tag", names.join()]]) };
+    const response = { ...entry.response, headers: HeadersList.from([["cache-tag", names.join()]]) };
     rows.write([rowOf({ key: url, url, vary: [], variant: "" }, { ...entry, response }, POLICY)]);
   }
   const eviction = new Eviction(rows, rows.size, byFrequency(new Frequencies()));

@@ -9,7 +9,7 @@ import Table from "cli-table3";
 import { LIMITS } from "../../config/limits.ts";
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { cacheStatusOf, startCdn } from "../fixtures/cluster.node.ts";
 import { NINE_REGIONS } from "../fixtures/nine-regions.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
@@ -34,7 +34,7 @@ const LONG_SECONDS = (LIMITS.hearingMillis + LIMITS.cutOffServeMillis) / 1_000 +
 /** By then, everything that the last request started has ended. */
 const SETTLED_MILLIS = 5_000;
 const WARM_REQUESTS = 20;
-const PAGE = { body: Buffer.from("page"), fields: { "cache-control": "max-age=86400" } };
+const PAGE = { body: Buffer.from("page"), headers: { "cache-control": "max-age=86400" } };
 
 const origin = await startPlainOrigin();
 const cdn = await startCdn({
@@ -58,7 +58,7 @@ let visitors = 0;
 /** One request by a client close to the region's edge. */
 function visit(path: string): ReturnType<typeof cdn.request> {
   origin.pages.set(path, PAGE);
-  return cdn.request(`${edge}${path}`, { headers: navigationFields(++visitors) });
+  return cdn.request(`${edge}${path}`, { headers: navigationHeaders(++visitors) });
 }
 
 /** Notes the time of a request under `name`. Throws if its `Cache-Status` is not as expected. */

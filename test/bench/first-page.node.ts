@@ -12,7 +12,7 @@ const ROUNDS = 9;
 /** The pause is what is measured: it outlasts the default lease. */
 const PAUSE_MILLIS = 2_000;
 const [SAO_PAULO, CENTRE] = ["-23.55,-46.63", "GRU"];
-const PAGE = { body: Buffer.from("page ".repeat(4_000)), fields: { "cache-control": "max-age=86400" } };
+const PAGE = { body: Buffer.from("page ".repeat(4_000)), headers: { "cache-control": "max-age=86400" } };
 const ROWS = [
   { name: "straight to the origin", path: "/direct", expected: /bypass/ },
   { name: "default lease", path: "/short", expected: /meridian-shard;hit/ },

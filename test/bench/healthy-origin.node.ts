@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
-import { type BrowserFields, navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { quantile } from "./ratios.ts";
 
@@ -28,7 +28,7 @@ interface Load {
   /** Between two visitors. With 0 the slowest response counts, otherwise the median. */
   readonly pauseMillis: number;
   readonly path: (serial: number) => string;
-  readonly fields: (visitor: number) => BrowserFields;
+  readonly headers: (visitor: number) => BrowserHeaders;
 }
 
 const LOADS: readonly Load[] = [
@@ -37,21 +37,21 @@ const LOADS: readonly Load[] = [
     requests: 200,
     pauseMillis: 0,
     path: (serial) => `/pages/${serial}`,
-    fields: navigationFields,
+    headers: navigationHeaders,
   },
   {
     name: "100 cold images of 2 s, the last",
     requests: 100,
     pauseMillis: 0,
     path: (serial) => `/_next/image?url=${serial}.jpg&w=640`,
-    fields: () => subresourceFields("image", 1),
+    headers: () => subresourceHeaders("image", 1),
   },
   {
     name: "private page of 0.5 s, ten a second, median",
     requests: 100,
     pauseMillis: 100,
     path: () => "/cart",
-    fields: navigationFields,
+    headers: navigationHeaders,
   },
 ];
 
@@ -91,13 +91,13 @@ interface Run {
   readonly originRequests: number;
 }
 
-async function run(base: string, { requests, pauseMillis, path, fields }: Load): Promise<Run> {
+async function run(base: string, { requests, pauseMillis, path, headers }: Load): Promise<Run> {
   originRequests = 0;
   let errors = 0;
   const visits = Array.from({ length: requests }, async (_, visitor) => {
     await sleep(visitor * pauseMillis);
     const startedAt = performance.now();
-    const { status } = await cdn.request(`${base}${path(serial++)}`, { headers: fields(visitor) });
+    const { status } = await cdn.request(`${base}${path(serial++)}`, { headers: headers(visitor) });
     if (status !== 200) errors += 1;
     return performance.now() - startedAt;
   });
@@ -112,7 +112,7 @@ const head = ["", "direct, ms", "Meridian, ms", "ratio in each round", "errors",
 const table = new Table({ head, style: { head: [], border: [] } });
 try {
   for (let file = 0; file < 100; file += 1)
-    await cdn.visit(`/${file}.css`, undefined, { headers: subresourceFields("style", 1) });
+    await cdn.visit(`/${file}.css`, undefined, { headers: subresourceHeaders("style", 1) });
   for (const load of LOADS) {
     const pairs: { readonly direct: Run; readonly through: Run }[] = [];
     for (let round = 0; round < rounds; round += 1)

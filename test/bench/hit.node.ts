@@ -12,7 +12,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { type Dispatcher, Pool } from "undici";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { NGINX, startNginx } from "./nginx.node.ts";
 import { type Block, ratiosTo, type Spread, spreadOf } from "./ratios.ts";
 import { type Server, type Subject, startSubject } from "./server.node.ts";
@@ -245,7 +245,7 @@ async function block(kind: Kind, target: Target, milliseconds = settings.millis)
 function sendNext({ path, accepts }: Kind, target: Target): Promise<Dispatcher.ResponseData> {
   target.requestCount += 1;
   const headers = {
-    ...navigationFields(target.requestCount),
+    ...navigationHeaders(target.requestCount),
     ...(accepts !== undefined && { "accept-encoding": accepts }),
   };
   return target.pool.request({ path: path(target.requestCount), method: "GET", headers });

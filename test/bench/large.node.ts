@@ -9,7 +9,7 @@ import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { Link } from "../../control-plane/local/link/link.node.ts";
-import { fetchFields } from "../fixtures/browser-fields.ts";
+import { fetchHeaders } from "../fixtures/browser-headers.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { quantile } from "./ratios.ts";
 
@@ -40,7 +40,7 @@ async function rate(url: string, expected = /(?:)/, range?: string): Promise<num
   const startedAt = performance.now();
   const { body, statusCode, headers } = await request(url, {
     dispatcher,
-    headers: { ...fetchFields(1), ...(range !== undefined && { range, "accept-encoding": "identity" }) },
+    headers: { ...fetchHeaders(1), ...(range !== undefined && { range, "accept-encoding": "identity" }) },
   });
   let length = 0;
   for await (const chunk of body) length += (chunk as Buffer).byteLength;

@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { Pool } from "undici";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
@@ -31,7 +31,7 @@ const PAGES = 20;
 
 const origin = await startPlainOrigin();
 for (let page = 0; page < PAGES; page += 1)
-  origin.pages.set(`/page-${page}`, { body: Buffer.from("page"), fields: { "cache-control": "max-age=3600" } });
+  origin.pages.set(`/page-${page}`, { body: Buffer.from("page"), headers: { "cache-control": "max-age=3600" } });
 const input: ConfigInput = {
   origins: { shop: { url: origin.url } },
   regions: { weur: { shards: 1 } },
@@ -70,7 +70,7 @@ async function send(page: number, at: number, results: Results): Promise<void> {
     const { statusCode, headers, body } = await pool.request({
       path: `/page-${page}`,
       method: "GET",
-      headers: navigationFields(page),
+      headers: navigationHeaders(page),
       signal: AbortSignal.timeout(TIMEOUT_MILLIS),
     });
     await body.dump();

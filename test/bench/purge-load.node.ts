@@ -11,7 +11,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { NINE_REGIONS } from "../fixtures/nine-regions.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
@@ -64,7 +64,7 @@ const pool = new Pool(cdn.cluster.control, { connections: values.wait === "accep
 const headers = { authorization: `Bearer ${cdn.cluster.token}`, "content-type": "application/json" };
 origin.pages.set("/page", {
   body: Buffer.from("page"),
-  fields: { "cache-control": "max-age=600", "surrogate-key": "page" },
+  headers: { "cache-control": "max-age=600", "surrogate-key": "page" },
 });
 
 const refused = new Map<number, number>();
@@ -75,7 +75,7 @@ let isOver = false;
 async function keepInUse(): Promise<void> {
   while (!isOver) {
     await Promise.all(
-      Object.values(cdn.cluster.edges).map((edge) => cdn.request(`${edge}/page`, { headers: navigationFields(1) })),
+      Object.values(cdn.cluster.edges).map((edge) => cdn.request(`${edge}/page`, { headers: navigationHeaders(1) })),
     );
     await sleep(200);
   }

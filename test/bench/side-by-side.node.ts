@@ -4,7 +4,7 @@
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { Pool } from "undici";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { ratiosTo, type Spread, spreadOf } from "./ratios.ts";
 import type { Subject } from "./server.node.ts";
 
@@ -27,7 +27,7 @@ async function block({ subject, pool }: Started, path: string, duration: number)
   let requests = 0;
   const sendRequests = async (): Promise<void> => {
     while (performance.now() - startedAt < duration) {
-      const { statusCode, body } = await pool.request({ path, method: "GET", headers: navigationFields(requests) });
+      const { statusCode, body } = await pool.request({ path, method: "GET", headers: navigationHeaders(requests) });
       await body.dump();
       if (statusCode !== 200) throw new Error(`${path}: the answer is a ${statusCode}`);
       requests += 1;

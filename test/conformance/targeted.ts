@@ -5,7 +5,7 @@
 /** The response headers of the first request, and whether the second must be served from the cache. */
 interface Row {
   readonly id: string;
-  readonly fields: readonly (readonly [name: string, value: string | number])[];
+  readonly headers: readonly (readonly [name: string, value: string | number])[];
   readonly expect: "cached" | "not_cached";
 }
 
@@ -13,27 +13,27 @@ const targeted = (value: string) => ["CDN-Cache-Control", value] as const;
 const general = (value: string) => ["Cache-Control", value] as const;
 
 const ROWS: readonly Row[] = [
-  { id: "max-age", fields: [targeted("max-age=3600")], expect: "cached" },
-  { id: "max-age-32-bit", fields: [targeted("max-age=2147483648")], expect: "cached" },
-  { id: "max-age-beyond", fields: [targeted("max-age=99999999999")], expect: "cached" },
-  { id: "max-age-0", fields: [targeted("max-age=0")], expect: "not_cached" },
-  { id: "age", fields: [targeted("max-age=3600"), ["Age", "7200"]], expect: "not_cached" },
-  { id: "extension", fields: [targeted("foobar, max-age=3600")], expect: "cached" },
-  { id: "over-past-expires", fields: [targeted("max-age=3600"), ["Expires", -10_000], ["Date", 0]], expect: "cached" },
-  { id: "over-bad-expires", fields: [targeted("max-age=3600"), ["Expires", "0"]], expect: "cached" },
-  { id: "0-over-expires", fields: [targeted("max-age=0"), ["Expires", 10_000], ["Date", 0]], expect: "not_cached" },
-  { id: "longer-than-general", fields: [general("max-age=1"), targeted("max-age=3600")], expect: "cached" },
-  { id: "shorter-than-general", fields: [general("max-age=3600"), targeted("max-age=1")], expect: "not_cached" },
-  { id: "private", fields: [general("max-age=3600"), targeted("private")], expect: "not_cached" },
-  { id: "no-cache", fields: [general("max-age=3600"), targeted("no-cache")], expect: "not_cached" },
-  { id: "no-store", fields: [general("max-age=3600"), targeted("no-store")], expect: "not_cached" },
-  { id: "opens-no-store", fields: [general("no-store"), targeted("max-age=3600")], expect: "cached" },
-  { id: "invalid-is-ignored", fields: [general("max-age=3600"), targeted("no-store, &&&")], expect: "cached" },
-  { id: "invalid-opens-nothing", fields: [general("no-store"), targeted("max-age=3600, &&&")], expect: "not_cached" },
-  { id: "text-is-no-lifetime", fields: [general("no-store"), targeted('max-age="3600"')], expect: "not_cached" },
+  { id: "max-age", headers: [targeted("max-age=3600")], expect: "cached" },
+  { id: "max-age-32-bit", headers: [targeted("max-age=2147483648")], expect: "cached" },
+  { id: "max-age-beyond", headers: [targeted("max-age=99999999999")], expect: "cached" },
+  { id: "max-age-0", headers: [targeted("max-age=0")], expect: "not_cached" },
+  { id: "age", headers: [targeted("max-age=3600"), ["Age", "7200"]], expect: "not_cached" },
+  { id: "extension", headers: [targeted("foobar, max-age=3600")], expect: "cached" },
+  { id: "over-past-expires", headers: [targeted("max-age=3600"), ["Expires", -10_000], ["Date", 0]], expect: "cached" },
+  { id: "over-bad-expires", headers: [targeted("max-age=3600"), ["Expires", "0"]], expect: "cached" },
+  { id: "0-over-expires", headers: [targeted("max-age=0"), ["Expires", 10_000], ["Date", 0]], expect: "not_cached" },
+  { id: "longer-than-general", headers: [general("max-age=1"), targeted("max-age=3600")], expect: "cached" },
+  { id: "shorter-than-general", headers: [general("max-age=3600"), targeted("max-age=1")], expect: "not_cached" },
+  { id: "private", headers: [general("max-age=3600"), targeted("private")], expect: "not_cached" },
+  { id: "no-cache", headers: [general("max-age=3600"), targeted("no-cache")], expect: "not_cached" },
+  { id: "no-store", headers: [general("max-age=3600"), targeted("no-store")], expect: "not_cached" },
+  { id: "opens-no-store", headers: [general("no-store"), targeted("max-age=3600")], expect: "cached" },
+  { id: "invalid-is-ignored", headers: [general("max-age=3600"), targeted("no-store, &&&")], expect: "cached" },
+  { id: "invalid-opens-nothing", headers: [general("no-store"), targeted("max-age=3600, &&&")], expect: "not_cached" },
+  { id: "text-is-no-lifetime", headers: [general("no-store"), targeted('max-age="3600"')], expect: "not_cached" },
   {
     id: "ours-comes-first",
-    fields: [["Meridian-CDN-Cache-Control", "max-age=3600"], targeted("no-store")],
+    headers: [["Meridian-CDN-Cache-Control", "max-age=3600"], targeted("no-store")],
     expect: "cached",
   },
 ];
@@ -42,12 +42,12 @@ const ROWS: readonly Row[] = [
  * The rows as tests of the suite. The third member of a header says whether the client must see it. The edge removes
  * Meridian's own.
  */
-export const TARGETED = ROWS.map(({ id, fields, expect }) => ({
+export const TARGETED = ROWS.map(({ id, headers, expect }) => ({
   id: `targeted-${id}`,
   name: `targeted cache control: ${id}`,
   requests: [
     {
-      response_headers: fields.map(([name, value]) => [name, value, name === "CDN-Cache-Control"]),
+      response_headers: headers.map(([name, value]) => [name, value, name === "CDN-Cache-Control"]),
       setup: true,
       pause_after: true,
     },

@@ -27,7 +27,7 @@ test.each([
   ["shield", "enam", "guest", "meridian-edge;hit"],
 ])("if only the %s has the key, hits continue and no guest gets a tenant's page", async (_, region, text, hit) => {
   const site = keyedIn(region);
-  const visit = (fields = {}) => site.until(site.visit("/me", { from: "AMS", fields }));
+  const visit = (headers = {}) => site.until(site.visit("/me", { from: "AMS", headers }));
   for (let turn = 0; turn < 4; turn++) {
     await site.pass(2_000);
     await visit({ "x-tenant": "ann" });

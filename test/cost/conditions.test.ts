@@ -3,7 +3,7 @@
 
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { subresourceFields } from "../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { SlowSite } from "./slow-site.node.ts";
 
@@ -39,9 +39,9 @@ async function siteWith(headers, { compresses = false, route = {} } = {}) {
     statuses.push(response.status);
     return response;
   };
-  async function get(fields, from = "AMS") {
-    const sent = { "user-agent": "python-requests/2.32", "cf-connecting-ip": "198.51.100.7", ...fields };
-    const response = await site.until(site.platform.serve(site.edge(from, 0), "a.csv", { fields: sent }));
+  async function get(requestHeaders, from = "AMS") {
+    const sent = { "user-agent": "python-requests/2.32", "cf-connecting-ip": "198.51.100.7", ...requestHeaders };
+    const response = await site.until(site.platform.serve(site.edge(from, 0), "a.csv", { headers: sent }));
     const text = await site.until(response.text());
     await site.pass(2_000);
     return { status: response.status, text, headers: Object.fromEntries(response.headers) };
@@ -60,8 +60,8 @@ describe("a range from a client that accepts gzip", () => {
     for (const more of [{}, { "if-match": '"t"' }, { "if-range": '"t"' }])
       expect(await get({ ...GZIP, ...RANGE, ...more })).toMatchObject({ status: 206, text: TABLE.slice(100, 200) });
     expect((await get({ ...GZIP, ...RANGE, "if-match": '"old"' })).status).toBe(412);
-    for (const fields of [GZIP, { ...GZIP, ...RANGE, "if-range": '"old"' }])
-      expect(await get(fields)).toMatchObject({ status: 200, headers: { "content-encoding": "gzip" } });
+    for (const headers of [GZIP, { ...GZIP, ...RANGE, "if-range": '"old"' }])
+      expect(await get(headers)).toMatchObject({ status: 200, headers: { "content-encoding": "gzip" } });
     expect(statuses).toEqual([200, 200, 206]);
   });
 
@@ -93,17 +93,17 @@ describe.each(["private", "max-age=600"])("a file with %s", (cacheControl) => {
     [{ "if-match": '"old"', ...RANGE }, 412],
     [{ "if-match": '"t"', ...RANGE }, 206],
     [{ "if-unmodified-since": BEFORE, ...RANGE }, 412],
-  ])("responds to %j with %i, from its first request on", async (fields, status) => {
+  ])("responds to %j with %i, from its first request on", async (headers, status) => {
     const { get } = await siteWith({ "cache-control": cacheControl });
-    for (const from of ["AMS", "AMS", "IAD", "AMS"]) expect((await get(fields, from)).status).toBe(status);
+    for (const from of ["AMS", "AMS", "IAD", "AMS"]) expect((await get(headers, from)).status).toBe(status);
   });
 });
 
 test.each([{ "if-none-match": '"t"' }, { "if-none-match": '"t"', cookie: "notice=1" }])(
   "returning visitors of a public file, with %j, cost two origin requests",
-  async (fields) => {
+  async (headers) => {
     const { get, statuses } = await siteWith(PUBLIC);
-    for (let turn = 0; turn < 6; turn++) expect((await get(fields)).status).toBe(304);
+    for (let turn = 0; turn < 6; turn++) expect((await get(headers)).status).toBe(304);
     expect(statuses).toEqual([200, 200]);
   },
 );
@@ -130,7 +130,7 @@ describe("If-Modified-Since", () => {
     const pageAt = (_, { headers }) => (headers.has("if-modified-since") ? { status: 304, cacheControl: "" } : page);
     const site = await SlowSite.start(script, { pageAt });
     await site.until(site.visits(guests, 1_000));
-    const visits = await site.until(site.visits(8, 1_000, () => ({ fields: { ...DATED, ...own } })));
+    const visits = await site.until(site.visits(8, 1_000, () => ({ headers: { ...DATED, ...own } })));
     expect(visits.at(-1)).toMatchObject({ status: 304, cacheStatus: expect.stringContaining(";hit") });
     expect(site.requests.length).toBeLessThanOrEqual(3);
   });
@@ -142,7 +142,7 @@ describe("If-Modified-Since", () => {
       return { cacheControl: "private, no-cache", body, headers };
     }
     const site = await SlowSite.start(script, { pageAt });
-    const picture = (own) => site.until(site.visit("/me", { fields: { ...subresourceFields("image"), ...own } }));
+    const picture = (own) => site.until(site.visit("/me", { headers: { ...subresourceHeaders("image"), ...own } }));
     await picture({ cookie: "PHPSESSID=ann" });
     await site.pass(60_000);
     expect(await picture({ cookie: "PHPSESSID=bob", ...DATED })).toMatchObject({ status: 200, text: "PHPSESSID=bob" });
@@ -156,13 +156,13 @@ test("curl keeps no script out of the cache that varies by User-Agent, and has a
     return { headers: { ...headers, etag: '"t-gzip"', "content-encoding": "gzip" }, body: gzipSync(TABLE) };
   }
   const site = await SlowSite.start(script, { pageAt });
-  async function costOf(count, fields) {
+  async function costOf(count, headers) {
     for (let turn = 0; turn < count; turn++) {
-      await site.until(site.platform.serve(site.edge("IAD", 0), "a.js", { fields }).then((got) => got.text()));
+      await site.until(site.platform.serve(site.edge("IAD", 0), "a.js", { headers }).then((got) => got.text()));
       await site.pass(3_000);
     }
     return site.requests.splice(0).length;
   }
   await costOf(2, { "user-agent": "curl/8.14.1", accept: "*/*" });
-  expect(await costOf(8, subresourceFields("script"))).toBeLessThanOrEqual(3);
+  expect(await costOf(8, subresourceHeaders("script"))).toBeLessThanOrEqual(3);
 });

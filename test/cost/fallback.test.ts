@@ -185,15 +185,15 @@ describe.each(["refused", "silent"])("while all calls to objects are %s", (fault
     [{ residency: ["enam"] }, {}],
     [{ whenCutOff: "refuse" }, {}],
     [{ clientCacheControl: "honour" }, { "cache-control": "only-if-cached" }],
-  ])("a route with %j refuses a request with %j", async (route, fields) => {
+  ])("a route with %j refuses a request with %j", async (route, headers) => {
     const site = await outage({ route });
-    expect([(await site.until(site.visit("/article", { fields }))).status, site.requests]).toEqual([503, []]);
+    expect([(await site.until(site.visit("/article", { headers }))).status, site.requests]).toEqual([503, []]);
   });
 });
 
 test("private requests pass an overloaded shard, and those for a cacheable page do not", async () => {
   const site = await siteWith();
-  const member = { fields: { authorization: "Bearer one" } };
+  const member = { headers: { authorization: "Bearer one" } };
   for (const path of ["/cart", "/article"]) await site.until(site.visit(path));
   await site.pass(10_000);
   site.platform.fault = "overloaded";
@@ -260,10 +260,10 @@ describe("while the zone challenges the objects' requests", () => {
       return { status: 206, body, headers: { ...own, "content-range": range } };
     };
     const { site, rule } = await zone({ pageAt: (path, request) => (path === "/film" ? pageAt(path, request) : {}) });
-    const part = { from, fields: { range: "bytes=0-9" } };
+    const part = { from, headers: { range: "bytes=0-9" } };
     for (let count = 0; count < 3; count += 1) await site.until(site.visit("/film", part));
     rule.isOn = true;
-    const { status, text } = await site.until(site.visit("/film", { from, fields: { range: "bytes=0-" } }));
+    const { status, text } = await site.until(site.visit("/film", { from, headers: { range: "bytes=0-" } }));
     expect([status, text === file, site.intercepted > 0]).toEqual([206, true, true]);
   });
 

@@ -2,7 +2,7 @@
 // keep coming after the tenth. The deployed script runs on virtual time, with a shield in Virginia.
 
 import { describe, expect, test } from "vitest";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
 
@@ -18,7 +18,7 @@ async function editedSite(takes, route = {}) {
   for (const _ of ["scout", "fill"])
     await site.until(many(3, (index) => site.visit("/news", { from: DATA_CENTRES[index] })));
   await site.pass(5_000);
-  const save = (after) => site.visit("/save", { method: "POST", fields: { cookie: "sessionid=forged" }, after });
+  const save = (after) => site.visit("/save", { method: "POST", headers: { cookie: "sessionid=forged" }, after });
   const requests = () => site.requests.filter((path) => path === "/news").length;
   site.requests.length = 0;
   return { site, save, requests };
@@ -51,7 +51,7 @@ describe.each([
     ["at many edges in all regions", (index) => ({ from: DATA_CENTRES[index % 3], isolate: index % 4 })],
     [
       "in different encodings",
-      (index) => ({ from: "AMS", fields: index % 2 ? { "accept-encoding": "gzip" } : navigationFields(index) }),
+      (index) => ({ from: "AMS", headers: index % 2 ? { "accept-encoding": "gzip" } : navigationHeaders(index) }),
     ],
   ])("costs a crowd %s less than a request each", async (_, placeOf) => {
     expect(await costOf(100, (index) => ({ ...placeOf(index), after: 3_000 + 170 * index }))).toBeLessThan(40);

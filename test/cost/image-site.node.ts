@@ -1,7 +1,7 @@
 // A site with `images` on virtual time. Its pictures are texts, padded with spaces.
 // Its Images binding returns the width, the type and that text, so a response shows what it was made from.
 
-import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-headers.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import type { StartIsolate } from "./isolate.node.ts";
 import { waited } from "./platform.node.ts";
@@ -45,9 +45,12 @@ export class ImageSite extends SlowSite {
 
   /** The request of an `<img>`. It ends only while time passes. */
   async load(path: string, more: object = {}, { from = "AMS", method = "GET", isolate = 0 } = {}) {
-    const fields = { accept: BROWSER_ACCEPT.image[0], "cf-connecting-ip": "198.51.100.7", ...more };
+    const requestHeaders = { accept: BROWSER_ACCEPT.image[0], "cf-connecting-ip": "198.51.100.7", ...more };
     const startedAt = this.time.now;
-    const response = await this.platform.serve(this.edge(from, isolate), path.slice(1), { method, fields });
+    const response = await this.platform.serve(this.edge(from, isolate), path.slice(1), {
+      method,
+      headers: requestHeaders,
+    });
     const headers = Object.fromEntries(response.headers);
     const reason = /meridian-image;detail=([\w-]+)/.exec(headers["cache-status"] ?? "")?.[1];
     const text = (await response.text()).trim();

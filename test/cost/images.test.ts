@@ -1,7 +1,7 @@
 // Images in the deployed script, on virtual time. Visitors are in Amsterdam, and the shield is in Virginia.
 
 import { beforeAll, describe, expect, test } from "vitest";
-import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-headers.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { ImageSite } from "./image-site.node.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
@@ -106,9 +106,9 @@ describe("a size", () => {
     [{}, { "content-type": "binary/octet-stream" }],
     [{}, { "content-type": "image/jpg" }],
     [{}, { "content-type": "" }],
-  ])("reaches its first visitor, who sends %j, from an origin that sends %j", async (fields, headers) => {
+  ])("reaches its first visitor, who sends %j, from an origin that sends %j", async (requestHeaders, headers) => {
     const site = await siteWith({ pageAt: () => ({ headers }) });
-    expect((await site.get(SIZE, fields)).text).toBe(OLD);
+    expect((await site.get(SIZE, requestHeaders)).text).toBe(OLD);
     expect(site.source.statuses).toHaveLength(2);
   });
 
@@ -201,10 +201,10 @@ describe("the original stands in", () => {
     ["cors", { origin: "https://other.test" }, {}],
     ["private", { cookie: "PHPSESSID=ann" }, { vary: "Cookie" }],
     ["private", { "accept-language": "fr" }, { vary: "Accept-Language" }],
-  ])("as %s for a visitor with %j, though guests get a size", async (reason, fields, headers) => {
+  ])("as %s for a visitor with %j, though guests get a size", async (reason, requestHeaders, headers) => {
     const site = await siteWith({ pageAt: () => ({ headers }) });
     expect((await site.get(SIZE)).text).toBe(OLD);
-    expect(await site.get(SIZE, fields)).toMatchObject({ reason, text: "old" });
+    expect(await site.get(SIZE, requestHeaders)).toMatchObject({ reason, text: "old" });
   });
 
   test("if the origin refuses anonymous requests, and that refusal is not cached", async () => {

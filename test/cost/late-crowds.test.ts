@@ -3,7 +3,7 @@
 // The deployed script runs on virtual time, and each visitor has an edge isolate of its own. The shield is enam.
 
 import { describe, expect, test } from "vitest";
-import { navigationFields, withCookie } from "../fixtures/browser-fields.ts";
+import { navigationHeaders, withCookie } from "../fixtures/browser-headers.ts";
 import { type ObjectClass, type StartIsolate, scriptOf } from "./isolate.node.ts";
 import { FREE } from "./platform.node.ts";
 import { type SiteOptions, SlowSite, slowest, type Visited, type Visitor } from "./slow-site.node.ts";
@@ -12,7 +12,7 @@ const script = await scriptOf();
 
 const PAUSE_MILLIS = 3_000;
 const LAG_MILLIS = 2_900;
-const GUEST = navigationFields();
+const GUEST = navigationHeaders();
 type Page = ReturnType<SiteOptions["pageAt"]>;
 
 /** The script with clocks that lag on the machines whose names match: `edge`, or an object's, such as `hub:weur`. */
@@ -45,7 +45,7 @@ async function siteWith(page: (nth: number) => Page = () => ({}), start = script
 }
 
 async function storeAtShield(site: SlowSite): Promise<void> {
-  for (const _ of ["scout", "fill", "hit"]) await site.until(site.visit("/a", { fields: GUEST, after: 1_000 }));
+  for (const _ of ["scout", "fill", "hit"]) await site.until(site.visit("/a", { headers: GUEST, after: 1_000 }));
   site.requests.length = 0;
 }
 
@@ -84,7 +84,7 @@ describe("100 visitors during a shard's pause of three seconds", () => {
     const site = await siteWith();
     await storeAtShield(site);
     pause(site, "enam");
-    const visits = await crowd(site, { within: PAUSE_MILLIS }, () => ({ fields: withCookie(GUEST, "theme=dark") }));
+    const visits = await crowd(site, { within: PAUSE_MILLIS }, () => ({ headers: withCookie(GUEST, "theme=dark") }));
     expect(statusesOf(visits)).toEqual([200]);
     expect(site.requests).toHaveLength(1);
   });
@@ -149,7 +149,7 @@ describe("clocks that lag by 2.9 seconds", () => {
     // The shard is in use, so that the crowd does not first gather in a wait for its lease.
     for (const after of [500, 500]) await site.until(site.visit("/other", { after }));
     site.requests.length = 0;
-    const visits = await crowd(site, { within: 5 }, (index) => (index % 2 ? {} : { fields: { cookie: "" } }));
+    const visits = await crowd(site, { within: 5 }, (index) => (index % 2 ? {} : { headers: { cookie: "" } }));
     expect(statusesOf(visits)).toEqual([200]);
     expect(site.requests.length).toBeLessThanOrEqual(4);
   });

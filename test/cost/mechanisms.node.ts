@@ -5,7 +5,7 @@
 
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { objectsOf, withoutTouches } from "../bench/log/isolates.node.ts";
-import { fetchFields, navigationFields, subresourceFields, withCookie } from "../fixtures/browser-fields.ts";
+import { fetchHeaders, navigationHeaders, subresourceHeaders, withCookie } from "../fixtures/browser-headers.ts";
 import { type Day, type DayResult, meridian, playDay } from "./bad-day.node.ts";
 import type { StartIsolate } from "./isolate.node.ts";
 import { overload, SLOWDOWN } from "./overloaded-origin.node.ts";
@@ -24,7 +24,7 @@ interface Mechanism {
 
 const MINUTE = 60_000;
 const SILENT_PAGE = { cacheControl: "public", body: "<p>Tea</p>" };
-const IMAGE = { fields: subresourceFields("image") };
+const IMAGE = { headers: subresourceHeaders("image") };
 
 export const MECHANISMS: readonly Mechanism[] = [
   {
@@ -154,8 +154,8 @@ export const MECHANISMS: readonly Mechanism[] = [
       const site = await siteOf(script, () => ({ status }));
       await store(site, ["/page"]);
       status = 503;
-      const fields = withCookie(navigationFields(), "theme=dark");
-      return failures([await site.until(site.visit("/page", { fields }))]);
+      const headers = withCookie(navigationHeaders(), "theme=dark");
+      return failures([await site.until(site.visit("/page", { headers }))]);
     },
   },
   {
@@ -228,7 +228,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     async play(script) {
       // A body this short is compressed in one call. Node would use other threads for a long one, outside virtual time.
       const site = await siteOf(script, () => ({ body: "tea ".repeat(KiB) }));
-      const accepting = (encoding = "identity") => ({ fields: { "accept-encoding": encoding } });
+      const accepting = (encoding = "identity") => ({ headers: { "accept-encoding": encoding } });
       await store(site, ["/page"], accepting());
       await visits(site, 3, (one) => site.visit("/page", accepting(["br", "gzip", "zstd"][one])));
       return site.requests.length;
@@ -310,7 +310,9 @@ export const MECHANISMS: readonly Mechanism[] = [
       const site = await siteOf(script, (_, { headers }) =>
         headers.get("cookie")?.includes("guest_id=") ? {} : { headers: { "set-cookie": "guest_id=new; Path=/" } },
       );
-      await visits(site, 20, (one) => site.visit("/page", { fields: { cookie: `guest_id=${one}` }, after: 500 * one }));
+      await visits(site, 20, (one) =>
+        site.visit("/page", { headers: { cookie: `guest_id=${one}` }, after: 500 * one }),
+      );
       return site.requests.length;
     },
   },
@@ -383,7 +385,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     atMost: 0,
     async play(script) {
       const day: Day = { pages: 15, rare: 0, begins: "purged", views: 1.5, seconds: 12, origin: { maxConcurrent: 1 } };
-      return 100 - (await shortDay(script, { ...day, crawls: 15, crawler: navigationFields() })).goodViews;
+      return 100 - (await shortDay(script, { ...day, crawls: 15, crawler: navigationHeaders() })).goodViews;
     },
   },
   {
@@ -510,7 +512,7 @@ async function roundsWaitedTwice(script: StartIsolate): Promise<number> {
   const site = await siteOf(script, (path) => (path === "/poll" ? { takes: held } : {}));
   let rounds = 0;
   for (let cursor = 0; cursor < 12; cursor += 1) {
-    const poll = (isolate: number) => site.visit(`/poll?cursor=${cursor}`, { isolate, fields: fetchFields() });
+    const poll = (isolate: number) => site.visit(`/poll?cursor=${cursor}`, { isolate, headers: fetchHeaders() });
     if (longestWait(await visits(site, 2, poll)) >= 2 * held) rounds += 1;
   }
   return rounds;
@@ -528,7 +530,7 @@ async function kibForRanges(script: StartIsolate, validators: Record<string, str
     const part = range && { "content-range": `bytes ${first}-${end - 1}/${size}` };
     return { status: range ? 206 : 200, body, headers: { "content-type": "video/mp4", ...validators, ...part } };
   });
-  const fields = { ...fetchFields(), range: `bytes=${6 * MiB}-${6 * MiB + 16 * KiB - 1}` };
-  await visits(site, 4, (one) => site.visit("/video.mp4", { fields, after: 1_000 * one }));
+  const headers = { ...fetchHeaders(), range: `bytes=${6 * MiB}-${6 * MiB + 16 * KiB - 1}` };
+  await visits(site, 4, (one) => site.visit("/video.mp4", { headers, after: 1_000 * one }));
   return requestedBytes / KiB;
 }

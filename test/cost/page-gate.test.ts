@@ -20,7 +20,7 @@ function formPages(headers = {}) {
 }
 
 const inTurn = async (site: SlowSite) =>
-  (await site.until(site.visits(6, 1_000, () => ({ fields: PLAIN })))).map(({ text }) => text);
+  (await site.until(site.visits(6, 1_000, () => ({ headers: PLAIN })))).map(({ text }) => text);
 
 /** Each returns the pages that its guests get. */
 const SITUATIONS = {
@@ -39,7 +39,7 @@ const SITUATIONS = {
     situation: "guests with three encodings ask at once, and each fill stands for its guest",
     async play(script) {
       const site = await SlowSite.start(script, { route: { ttl, sameForAll: true }, pageAt: formPages() });
-      const guests = site.visits(3, 0, (index) => ({ fields: { "accept-encoding": ENCODINGS[index] } }));
+      const guests = site.visits(3, 0, (index) => ({ headers: { "accept-encoding": ENCODINGS[index] } }));
       return (await site.until(guests)).map(({ text }) => text);
     },
   },
@@ -60,7 +60,7 @@ const SITUATIONS = {
         return { status: 206, cacheControl: `max-age=${isRest ? 0 : 60}`, body, headers };
       };
       const site = await SlowSite.start(script, { route: { ttl, forward: "all" }, pageAt });
-      await site.until(site.visits(3, 1_000, () => ({ fields: { ...PLAIN, range: "bytes=-1" } })));
+      await site.until(site.visits(3, 1_000, () => ({ headers: { ...PLAIN, range: "bytes=-1" } })));
       return inTurn(site);
     },
   },

@@ -10,8 +10,8 @@ import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
-import { FACTS_FIELD } from "../../edge/tier/wire.ts";
-import { type BrowserFields, navigationFields } from "../fixtures/browser-fields.ts";
+import { META_HEADER } from "../../edge/tier/wire.ts";
+import { type BrowserHeaders, navigationHeaders } from "../fixtures/browser-headers.ts";
 import type { Chances } from "../sim/chance.ts";
 import type { Scheduler, VirtualTime } from "../sim/scheduler.ts";
 import { emulatedStore } from "./data-centre.ts";
@@ -145,13 +145,13 @@ export class Platform {
     path: string,
     {
       method = "GET",
-      fields = navigationFields(0),
+      headers = navigationHeaders(0),
       signal,
       host = "www.site.test",
     }: {
       readonly method?: string;
       readonly host?: string;
-      readonly fields?: BrowserFields;
+      readonly headers?: BrowserHeaders;
       readonly signal?: AbortSignal;
     } = {},
   ): Promise<Response> {
@@ -159,10 +159,10 @@ export class Platform {
     usage.workerRequests += 1;
     const request = new Request(`https://${host}/${path}`, {
       method,
-      headers: fields,
+      headers,
       ...(signal && { signal }),
     });
-    Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: fields["accept-encoding"] } });
+    Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: headers["accept-encoding"] } });
     const env = { ...this.env(colo, FREE, "edge"), STORE: store };
     const response = await script.serve(
       request,
@@ -234,7 +234,7 @@ export class Platform {
       if (this.fault !== undefined)
         throw Object.assign(new Error(this.fault), { overloaded: this.fault === "overloaded" });
       const response = await unlessAborted(request.signal, this.#object(name).handle(request));
-      if (response.status === 204 && response.headers.get(FACTS_FIELD)?.includes('"confirmed":true'))
+      if (response.status === 204 && response.headers.get(META_HEADER)?.includes('"confirmed":true'))
         usage.confirmations += 1;
       await unlessAborted(request.signal, waited(time, oneWay(region, from) + back));
       return response;

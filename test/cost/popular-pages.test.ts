@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { POPULAR_MILLIS } from "../../edge/sharing/hit-for-pass.ts";
-import { fetchFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { fetchHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { SlowSite, slowest, type Visited } from "./slow-site.node.ts";
 
@@ -54,7 +54,7 @@ describe("the limiter", () => {
   test("holds back a crowd at a slow 404, which leaves workers for a checkout", async () => {
     const pageAt = (path) => (path === "/a.png" ? { ...MISSING, takes: TAKES } : {});
     const site = await SlowSite.start(script, { origin, workers: 8, pageAt });
-    void site.visits(80, 60, (n) => ({ path: "/a.png", fields: subresourceFields("image", n) }));
+    void site.visits(80, 60, (n) => ({ path: "/a.png", headers: subresourceHeaders("image", n) }));
     expect((await site.until(site.visit("/pay", { method: "POST", after: 5_000 }))).took).toBeLessThan(TAKES / 2);
   });
 
@@ -64,7 +64,7 @@ describe("the limiter", () => {
       return headers.get("cookie") === "cart=1" ? PRIVATE : REDIRECT;
     }
     const site = await SlowSite.start(script, { origin, pageAt });
-    const customer = () => ({ fields: { cookie: "cart=1" } });
+    const customer = () => ({ headers: { cookie: "cart=1" } });
     await site.until(site.visit("/a"));
     await site.until(site.visits(3, 200, customer));
     void site.visits(50, 250, (n) => ({ path: `/crawled/${n}` }));
@@ -78,7 +78,7 @@ describe("the limiter", () => {
     }
     const site = await SlowSite.start(script, { origin, pageAt });
     const polls = (more) =>
-      site.until(site.visits(6, 10, (n) => ({ path: `/poll/${n}`, fields: { ...fetchFields(n), ...more } })));
+      site.until(site.visits(6, 10, (n) => ({ path: `/poll/${n}`, headers: { ...fetchHeaders(n), ...more } })));
     const token = { authorization: "Bearer app" };
     for (const more of [{}, token, token]) await polls(more);
     expect((await polls(token)).filter(({ status, took }) => status !== 200 || took > 21_000)).toEqual([]);
@@ -90,7 +90,7 @@ describe("a fill that gets another status than guests is not repeated", () => {
     const toGerman = { ...REDIRECT, cacheControl: "max-age=600" };
     const pageAt = (_, { headers }) => ({ takes: 350, ...(headers.get("accept-language") === "de" && toGerman) });
     const site = await SlowSite.start(script, { pageAt });
-    const visitor = (n) => ({ fields: n === 2 ? { cookie: "notice=1" } : { "accept-language": "de" } });
+    const visitor = (n) => ({ headers: n === 2 ? { cookie: "notice=1" } : { "accept-language": "de" } });
     const visits = await site.until(site.visits(6, 450, visitor));
     expect(visits.map(({ status }) => status)).toEqual([302, 302, 200, 302, 302, 302]);
   });
@@ -122,7 +122,7 @@ describe("after a pause, a sudden crowd", () => {
 
 describe.each([{}, { cookie: "notice=1" }, { accept: "*/*", "sec-fetch-mode": "cors", "sec-fetch-dest": "empty" }])(
   "a crowd with %j at a quick 404 that becomes a slow page",
-  (fields) => {
+  (headers) => {
     async function crowd(origin) {
       let opensAt = Number.POSITIVE_INFINITY;
       let renders = 0;
@@ -134,7 +134,9 @@ describe.each([{}, { cookie: "notice=1" }, { accept: "*/*", "sec-fetch-mode": "c
       const site = new SlowSite(script, { origin, pageAt });
       await site.until(site.visit("/start"));
       opensAt = site.time.now + 2_000;
-      await site.until(Promise.all(Array.from({ length: 200 }, (_, n) => site.visit("/a", { fields, after: 20 * n }))));
+      await site.until(
+        Promise.all(Array.from({ length: 200 }, (_, n) => site.visit("/a", { headers, after: 20 * n }))),
+      );
       return { renders, atOnce: site.mostAtOnce };
     }
 

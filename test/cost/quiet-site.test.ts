@@ -7,7 +7,7 @@ import { BEAT } from "../../control-plane/cost/bill.ts";
 import { HEARTBEAT_MILLIS, hubsPerBeat, shardsPerBeat } from "../../control-plane/hub/peers/heartbeat.ts";
 import { objectsOf, withoutTouches } from "../bench/log/isolates.node.ts";
 import { tripBetween } from "../bench/log/places.ts";
-import { navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
 import { scriptOf } from "./isolate.node.ts";
@@ -18,7 +18,7 @@ const REGIONS = { wnam: "LAX", enam: "IAD", weur: "AMS", apac: "NRT", oc: "SYD" 
 const LIFETIMES = { shardMillis: 120_000, hubMillis: 120_000, startMillis: 0 };
 const PAUSE = 600_000;
 const POLL_MILLIS = 4_000;
-const STYLE = { fields: subresourceFields("style", 0) };
+const STYLE = { headers: subresourceHeaders("style", 0) };
 
 const script = await scriptOf();
 
@@ -37,9 +37,9 @@ async function quietSite(maxAge = 86_400, wrap = withoutTouches) {
       else fetched.push(`${place} ${pathname}`);
       const etag = `"${versions.get(pathname) ?? 0}"`;
       const type = pathname.endsWith(".css") ? "text/css" : "text/html";
-      const fields = { "content-type": type, "cache-control": `max-age=${maxAge}`, etag };
+      const responseHeaders = { "content-type": type, "cache-control": `max-age=${maxAge}`, etag };
       const isSame = new Headers(headers).get("if-none-match") === etag;
-      return new Response(isSame ? null : etag, { status: isSame ? 304 : 200, headers: fields });
+      return new Response(isSame ? null : etag, { status: isSame ? 304 : 200, headers: responseHeaders });
     };
   const config = {
     origins: { site: { url: "https://origin.test", place: "enam" } },
@@ -145,7 +145,7 @@ test.each(["IAD", "NRT"])("a long poll from %s waits twice only in its first rou
   const rounds = [];
   for (let cursor = 0; cursor < 12; cursor += 1) {
     const polls = [1, 2].map((client) =>
-      site.send(site.edgeIn(colo), `poll?cursor=${cursor}`, { fields: navigationFields(client) }),
+      site.send(site.edgeIn(colo), `poll?cursor=${cursor}`, { headers: navigationHeaders(client) }),
     );
     const slowest = Math.max(...(await site.finished(Promise.all(polls))).map(({ took }) => took));
     rounds.push(Math.floor(slowest / POLL_MILLIS));

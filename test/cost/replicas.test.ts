@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
-import { fetchFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { fetchHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { REPLICA_MUTANTS } from "../sim/mutants.ts";
 import { mutableScript } from "./isolate.node.ts";
 import { SlowSite } from "./slow-site.node.ts";
@@ -24,7 +24,7 @@ const siteOf = (script, pageOf, primary = {}) =>
       path.startsWith("/start/") ? {} : pageOf(request.url.includes("replica") ? "replica" : "primary", request),
   });
 
-const visit = (site, path, fields) => site.until(site.visit(path, { from: "NRT", fields }));
+const visit = (site, path, headers) => site.until(site.visit(path, { from: "NRT", headers }));
 
 async function purge(site, scope, severity = "hard") {
   const command = { v: 1, scopes: [scope], severity, by: "test", wait: "complete", timeoutSeconds: 30 };
@@ -33,7 +33,7 @@ async function purge(site, scope, severity = "hard") {
 
 /** Requests 30 new images, far more than a shard has connections. Returns the different bodies, or statuses of errors. */
 async function burst(site) {
-  const image = (_, one) => site.visit(`/${one}.png`, { from: "NRT", fields: subresourceFields("image") });
+  const image = (_, one) => site.visit(`/${one}.png`, { from: "NRT", headers: subresourceHeaders("image") });
   const visits = await site.until(Promise.all(Array.from({ length: 30 }, image)));
   return [...new Set(visits.map(({ status, text }) => (status === 200 ? text : status)))];
 }
@@ -105,9 +105,9 @@ const RULES = [
     async play(script) {
       const site = await siteOf(script, largeFile);
       await purge(site, { kind: "everything" });
-      for (const _ of ["scout", "fill"]) await visit(site, "/a.zip", { ...fetchFields(), range: "bytes=0-999" });
+      for (const _ of ["scout", "fill"]) await visit(site, "/a.zip", { ...fetchHeaders(), range: "bytes=0-999" });
       await site.pass(43_000);
-      const { text } = await visit(site, "/a.zip", fetchFields()).catch(() => ({ text: "" }));
+      const { text } = await visit(site, "/a.zip", fetchHeaders()).catch(() => ({ text: "" }));
       return /^p*/.exec(text)[0].length;
     },
   },
@@ -249,7 +249,7 @@ test("bursts with handovers get no old page after a purge, while the replica lag
       await site.pass(pause);
       isDown = fails;
       const image = (_, one) =>
-        site.visit(`/${pause}/${one % 24}.png`, { from: "NRT", fields: subresourceFields("image") });
+        site.visit(`/${pause}/${one % 24}.png`, { from: "NRT", headers: subresourceHeaders("image") });
       for (const { status, text, cacheStatus } of await site.until(Promise.all(Array.from({ length: 36 }, image)))) {
         const [server, version] = text.split(" ");
         expect([status, Number(version)], cacheStatus).toEqual([200, editedAt.length]);

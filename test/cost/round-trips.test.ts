@@ -6,7 +6,7 @@ import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { REGIONS } from "../../config/runtime/geo/regions.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { SEGMENTS_AHEAD } from "../../edge/segments/assemble.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
@@ -23,7 +23,7 @@ interface Visit {
   readonly path?: string;
   readonly from?: "AMS" | "IAD";
   /** In addition to a browser's. */
-  readonly fields?: Record<string, string>;
+  readonly headers?: Record<string, string>;
 }
 
 let start: StartIsolate;
@@ -57,12 +57,12 @@ async function siteWith(size: number, stored: "nowhere" | "in the shield") {
   const edges = { AMS: edgeIn("AMS"), IAD: edgeIn("IAD") };
   /** What `use` makes of the response, how long that takes, and the requests to the shield until all is quiet. */
   const measure = async <Result>(
-    { path = "file", from = "AMS", fields }: Visit,
+    { path = "file", from = "AMS", headers }: Visit,
     use: (got: Response) => Promise<Result>,
   ) => {
     const [startedAt, before] = [time.now, usage.requests.shield];
     const done = platform
-      .serve(edges[from], path, { fields: { ...navigationFields(0), ...fields } })
+      .serve(edges[from], path, { headers: { ...navigationHeaders(0), ...headers } })
       .then(async (response) => {
         const result = await use(response);
         return { result, took: time.now - startedAt };
@@ -90,8 +90,8 @@ test.each(["nowhere", "in the shield"] as const)(
 );
 
 test("a player, which may want only the beginning, is spared the window of segments that a download gets", async () => {
-  const costOf = async (fields: Record<string, string>) =>
-    (await (await siteWith(20 * MiB, "in the shield"))({ fields }, leave)).toShield;
+  const costOf = async (headers: Record<string, string>) =>
+    (await (await siteWith(20 * MiB, "in the shield"))({ headers }, leave)).toShield;
   expect(await costOf({ range: "bytes=0-" })).toBeLessThanOrEqual((await costOf({})) - SEGMENTS_AHEAD);
 });
 
@@ -112,13 +112,18 @@ async function galleryWith(count: number, cacheControl: string) {
     requestCounts.byEdges += 1;
     return platform.fetching(FREE)(url, init);
   };
-  const fields = { ...navigationFields(0), accept: "image/*", "sec-fetch-dest": "image", "sec-fetch-mode": "no-cors" };
+  const headers = {
+    ...navigationHeaders(0),
+    accept: "image/*",
+    "sec-fetch-dest": "image",
+    "sec-fetch-mode": "no-cors",
+  };
   const view = async (colo: string, page = "gallery", files = count) => {
     const edge = { colo, script: start({ time, chance: chances.of(colo), fetch, timers: FREE }) };
     const startedAt = time.now;
     Object.assign(requestCounts, { origin: 0, byEdges: 0 });
     const loading = Array.from({ length: files }, async (_, index) => {
-      const response = await platform.serve(edge, `${page}/${index}.png`, { fields });
+      const response = await platform.serve(edge, `${page}/${index}.png`, { headers });
       expect(await response.text()).toBe("image");
       return { took: time.now - startedAt, status: response.headers.get("cache-status") };
     });

@@ -3,7 +3,7 @@
 // and requests objects that it has put there.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { type BrowserFields, navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
 import { emulatedStore } from "./data-centre.ts";
@@ -166,7 +166,7 @@ export class Run {
       void this.#visit(
         edge,
         this.#pathFor(edge),
-        isDocument ? navigationFields(visit) : subresourceFields("image", visit),
+        isDocument ? navigationHeaders(visit) : subresourceHeaders("image", visit),
       );
     }
     await this.time.run(begin + uncounted + counted);
@@ -222,8 +222,8 @@ export class Run {
     return this.time.run(this.time.now + duration);
   }
 
-  async #visit(edge: Edge, path: string, fields?: BrowserFields): Promise<Response> {
-    const response = await this.platform.serve(edge, path, { fields });
+  async #visit(edge: Edge, path: string, headers?: BrowserHeaders): Promise<Response> {
+    const response = await this.platform.serve(edge, path, { headers });
     if (response.status !== 200) this.failed += 1;
     // An unread body would keep a slot that a shard has lent.
     await response.arrayBuffer();

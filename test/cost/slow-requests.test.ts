@@ -2,7 +2,7 @@
 // its late response replaces no newer one.
 
 import { describe, expect, test } from "vitest";
-import { fetchFields } from "../fixtures/browser-fields.ts";
+import { fetchHeaders } from "../fixtures/browser-headers.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { SlowSite } from "./slow-site.node.ts";
 
@@ -10,7 +10,7 @@ const script = await scriptOf();
 
 describe("apps with tokens at a new URL", () => {
   const headers = { "content-type": "application/json" };
-  const app = (n) => ({ fields: { ...fetchFields(n), authorization: `Bearer t${n}` } });
+  const app = (n) => ({ headers: { ...fetchHeaders(n), authorization: `Bearer t${n}` } });
   const failed = (visits) => visits.filter(({ status }) => status !== 200);
 
   test("share a slow public response, and leave workers for a checkout", async () => {
@@ -92,8 +92,8 @@ describe("a purged page whose next fetch takes 20 seconds", () => {
 
   test.each([
     ["after its visitor has left", { leavesAfter: 3_000 }, {}],
-    ["for a reload", {}, { fields: { "cache-control": "no-cache" } }],
-    ["for another encoding", {}, { fields: { "accept-encoding": "identity" } }],
+    ["for a reload", {}, { headers: { "cache-control": "no-cache" } }],
+    ["for another encoding", {}, { headers: { "accept-encoding": "identity" } }],
   ])("keeps a newer response that was fetched %s", async (_, first, second) => {
     const site = await overtake(await purged(), first, second);
     expect(await site.until(site.visit("/a"))).toMatchObject({ text: "new", cacheStatus: HIT });
@@ -110,7 +110,7 @@ describe("a purged page whose next fetch takes 20 seconds", () => {
   test.each([{}, { leavesAfter: 3_000 }])(
     "is stored beside another variant's newer response, with %j",
     async (first) => {
-      const german = { fields: { "accept-language": "de" } };
+      const german = { headers: { "accept-language": "de" } };
       const site = await overtake(await purged({ vary: "Accept-Language" }), first, german);
       expect(await site.until(site.visit("/a"))).toMatchObject({ text: "old", cacheStatus: HIT });
       expect(await site.until(site.visit("/a", german))).toMatchObject({ text: "new", cacheStatus: HIT });

@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
-import { subresourceFields } from "../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { type SiteOptions, SlowSite, slowest, type Visited, type Visitor } from "./slow-site.node.ts";
 
@@ -53,10 +53,10 @@ class FileSite {
   }
 
   /** A player's request, at an isolate of its own. It ends only while time passes. */
-  request(range?: string, { fields, after = 0 }: Visitor = {}): Promise<Visited> {
-    const all = { ...subresourceFields("image"), accept: "*/*", "sec-fetch-dest": "video", ...fields };
+  request(range?: string, { headers, after = 0 }: Visitor = {}): Promise<Visited> {
+    const all = { ...subresourceHeaders("image"), accept: "*/*", "sec-fetch-dest": "video", ...headers };
     const sent = { ...all, "accept-encoding": "identity", ...(range && { range: `bytes=${range}` }) };
-    return this.site.visit("/clip.mp4", { from: this.#from, isolate: ++this.#visitors, fields: sent, after });
+    return this.site.visit("/clip.mp4", { from: this.#from, isolate: ++this.#visitors, headers: sent, after });
   }
 
   async play(range?: string, visitor?: Visitor): Promise<Visited> {
@@ -135,11 +135,11 @@ describe.each([
     test.each([
       ["a suffix", "-500", {}],
       ["several ranges beyond the end, with If-Range", "40000-40001,50000-50001", { "if-range": '"0"' }],
-    ])("the error for %s neither reaches nor delays other visitors", async (_, range, fields) => {
+    ])("the error for %s neither reaches nor delays other visitors", async (_, range, headers) => {
       const files = await FileSite.start(from, { size: SOUND, route });
       await files.scout();
       const others = [1, 2, 3].map(() => files.request(undefined, { after: 50 }));
-      const [, ...visits] = await files.site.until(Promise.all([files.request(range, { fields }), ...others]));
+      const [, ...visits] = await files.site.until(Promise.all([files.request(range, { headers }), ...others]));
       expect(files.requests).toContain(range);
       expect(visits.map(({ status }) => status)).toEqual([200, 200, 200]);
       expect(slowest(visits)).toBeLessThan(tiers === 1 ? 3 * TAKES : 5 * TAKES);
@@ -148,7 +148,7 @@ describe.each([
     test("a crowd shares the file that a download with an outdated If-Range gets", async () => {
       const files = await FileSite.start(from, { size: SOUND, route, isLenient: true });
       await files.scout();
-      const resumed = files.request(`${3 * MiB}-`, { fields: { "if-range": '"old"' } });
+      const resumed = files.request(`${3 * MiB}-`, { headers: { "if-range": '"old"' } });
       const others = [1, 2, 3].map(() => files.request(undefined, { after: 50 }));
       const visits = await files.site.until(Promise.all([resumed, ...others]));
       expect(visits.map(({ text }) => text === files.file)).toEqual([true, true, true, true]);
@@ -175,7 +175,7 @@ describe.each([
 
   test("a range beyond the end with an outdated If-Range gets the whole file", async () => {
     const files = await FileSite.start(from, { size: SOUND, route: SAME_FOR_ALL });
-    const visited = await files.play(`${SOUND}-`, { fields: { "if-range": '"old"' } });
+    const visited = await files.play(`${SOUND}-`, { headers: { "if-range": '"old"' } });
     expect(visited).toMatchObject({ status: 200, text: files.file });
   });
 

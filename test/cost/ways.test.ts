@@ -3,7 +3,7 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
-import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
+import { INTERNAL_PREFIX } from "../../config/schema/reserved-headers.ts";
 import { CHANGES, type Change, type ChangeName, EDIT } from "./ways/changes.ts";
 import { WorkerRequest } from "./ways/script.node.ts";
 import { Site } from "./ways/site.node.ts";

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { failuresIn } from "./checks/failures.ts";
 import { hitProblemsOf, isPlain } from "./checks/hits.ts";
-import { needsField } from "./checks/limits.ts";
+import { needsHeader } from "./checks/limits.ts";
 import { loadProblemsOf } from "./checks/load.ts";
 import { differenceIn } from "./checks/responses.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
@@ -46,7 +46,7 @@ const naive: Policy = (request, origin, store) => {
   return response;
 };
 
-const anonymous = ({ target }: Request): Request => ({ method: "GET", target, fields: {} });
+const anonymous = ({ target }: Request): Request => ({ method: "GET", target, headers: {} });
 
 /** Serves everybody the response to an anonymous request. */
 const stripping: Policy = (request, origin) => origin.respond(request.method === "GET" ? anonymous(request) : request);
@@ -77,7 +77,7 @@ const changing =
   };
 
 const replacing = (name: string, value: string): Policy =>
-  changing(({ fields }) => (name in fields ? { fields: { ...fields, [name]: value } } : {}));
+  changing(({ headers }) => (name in headers ? { headers: { ...headers, [name]: value } } : {}));
 
 const differencesIn = (runs: readonly Run[]): string[] =>
   runs.flatMap((run) =>
@@ -142,7 +142,7 @@ describe("a proxy that gives everybody the anonymous response", () => {
       const isFirst = !origin.arrivals.some(({ target }) => target === request.target);
       return isFirst ? origin.respond(request) : stripping(request, origin, store);
     };
-    const runs = (await runsWith(scouting, 2000)).filter(({ site }) => needsField(site) && site.refusal === 200);
+    const runs = (await runsWith(scouting, 2000)).filter(({ site }) => needsHeader(site) && site.refusal === 200);
     const validatorsWith = (difference: RegExp) =>
       new Set(runs.filter((run) => differencesIn([run]).some((one) => difference.test(one))).map(validatorOf));
     const validatorOf = ({ site }: Run) => site.validator;
@@ -154,7 +154,8 @@ describe("a proxy that gives everybody the anonymous response", () => {
     const runs = (await runsWith(stripping)).filter(({ site }) => site.declaration === "members");
     const excused = runs.filter((run) => differencesIn([run]).some((one) => /^three-values/.test(one)));
     const loginsIn = ({ exchanges }: Run) =>
-      new Set(exchanges.map(({ visitor }) => visitor).filter(({ trait }) => Object.keys(trait.fields).length > 0)).size;
+      new Set(exchanges.map(({ visitor }) => visitor).filter(({ trait }) => Object.keys(trait.headers).length > 0))
+        .size;
     expect(excused.length).toBeLessThan(runs.length / 10);
     for (const run of excused) expect(loginsIn(run)).toBeGreaterThan(3);
   });
@@ -202,12 +203,12 @@ test.each<[string, Policy, RegExp]>([
   ["answers 304 without a condition", changing(() => ({ status: 304, body: "" })), /^wrong: status is "304"/],
   [
     "drops a login's cookie",
-    changing(({ fields: { "set-cookie": _, ...fields } }) => ({ fields })),
+    changing(({ headers: { "set-cookie": _, ...headers } }) => ({ headers })),
     /own cookie is missing/,
   ],
   [
     "drops a new guest's cookie",
-    changing(({ fields: { "set-cookie": _, ...fields } }) => ({ fields })),
+    changing(({ headers: { "set-cookie": _, ...headers } }) => ({ headers })),
     /^cookieless: /,
   ],
   [
@@ -241,8 +242,8 @@ describe("a proxy with right responses", () => {
   });
 
   test("is caught if it withholds a header from a private request", async () => {
-    const runs = await runsWith(({ fields: { "sec-fetch-dest": _, ...fields }, ...request }, origin) =>
-      origin.respond({ ...request, fields }),
+    const runs = await runsWith(({ headers: { "sec-fetch-dest": _, ...headers }, ...request }, origin) =>
+      origin.respond({ ...request, headers }),
     );
     expect(runs.flatMap(loadProblemsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
   });
@@ -290,9 +291,9 @@ describe("at an app", () => {
 describe("the origin's load", () => {
   /** Fetches everything for a HEAD or a range, and keeps nothing. */
   const widening: Policy = (request, origin) => {
-    const { range: _, ...fields } = request.fields;
+    const { range: _, ...headers } = request.headers;
     const method = request.method === "HEAD" ? "GET" : request.method;
-    return serve(request, origin.respond({ ...request, method, fields }));
+    return serve(request, origin.respond({ ...request, method, headers }));
   };
   const ROBOTS = seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf);
   const exceeding = (runs: readonly Run[], unit: string): Site[] =>
@@ -338,7 +339,7 @@ describe("APIs", () => {
 
   const weakening: Policy = (request, origin) => {
     const response = origin.respond(request);
-    return { ...response, fields: { ...response.fields, etag: response.fields.etag?.replace(/^"/, 'W/"') ?? "" } };
+    return { ...response, headers: { ...response.headers, etag: response.headers.etag?.replace(/^"/, 'W/"') ?? "" } };
   };
   test.each<[string, Policy, string[]]>([
     ["weakens tags", weakening, ["writes"]],
@@ -361,9 +362,9 @@ describe("downloads", () => {
     "a cache whose hits ignore %s gives wrong responses",
     async (name) => {
       const ignoring: Policy = (request, origin) => {
-        const { [name]: _ignored, ...fields } = request.fields;
-        const response = origin.respond({ ...request, fields });
-        return { ...response, fields: { ...response.fields, "cache-status": "cache;hit" } };
+        const { [name]: _ignored, ...headers } = request.headers;
+        const response = origin.respond({ ...request, headers });
+        return { ...response, headers: { ...response.headers, "cache-status": "cache;hit" } };
       };
       expect(await failuresOf(ignoring)).not.toEqual([]);
     },

@@ -75,8 +75,8 @@ function stepsAt(site: Site): Step[] {
 function withTag(visit: Visit, earlier: readonly Exchange[]): Visit {
   const { request, sendsTagIn } = visit;
   if (sendsTagIn === undefined) return visit;
-  const tag = earlier.findLast((one) => one.request.address === request.address)?.response.fields.etag ?? "";
-  return { ...visit, request: { ...request, fields: { ...request.fields, [sendsTagIn]: tag } } };
+  const tag = earlier.findLast((one) => one.request.address === request.address)?.response.headers.etag ?? "";
+  return { ...visit, request: { ...request, headers: { ...request.headers, [sendsTagIn]: tag } } };
 }
 
 async function playSite(origin: Origin, cache: Cache): Promise<Run> {

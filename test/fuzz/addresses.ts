@@ -28,7 +28,7 @@ import { formatDot, parseDot } from "../../control-plane/purge/vector.ts";
 import { redirectOf } from "../../edge/action/redirect.ts";
 import { actionsOf } from "../../edge/action/route-actions.ts";
 import { checkSignature, takeSignature } from "../../edge/action/signed-url.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { admit } from "../../edge/request/admit.ts";
 import { cacheKey, canonicalUrls, wholeTarget } from "../../edge/request/cache-key.ts";
 import { originPath } from "../../edge/request/rewrite.ts";
@@ -131,17 +131,17 @@ export const ADDRESSES: readonly Target[] = [
     const normal = normalizeUrl(text);
     const route = normal.kind === "url" ? routed(config, normal.url) : undefined;
     if (normal.kind === "invalid" || route === undefined) return;
-    const fields = Fields.from([
+    const headers = HeadersList.from([
       ["constructor", value],
       ["cookie", `__proto__=${value}; a=b`],
       ["user-agent", value],
     ]);
     const written = writtenTarget(text);
-    const { key, url, forwardPath } = cacheKey({ url: normal.url, written, fields, country: "DE" }, route);
+    const { key, url, forwardPath } = cacheKey({ url: normal.url, written, headers, country: "DE" }, route);
     const { origin } = new URL(normal.url);
     const forwarded = normalizeUrl(`${origin}${forwardPath}`);
     must(forwarded.kind === "url", "what is forwarded is no URL:", forwardPath);
-    const again = cacheKey({ url: forwarded.url, written: forwardPath, fields, country: "DE" }, route);
+    const again = cacheKey({ url: forwarded.url, written: forwardPath, headers, country: "DE" }, route);
     mustEqual(again, { key, url, forwardPath }, "what is forwarded has another key:");
     must(url === purgeSpelling(url), "its URL is no purge spelling:", url);
     const origins = config.origins[route.origin];
@@ -163,7 +163,7 @@ export const ADDRESSES: readonly Target[] = [
       const normal = normalizeUrl(text);
       const route = normal.kind === "url" ? routed(config, normal.url) : undefined;
       if (normal.kind === "invalid" || route === undefined) return;
-      const { url } = cacheKey({ url: normal.url, fields: new Fields() }, route);
+      const { url } = cacheKey({ url: normal.url, headers: new HeadersList() }, route);
       const target = targetOfUrl(normal.url);
       // Every character may be escaped, except those that separate segments, parameters and escapes. Escapes may be in
       // lower case.
@@ -187,17 +187,17 @@ export const ADDRESSES: readonly Target[] = [
     "admission",
     fc.tuple(configurations, urls, fc.constantFrom("GET", "HEAD", "POST", "OPTIONS", ...INHERITED), rests, rests),
     ([config, url, method, from, demand]) => {
-      const fields = Fields.from([
+      const headers = HeadersList.from([
         ["meridian-from", from],
         ["meridian-min-purge", demand],
         ["cdn-loop", from],
         ["host", new URL("http://h.example").host],
       ]);
-      for (const given of [fields, new Fields()]) {
+      for (const given of [headers, new HeadersList()]) {
         const admitted = admit({
           method,
           url,
-          fields: given,
+          headers: given,
           cf: undefined,
           assertedAddress: undefined,
           local: true,
@@ -253,8 +253,8 @@ export const ADDRESSES: readonly Target[] = [
       const normal = normalizeUrl(`${text}?${query}`);
       if (normal.kind === "invalid") return;
       const cookie = `a=b; meridian-signature=${query}`;
-      const { url, fields, parameters } = takeSignature(normal.url, Fields.from([["cookie", cookie]]));
-      mustEqual(takeSignature(url, fields), { url, fields, parameters: [] }, "still has a signature:");
+      const { url, headers, parameters } = takeSignature(normal.url, HeadersList.from([["cookie", cookie]]));
+      mustEqual(takeSignature(url, headers), { url, headers, parameters: [] }, "still has a signature:");
       const names = new Set<string>(Object.values(SIGNATURE_PARAMETERS));
       const left = targetOfUrl(url).split("?").slice(1).join("?").split("&");
       must(!left.some((part) => names.has(part.split("=", 1)[0] ?? "")), "still has a parameter:", url);

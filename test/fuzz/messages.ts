@@ -164,7 +164,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
     ([text, word, { aliases }]) => {
       mustBePurge(readCloudflarePurge(text, "soft", aliases));
       for (const call of [
-        { kind: "keys", body: text, field: word },
+        { kind: "keys", body: text, header: word },
         { kind: "key", key: word },
         { kind: "url", target: word },
       ] as const) {
@@ -268,7 +268,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
   target(
     "tokens",
     fc.tuple(bodyOf([[TOKEN]], Object.keys(TOKEN)), textOf("Bearer", " ", "abc", "=", ".", "bearer ")),
-    ([text, field]) => {
+    ([text, authorization]) => {
       const read = parseTokens(text);
       const scope = { kind: "url", url: "https://other.example/" } as const;
       if (read.kind === "tokens")
@@ -280,7 +280,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
             "may purge another's host:",
             token,
           );
-      bearerToken(field);
+      bearerToken(authorization);
       checkSecret(text);
     },
   ),

@@ -22,8 +22,8 @@ const requests = fc
     textOf("a", "/", ".*", "*", "?", "%", ".."),
     fc.array(fc.tuple(names, values), { maxLength: 3 }),
   )
-  .map(([method, start, rest, fields]) =>
-    [`${method} ${start}${rest} HTTP/1.1`, ...fields.map((field) => field.join(": ")), "", ""].join("\r\n"),
+  .map(([method, start, rest, headers]) =>
+    [`${method} ${start}${rest} HTTP/1.1`, ...headers.map((header) => header.join(": ")), "", ""].join("\r\n"),
   )
   .map((text) => Buffer.from(text).toString("latin1"));
 

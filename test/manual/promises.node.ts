@@ -60,9 +60,9 @@ function deploy(routes: Routes, origin: () => Response) {
 
   async function visit({ path = "/blog/tea", method = "GET" }: Resource) {
     let isDone = false;
-    const fields = { "cf-connecting-ip": "198.51.100.7", "accept-encoding": "identity" };
+    const headers = { "cf-connecting-ip": "198.51.100.7", "accept-encoding": "identity" };
     const pending = platform
-      .serve({ colo: "LHR", script }, path.slice(1), { method, fields, host: "www.example.com" })
+      .serve({ colo: "LHR", script }, path.slice(1), { method, headers, host: "www.example.com" })
       .then(async (response) => ({
         cache: response.headers.get("cache-status") ?? "",
         version: /^<html>(old|new)</.exec(await response.text())?.[1],

@@ -14,7 +14,7 @@ test.each(["payment refused", "lookup of the user failed", "cannot resolve the n
   async (message) => {
     const fetch = () => Promise.reject(new Error(message));
     const send = originSender({ ORIGIN_SHOP: { fetch } } as unknown as Environment, "shop", ORIGIN, after);
-    const reply = await send({ method: "DELETE", path: "/orders/1", fields: [], clientHost: "site.test" }).reply;
+    const reply = await send({ method: "DELETE", path: "/orders/1", headers: [], clientHost: "site.test" }).reply;
     const failure = reply.kind === "error" ? FAILURES[reply.error] : undefined;
     expect(failure).toMatchObject({ elsewhere: "safe", breaker: "section" });
   },

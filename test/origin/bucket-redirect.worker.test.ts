@@ -13,7 +13,7 @@ test("a bucket's redirect is a 502 that names the region", async () => {
   const fetch = async () => new Response(null, { status: 301, headers: { "x-amz-bucket-region": "eu-west-1" } });
   const environment = { ORIGIN_MEDIA: { fetch } } as unknown as Environment;
   const client = createOriginClient(environment, "media", origin, { after, count: () => undefined });
-  const outcome = await client.request({ method: "GET", path: "/a", fields: [] });
+  const outcome = await client.request({ method: "GET", path: "/a", headers: [] });
   expect(outcome.kind === "failure" && originFailed(outcome, "media")).toMatchObject({
     status: 502,
     code: "origin-bucket-redirect",

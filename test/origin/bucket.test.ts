@@ -75,9 +75,12 @@ test.each([
   ["a key that is too long", `/${"k".repeat(1_025)}`, {}, 404],
   ["a malformed If-None-Match", "/docs/", { "if-none-match": "v1" }, 200],
   ["a malformed If-Match", "/docs/", { "if-match": "v1" }, 200],
-] as const)("%s gets a response, not an error that would count against the bucket", async (_, path, fields, status) => {
-  expect((await send(path, fields)).status).toBe(status);
-});
+] as const)(
+  "%s gets a response, not an error that would count against the bucket",
+  async (_, path, headers, status) => {
+    expect((await send(path, headers)).status).toBe(status);
+  },
+);
 
 test("unknown objects are 404, and nobody can write", async () => {
   expect((await send("/none")).status).toBe(404);

@@ -9,7 +9,7 @@ import { get, lost, setUp, start } from "./one-origin.ts";
 import { type FakeBody, originResponse, type World } from "./world.ts";
 
 describe("a check of an origin", () => {
-  const check = { fields: [] };
+  const check = { headers: [] };
   const lostCheck = async (world: World, client: OriginClient<FakeBody>, index: number) => {
     const alive = client.isAlive(check);
     await world.settle();
@@ -112,7 +112,7 @@ test("an origin whose home page works gets no more uploads once everything else 
   const { world, client } = setUp({ breakerFailures: 5, retryBudget: 0 });
   let uploads = 0;
   for (const path of ["/cart", "/login", "/search", "/cart", "/login", "/search", "/cart"]) {
-    const alive = client.isAlive({ fields: [] });
+    const alive = client.isAlive({ headers: [] });
     await world.settle();
     world.received.at(-1)?.respond(originResponse(200, null).reply);
     if (!(await alive) || client.readiness() !== "ready") break;
@@ -125,7 +125,7 @@ test("an origin whose home page works gets no more uploads once everything else 
 });
 
 describe("an origin that does not respond, while another one could", () => {
-  const request = { ...get("/slow"), check: { fields: [] } };
+  const request = { ...get("/slow"), check: { headers: [] } };
   const { checkMillis } = ORIGIN_LIMITS;
 
   test("is given up once a check gets no response either", async () => {

@@ -42,7 +42,7 @@ test("a response from another cache's store is counted for its origin, and one t
     countReply(
       counters,
       "shop",
-      { status: 200, fields: { get: (name) => (name === "x-cache" ? said : undefined) } },
+      { status: 200, headers: { get: (name) => (name === "x-cache" ? said : undefined) } },
       0,
     );
   }
@@ -54,9 +54,9 @@ test("a response from another cache's store is counted for its origin, and one t
 
 test("only bodies count as bytes, and one of unknown length is counted as such", () => {
   const counters = new Counters("isolate", "enam");
-  const reply = { status: 200, fields: new Map([["content-length", "500"]]) };
+  const reply = { status: 200, headers: new Map([["content-length", "500"]]) };
   for (const bodyBytes of [500, 0]) countReply(counters, "shop", reply, bodyBytes);
-  countReply(counters, "shop", { status: 200, fields: new Map() }, undefined);
+  countReply(counters, "shop", { status: 200, headers: new Map() }, undefined);
   expect(counters.takeDeltas()?.deltas.counters).toMatchObject({
     "meridian_origin_bytes_total|shop": 500,
     "meridian_origin_unsized_responses_total|shop": 1,

@@ -11,10 +11,10 @@ function setUp() {
   const origin = originSchema.parse({ url: "http://shop.example", maxConcurrent: 1 });
   const client = new OriginClient<FakeBody>("shop", origin, world.ports);
   /** Requests a response that begins and then arrives slowly, or that is forwarded to one client only. */
-  const send = async (more: Partial<OriginRequest<FakeBody>> = {}, fields: [string, string][] = []) => {
-    void client.request({ method: "GET", path: "/", fields: [], ...more });
+  const send = async (more: Partial<OriginRequest<FakeBody>> = {}, headers: [string, string][] = []) => {
+    void client.request({ method: "GET", path: "/", headers: [], ...more });
     await world.settle();
-    const given = originResponse(200, "drop", fields);
+    const given = originResponse(200, "drop", headers);
     const received = world.at(world.received.length - 1);
     received.respond(given.reply);
     await world.settle();
@@ -58,13 +58,13 @@ test("one slow response too many is aborted, and another may continue once one h
 test.each([
   ["event streams", {}, [["content-type", "text/event-stream"]]],
   ["answers that pass to one client", { holdSlot: "header" }, []],
-] as const)("%s keep no slot and may drip in any number", async (_what, request, fields) => {
+] as const)("%s keep no slot and may drip in any number", async (_what, request, headers) => {
   const { world, client, send } = setUp();
   const all = [];
   for (let index = 0; index < 2 * DRIPPING_RESPONSES; index += 1) {
     const stream = await send(
       request,
-      fields.map(([name, value]) => [name, value]),
+      headers.map(([name, value]) => [name, value]),
     );
     expect(client.state.running).toBe(0);
     stream.drip();

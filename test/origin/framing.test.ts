@@ -5,8 +5,8 @@ import { framingOf } from "../../origin/framing.ts";
 
 type Lines = [string, string][];
 const other: [string, string] = ["etag", '"a"'];
-const lengthSaid = (fields: readonly (readonly [string, string])[]) =>
-  fields.filter(([name]) => name.toLowerCase() === "content-length").map(([, value]) => value);
+const lengthSaid = (headers: readonly (readonly [string, string])[]) =>
+  headers.filter(([name]) => name.toLowerCase() === "content-length").map(([, value]) => value);
 
 describe("a response has one correct length", () => {
   test.each<[string, number, Lines, string[]]>([
@@ -41,9 +41,9 @@ describe("a response has one correct length", () => {
   ])("%s", (_name, status, lines, said) => {
     const framing = framingOf(status, [...lines, other]);
     if (framing.kind === "error") throw new Error(framing.error);
-    expect(lengthSaid(framing.fields)).toEqual(said);
+    expect(lengthSaid(framing.headers)).toEqual(said);
     expect(framing.length).toBe(said[0] === undefined ? undefined : Number(said[0]));
-    expect(framing.fields).toContainEqual(other);
+    expect(framing.headers).toContainEqual(other);
   });
 });
 
@@ -68,7 +68,7 @@ test("control characters in an origin's headers become spaces, and nothing else 
     ["x-odd", "a\u0001b\u007fc"],
     ["x-plain", "a\tb\u00e9"],
   ]);
-  expect(framing.kind === "framed" && framing.fields).toEqual([
+  expect(framing.kind === "framed" && framing.headers).toEqual([
     ["x-odd", "a b c"],
     ["x-plain", "a\tb\u00e9"],
   ]);

@@ -10,7 +10,7 @@ import { asReached, originSender } from "../../origin/fetch.worker.ts";
 test("a request is refused rather than sent to the server that `host` names", async () => {
   const origin = originSchema.parse({ url: "https://origin.invalid", host: "site.invalid" });
   const send = originSender({ MERIDIAN_REGION: "weur" } as Environment, "shop", origin, after);
-  const { reply } = send({ method: "GET", path: "/", fields: [], clientHost: "site.invalid" });
+  const { reply } = send({ method: "GET", path: "/", headers: [], clientHost: "site.invalid" });
   expect(await reply).toEqual({ kind: "error", error: "not-configured" });
 });
 

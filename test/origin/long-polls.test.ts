@@ -25,7 +25,7 @@ test.each([
 });
 
 test("slow requests to an origin with a backup share one check", async () => {
-  const { world } = await twentyPolls({}, { check: { fields: [] } });
+  const { world } = await twentyPolls({}, { check: { headers: [] } });
   await world.advance(ORIGIN_LIMITS.checkMillis);
   expect(world.received.filter(({ request }) => request.isCheck)).toHaveLength(1);
 });

@@ -48,7 +48,7 @@ describe("a failing host", () => {
 
   test.each([503, 525])("sends no other host to a backup with %i", async (status) => {
     const { visit, client } = platform(goneWith(status));
-    expect(await client.isAlive({ fields: [], clientHost: "gone" })).toBe(false);
+    expect(await client.isAlive({ headers: [], clientHost: "gone" })).toBe(false);
     await visit(times(20, "gone"));
     expect([client.readiness("gone"), client.readiness("well")]).toEqual(["resting", "ready"]);
   });
@@ -111,7 +111,7 @@ describe("an origin that is wholly down", () => {
     const { client } = platform(() => 522);
     for (const clientHost of names(3)) {
       expect(client.readiness("other")).toBe("ready");
-      await client.isAlive({ fields: [], clientHost });
+      await client.isAlive({ headers: [], clientHost });
     }
     expect(client.readiness("other")).toBe("due");
   });

@@ -11,7 +11,7 @@ export function setUp(options: Record<string, unknown> = {}) {
   const client = new OriginClient("shop", origin, world.ports);
   return { world, client };
 }
-export const get = (path = "/"): OriginRequest<FakeBody> => ({ method: "GET", path, fields: [] });
+export const get = (path = "/"): OriginRequest<FakeBody> => ({ method: "GET", path, headers: [] });
 export const lost = { kind: "error", error: "connection_terminated" } as const;
 
 /** Starts a request and runs everything that is ready. `outcome` is set once there is one. */

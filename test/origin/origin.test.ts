@@ -37,7 +37,7 @@ describe("a request to an origin", () => {
     expect(started.outcome).toMatchObject({
       kind: "response",
       status: 200,
-      fields: [["etag", '"1"']],
+      headers: [["etag", '"1"']],
       body: { text: "hello" },
       requestAt: 1_000_000,
       responseAt: 1_000_070,
@@ -153,11 +153,11 @@ describe("a request to an origin", () => {
 
   test("is refused if the headers of its response are larger than the limit", async () => {
     const { world, client } = setUp();
-    const field = (size: number) => originResponse(200, "ok", [["x", "a".repeat(size - 5)]]).reply;
+    const replyWithHeader = (size: number) => originResponse(200, "ok", [["x", "a".repeat(size - 5)]]).reply;
     const fits = await start(world, client);
-    world.at(0).respond(field(ORIGIN_HEADER_BYTES));
+    world.at(0).respond(replyWithHeader(ORIGIN_HEADER_BYTES));
     const tooLarge = await start(world, client);
-    world.at(1).respond(field(ORIGIN_HEADER_BYTES + 1));
+    world.at(1).respond(replyWithHeader(ORIGIN_HEADER_BYTES + 1));
     await world.settle();
     expect(fits.outcome).toMatchObject({ kind: "response" });
     expect(tooLarge.outcome).toMatchObject({ error: "http_response_header_section_size" });
@@ -168,10 +168,10 @@ describe("a lost connection", () => {
   test("is retried once for a GET, with the same headers, even if they could be read only once", async () => {
     const { world, client } = setUp();
     const once = [["accept", "text/html"]] as const;
-    const started = await start(world, client, { ...get(), fields: once.values() });
+    const started = await start(world, client, { ...get(), headers: once.values() });
     world.at(0).respond(lost);
     await world.settle();
-    expect([...world.at(1).request.fields]).toEqual([["accept", "text/html"]]);
+    expect([...world.at(1).request.headers]).toEqual([["accept", "text/html"]]);
     world.now += 5;
     world.at(1).respond(originResponse(200).reply);
     await world.settle();

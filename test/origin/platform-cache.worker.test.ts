@@ -10,14 +10,17 @@ import { originSender } from "../../origin/fetch.worker.ts";
 const ORIGIN = originSchema.parse({ url: "http://origin.test" });
 
 /** An origin fetch as the runtime reads it. */
-async function sent(method: string, fields: readonly (readonly [string, string])[] = []): Promise<Request | undefined> {
+async function sent(
+  method: string,
+  headers: readonly (readonly [string, string])[] = [],
+): Promise<Request | undefined> {
   let request: Request | undefined;
   const fetch = async (url: string, init: RequestInit) => {
     request = new Request(url, init);
     return new Response("x");
   };
   const send = originSender({ ORIGIN_SHOP: { fetch } } as unknown as Environment, "shop", ORIGIN, after);
-  await send({ method, path: "/", fields, clientHost: "site.test" }).reply;
+  await send({ method, path: "/", headers, clientHost: "site.test" }).reply;
   return request;
 }
 
@@ -27,8 +30,8 @@ describe("every read from an origin disables the platform's cache", () => {
     ["HEAD", []],
     ["GET", [["range", "bytes=0-1"]]],
     ["GET", [["upgrade", "websocket"]]],
-  ] as const)("%s with %o", async (method, fields) => {
-    expect((await sent(method, fields))?.cache).toBe("no-store");
+  ] as const)("%s with %o", async (method, headers) => {
+    expect((await sent(method, headers))?.cache).toBe("no-store");
   });
 });
 

@@ -12,7 +12,7 @@ const environment = { ORIGIN_SHOP: { fetch }, ORIGIN_MEDIA: { get: () => null } 
 
 test("nothing is sent through a binding", async () => {
   const origin = originSchema.parse({ url: "http://origin.test" });
-  const outcome = await fetchFromPort80(environment, "shop", origin, { method: "GET", path: "/", fields: [] });
+  const outcome = await fetchFromPort80(environment, "shop", origin, { method: "GET", path: "/", headers: [] });
   expect([outcome, requests]).toMatchObject([{ error: "not-configured" }, []]);
 });
 
@@ -25,7 +25,7 @@ test.each([
   onTestFinished(() => void vi.useRealTimers().unstubAllGlobals());
   const origin = originSchema.parse({ url: "http://origin.test" });
   let isOver = false;
-  void fetchFromPort80(environment, "server", origin, { method, path: "/", fields: [] }).then(() => {
+  void fetchFromPort80(environment, "server", origin, { method, path: "/", headers: [] }).then(() => {
     isOver = true;
   });
   await vi.advanceTimersByTimeAsync(millis - 1);

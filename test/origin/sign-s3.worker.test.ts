@@ -23,7 +23,7 @@ interface Given {
   readonly response?: Response;
 }
 
-async function sent(method: string, path: string, fields: Lines = [], given: Given = {}) {
+async function sent(method: string, path: string, headers: Lines = [], given: Given = {}) {
   const { configured, origin = ORIGIN, response = new Response("x") } = given;
   let got = new Headers();
   let url = "";
@@ -35,8 +35,8 @@ async function sent(method: string, path: string, fields: Lines = [], given: Giv
   const secrets = { KEY_ID: "AKIDEXAMPLE", KEY: "secret", TOKEN: "made+up/token=\n" };
   const environment = { ORIGIN_MEDIA: { fetch }, ...secrets } as unknown as Environment;
   const send = originSender(environment, "media", origin, after);
-  const reply = await send({ method, path, fields, configured, clientHost: "site.test" }).reply;
-  return { fields: got, url, reply };
+  const reply = await send({ method, path, headers, configured, clientHost: "site.test" }).reply;
+  return { headers: got, url, reply };
 }
 
 const bytesOf = (text: string) => new TextEncoder().encode(text) as Uint8Array<ArrayBuffer>;
@@ -49,11 +49,11 @@ async function hmac(key: ArrayBuffer | Uint8Array<ArrayBuffer>, text: string): P
 }
 
 /** The signature as the service computes it from what it received. */
-async function expected(path: string, fields: Headers): Promise<string> {
-  const time = fields.get("x-amz-date") ?? "";
-  const payload = fields.get("x-amz-content-sha256");
+async function expected(path: string, headers: Headers): Promise<string> {
+  const time = headers.get("x-amz-date") ?? "";
+  const payload = headers.get("x-amz-content-sha256");
   // Amazon demands that each of its own headers is signed.
-  const amazons = [...fields].filter(([name]) => name.startsWith("x-amz-"));
+  const amazons = [...headers].filter(([name]) => name.startsWith("x-amz-"));
   const signed = ["host", ...amazons.map(([name]) => name)].join(";");
   const lines = [`host:${new URL(ORIGIN.url).host}`, ...amazons.map((line) => line.join(":")), ""];
   const request = ["GET", path, "", ...lines, signed, payload].join("\n");
@@ -66,14 +66,14 @@ async function expected(path: string, fields: Headers): Promise<string> {
 }
 
 test.each(["/a.jpg", "/folder/a%20b.jpg"])("a request for %s is signed", async (path) => {
-  const { fields } = await sent("GET", path, [["accept-encoding", "gzip"]]);
-  expect(fields.get("authorization")).toBe(await expected(path, fields));
+  const { headers } = await sent("GET", path, [["accept-encoding", "gzip"]]);
+  expect(headers.get("authorization")).toBe(await expected(path, headers));
 });
 
 test("a plus sign is part of the name, although S3 reads it as a space unless it is encoded", async () => {
-  const { fields, url } = await sent("GET", "/c++/a+b%20c%2B.jpg");
+  const { headers, url } = await sent("GET", "/c++/a+b%20c%2B.jpg");
   expect(url).toBe(`${ORIGIN.url}/c%2B%2B/a%2Bb%20c%2B.jpg`);
-  expect(fields.get("authorization")).toBe(await expected("/c%2B%2B/a%2Bb%20c%2B.jpg", fields));
+  expect(headers.get("authorization")).toBe(await expected("/c%2B%2B/a%2Bb%20c%2B.jpg", headers));
 });
 
 test("only reading is sent: a site's clients must not write to its bucket", async () => {
@@ -90,9 +90,9 @@ test.each([
   ["/folder/?policy", "/folder/index.html"],
   ["/%5C", "/%5Cindex.html"],
 ])("a client cannot use the signature for other operations: %s reads %s", async (path, object) => {
-  const { fields, url } = await sent("GET", path);
+  const { headers, url } = await sent("GET", path);
   expect(url).toBe(`${ORIGIN.url}${object}`);
-  expect(fields.get("authorization")).toBe(await expected(object, fields));
+  expect(headers.get("authorization")).toBe(await expected(object, headers));
 });
 
 const OF_PLATFORM = { "cache-control": "min-fresh=0", pragma: "0" };
@@ -100,22 +100,22 @@ const OF_PLATFORM = { "cache-control": "min-fresh=0", pragma: "0" };
 test("a preflight has its CORS headers, and nothing else of a visitor or a proxy", async () => {
   const cors = { origin: "https://a.test", "access-control-request-method": "GET" };
   const others = ["authorization", "cookie", "user-agent", "via", "x-forwarded-host", "x-amz-date", "cache-control"];
-  const { fields } = await sent("OPTIONS", "/a", [
+  const { headers } = await sent("OPTIONS", "/a", [
     ...Object.entries(cors),
     ...others.map((name) => [name, "x"] as const),
   ]);
-  expect(Object.fromEntries(fields)).toEqual({ ...cors, "user-agent": USER_AGENT });
+  expect(Object.fromEntries(headers)).toEqual({ ...cors, "user-agent": USER_AGENT });
 });
 
 test("the owner's headers are sent without a visitor's values, and Amazon's among them are signed", async () => {
   const configured = Object.entries({ referer: "owner", "user-agent": "owner", "x-amz-request-payer": "requester" });
   const visitors = Object.entries({ range: "bytes=1-", referer: "visitor", "x-amz-checksum-mode": "ENABLED" });
-  const { fields } = await sent("GET", "/a", [...visitors, ...configured], { configured });
-  expect(Object.fromEntries(fields)).toEqual({
+  const { headers } = await sent("GET", "/a", [...visitors, ...configured], { configured });
+  expect(Object.fromEntries(headers)).toEqual({
     ...Object.fromEntries(configured),
     ...OF_PLATFORM,
     range: "bytes=1-",
-    authorization: await expected("/a", fields),
+    authorization: await expected("/a", headers),
     "x-amz-content-sha256": "UNSIGNED-PAYLOAD",
     "x-amz-date": expect.any(String),
   });
@@ -152,9 +152,9 @@ test.each(["/.well-known/a", "/a..b/..c/d..", "/.../a", "/.%20a"])("%s is an obj
 const TEMPORARY = originSchema.parse({ ...ORIGIN, s3: { ...ORIGIN.s3, sessionToken: "TOKEN" } });
 
 test("a session token is signed, and is among the secrets that a run or a deployment needs", async () => {
-  const { fields } = await sent("GET", "/a", [], { origin: TEMPORARY });
-  expect(fields.get("x-amz-security-token")).toBe("made+up/token=");
-  expect(fields.get("authorization")).toBe(await expected("/a", fields));
+  const { headers } = await sent("GET", "/a", [], { origin: TEMPORARY });
+  expect(headers.get("x-amz-security-token")).toBe("made+up/token=");
+  expect(headers.get("authorization")).toBe(await expected("/a", headers));
   expect(sentSecrets({ origins: { media: TEMPORARY } }).map(({ secret }) => secret)).toContain("TOKEN");
 });
 

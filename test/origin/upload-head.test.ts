@@ -10,7 +10,7 @@ import { gatherUpload } from "../../origin/upload.worker.ts";
 import { type FakeBody, originResponse, World } from "./world.ts";
 
 const body = { text: "slow" };
-const upload = (path: string): OriginRequest<FakeBody> => ({ method: "POST", path, fields: [], body });
+const upload = (path: string): OriginRequest<FakeBody> => ({ method: "POST", path, headers: [], body });
 
 function setUp() {
   const world = new World();
@@ -26,7 +26,7 @@ test("slow uploads take no slot, and another request is sent at once", async () 
   const { world, client, outcomes, start } = setUp();
   world.gather = () => new Promise(() => undefined);
   for (let index = 0; index < 16; index += 1) start(upload(`/${index}`));
-  start({ method: "GET", path: "/clean", fields: [] });
+  start({ method: "GET", path: "/clean", headers: [] });
   await world.settle();
   expect(world.received.map(({ request }) => request.path)).toEqual(["/clean"]);
   world.at(0).respond(originResponse(200, null).reply);

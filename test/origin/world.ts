@@ -91,7 +91,7 @@ export class World {
 export function originResponse(
   status: number,
   text: string | null = "ok",
-  fields: readonly (readonly [string, string])[] = [],
+  headers: readonly (readonly [string, string])[] = [],
 ) {
   const ended = Promise.withResolvers<void>();
   if (text === null) ended.resolve();
@@ -101,7 +101,7 @@ export function originResponse(
   const reply: Reply = {
     kind: "reply",
     status,
-    fields,
+    headers,
     body,
     ended: ended.promise,
     resting: resting.promise,

@@ -8,7 +8,7 @@ import type { Origin } from "../../config/schema/schema.ts";
 import { allProducts } from "../../origin/example/catalogue.ts";
 import { drawPng } from "../../origin/example/pictures.node.ts";
 
-type Reply = readonly [status: number, fields: Readonly<Record<string, string>>, body: string | Uint8Array];
+type Reply = readonly [status: number, headers: Readonly<Record<string, string>>, body: string | Uint8Array];
 
 /** The values of the secrets that the guide's configurations name. */
 export const SECRETS = {
@@ -65,14 +65,14 @@ function siteResponse({ method, url = "", headers }: IncomingMessage): Reply {
 
 /** A file server. Only the playlist that a low-latency player waits for has a TTL. */
 function fileResponse({ url = "", headers }: IncomingMessage): Reply {
-  const fields = {
+  const responseHeaders = {
     "content-type": url.includes(".m3u8") ? "application/vnd.apple.mpegurl" : "application/octet-stream",
     "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT",
     etag: '"65920080-6"',
     ...(url.includes("_HLS_msn") && { "cache-control": "max-age=60" }),
   };
-  if (headers["if-none-match"] === fields.etag) return [304, fields, ""];
-  return [200, { ...fields, "content-length": "6" }, "A file"];
+  if (headers["if-none-match"] === responseHeaders.etag) return [304, responseHeaders, ""];
+  return [200, { ...responseHeaders, "content-length": "6" }, "A file"];
 }
 
 function responseOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): Reply {
@@ -88,8 +88,8 @@ function responseOf({ url, s3, secretHeader }: Origin, request: IncomingMessage)
     return [200, layer, "A layer"];
   }
   if (request.url === "/build") return [200, PAGE, `<h1>${new URL(url).host}</h1>`];
-  const [status, fields, body] = siteResponse(request);
-  return [status, { ...fields, ...(/(?:vercel|netlify)\.app$/.test(url) && HOSTED) }, body];
+  const [status, responseHeaders, body] = siteResponse(request);
+  return [status, { ...responseHeaders, ...(/(?:vercel|netlify)\.app$/.test(url) && HOSTED) }, body];
 }
 
 /** A running server that takes the place of the origin at the address `configured`. */
@@ -102,8 +102,8 @@ export interface StandIn {
 /** Starts the stand-in for an origin on a free port. The caller closes it. */
 export async function startStandIn(origin: Origin): Promise<StandIn> {
   const server = createServer((request, response) => {
-    const [status, fields, body] = responseOf(origin, request);
-    response.writeHead(status, fields).end(body);
+    const [status, headers, body] = responseOf(origin, request);
+    response.writeHead(status, headers).end(body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -115,7 +115,7 @@ test("every block is a file that has a check, a check, an origin's headers, test
   expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([srcset, loader, player]);
   const steps = blocks.filter(isWorkflow).flatMap(({ text }) => text.match(/(?<=run: ).+/g) ?? []);
   expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
-  const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((field) => field.join(": "));
+  const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((header) => header.join(": "));
   expect(linesOf("http").map((line) => line.toLowerCase())).toEqual(sent);
   const hasOutput = ({ text }: Block) => /^[^$\n]/m.test(text.replaceAll(THREE_TIMES, ""));
   expect(examples.filter(({ checks }) => !checks.some(hasOutput))).toEqual([]);

@@ -20,8 +20,8 @@ const serveFile = (path: string, file: Buffer, etag: string) =>
   );
 
 /** Checks the bytes of a download, and returns its `Cache-Status`. */
-async function download(path: string, file: Buffer, fields: Record<string, string> = {}): Promise<string> {
-  const options = { from: "enam", headers: { "accept-encoding": "br", ...fields } } as const;
+async function download(path: string, file: Buffer, extraHeaders: Record<string, string> = {}): Promise<string> {
+  const options = { from: "enam", headers: { "accept-encoding": "br", ...extraHeaders } } as const;
   const { body, headers } = await site.platform.fetch(path, options);
   expect((headers["content-encoding"] === "br" ? brotliDecompressSync(body) : body).equals(file)).toBe(true);
   return `${headers["cache-status"]}`;
@@ -115,8 +115,8 @@ describe("text that only the platform may compress for a client", () => {
   test("can be saved with the tag just read, whether the platform has weakened it or not", async () => {
     await site.platform.set({ rules: { compression: false } });
     site.serve("/note", ({ method, headers }, response) => {
-      const fields = { "content-type": "application/json", "cache-control": "private", etag: '"1"' };
-      if (method === "GET") response.writeHead(200, fields).end(PAGE);
+      const responseHeaders = { "content-type": "application/json", "cache-control": "private", etag: '"1"' };
+      if (method === "GET") response.writeHead(200, responseHeaders).end(PAGE);
       else response.writeHead(headers["if-match"] === '"1"' ? 204 : 412).end();
     });
     const { etag } = (await site.platform.fetch("/note", { headers: browser })).headers;

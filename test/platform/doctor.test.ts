@@ -22,10 +22,10 @@ function serveSite({ url, method, headers }: IncomingMessage, response: ServerRe
   const isPage = url === "/";
   const body = isPage ? '<link rel="stylesheet" href="/style.css">' : "p {}".repeat(20);
   const type = isPage ? "text/html" : "text/css";
-  const fields = { "content-type": type, "cache-control": "max-age=60", etag: '"1"', "cache-tag": "home" };
+  const responseHeaders = { "content-type": type, "cache-control": "max-age=60", etag: '"1"', "cache-tag": "home" };
   const isBurst = method === "HEAD" && headers["accept-encoding"] === undefined;
   setTimeout(
-    () => response.writeHead(200, { ...fields, "content-length": body.length }).end(body),
+    () => response.writeHead(200, { ...responseHeaders, "content-length": body.length }).end(body),
     isBurst ? HEAD_MILLIS : 0,
   );
 }
@@ -99,7 +99,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
       callDepth: false,
       sharedConnections: false,
       acceptEncoding: false,
-      removedFields: false,
+      removedHeaders: false,
       cacheBypass: false,
       emailObfuscation: true,
     },

@@ -108,7 +108,7 @@ test("encoders that a reset has ended do not keep long texts from being compress
   await platform.evict("shard");
   for (const response of unfinished) response.destroy();
   await platform.store("/long", { headers });
-  const { headers: fields, body } = await platform.fetch("/long", { headers });
-  expect(fields["content-encoding"]).toBe("br");
+  const { headers: responseHeaders, body } = await platform.fetch("/long", { headers });
+  expect(responseHeaders["content-encoding"]).toBe("br");
   expect(brotliDecompressSync(body).toString()).toBe(text);
 });

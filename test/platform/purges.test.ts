@@ -54,8 +54,8 @@ test("a BAN purges the tags of a route's tagHeader, which clients do not get, an
 async function afterChange(path: string) {
   const { platform } = site;
   let version = "old";
-  const fields = { ...CACHEABLE, "content-type": "text/css" };
-  const requests = site.serve(path, (_, response) => response.writeHead(200, fields).end(version));
+  const headers = { ...CACHEABLE, "content-type": "text/css" };
+  const requests = site.serve(path, (_, response) => response.writeHead(200, headers).end(version));
   await platform.store(path);
   version = "new";
   expect(await platform.purge({ urls: [`${SITE}${path}`] })).toMatchObject({ state: "complete" });

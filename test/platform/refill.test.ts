@@ -28,7 +28,7 @@ test("a refill warms what visitors used, skips a deleted page once, and says wha
     },
   });
   onTestFinished(() => platform.stop());
-  origin.pages.set("/page", { body: Buffer.from("old"), fields: { vary: "Accept-Encoding" } });
+  origin.pages.set("/page", { body: Buffer.from("old"), headers: { vary: "Accept-Encoding" } });
   origin.pages.set("/offer", { body: Buffer.from("offer") });
   for (const [path, options] of VISITS) await platform.store(path, options);
   await platform.store("/offer");
@@ -39,7 +39,7 @@ test("a refill warms what visitors used, skips a deleted page once, and says wha
   };
   await expect.poll(counted, { interval: 250, timeout: 40_000 }).toContain("/offer");
 
-  origin.pages.set("/page", { body: Buffer.from("new"), fields: { vary: "Accept-Encoding" } });
+  origin.pages.set("/page", { body: Buffer.from("new"), headers: { vary: "Accept-Encoding" } });
   origin.pages.delete("/offer");
   const { MERIDIAN_API, MERIDIAN_TOKEN } = platform.env;
   const words = ["purge", "--everything", "--refill", "9", "--wait", "complete"];

@@ -28,12 +28,12 @@ const textOf = async (path: string) => (await get(path)).text;
 const jsonOf = async (path: string) => JSON.parse(await textOf(path));
 
 /** The headers of the response to the script's `fetch`. */
-const fieldsOf = (url: string, init = {}) =>
+const headersOf = (url: string, init = {}) =>
   jsonOf(`/fields?${new URLSearchParams({ url, init: JSON.stringify(init) })}`);
 
 async function isSecondFetchCached(init = {}): Promise<boolean> {
   await get(`/relay?url=${ORIGIN}/style.css`);
-  return (await fieldsOf(`${ORIGIN}/style.css`, init))["cf-cache-status"] === "HIT";
+  return (await headersOf(`${ORIGIN}/style.css`, init))["cf-cache-status"] === "HIT";
 }
 
 let objects = 0;
@@ -90,7 +90,7 @@ const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
 
 /** For each rule: an observation, and its result with the rule and without it. */
 const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, on: unknown, off: unknown]> = {
-  removedFields: [async () => (await fieldsOf(`${ORIGIN}/tagged`))["cache-tag"], undefined, "a"],
+  removedHeaders: [async () => (await headersOf(`${ORIGIN}/tagged`))["cache-tag"], undefined, "a"],
   acceptEncoding: [
     () => jsonOf("/request").then((seen) => [seen["accept-encoding"], seen.cf.clientAcceptEncoding]),
     ["br, gzip", "deflate"],
@@ -103,19 +103,19 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
   ],
   compression: [
     async () => {
-      const fields = await fieldsOf(`${ORIGIN}/text`, { headers: { "accept-encoding": "gzip" } });
-      return [fields["content-encoding"], fields["content-length"], fields.etag];
+      const headers = await headersOf(`${ORIGIN}/text`, { headers: { "accept-encoding": "gzip" } });
+      return [headers["content-encoding"], headers["content-length"], headers.etag];
     },
     ["gzip", undefined, 'W/"1"'],
     [undefined, "48", '"1"'],
   ],
   clientCookies: [async () => (await get("/visits")).headers["set-cookie"], [matching(/^__cf_bm=door/)], undefined],
   originCookies: [
-    async () => (await fieldsOf(`${ORIGIN}/tagged`))["set-cookie"],
+    async () => (await headersOf(`${ORIGIN}/tagged`))["set-cookie"],
     matching(/^__cf_bm=origin/),
     undefined,
   ],
-  clientFields: [async () => (await jsonOf("/request"))["cf-connecting-ip"], matching(/^203\.0\.113\./), undefined],
+  clientHeaders: [async () => (await jsonOf("/request"))["cf-connecting-ip"], matching(/^203\.0\.113\./), undefined],
   failureStatuses: [() => textOf(`/relay?url=${ORIGIN}/broken`), "error code: 520", matching(/connection lost/)],
   callDepth: [
     async () => [await callsInARow(14), await callsInARow(15)],
@@ -125,10 +125,10 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
   newestRequest: [() => callsInARow(15), matching(/depth limit exceeded/), "done"],
   zoneCache: [isSecondFetchCached, true, false],
   cacheBypass: [() => isSecondFetchCached({ cache: "no-store" }), false, true],
-  emailObfuscation: [async () => (await fieldsOf(`${ORIGIN}/page`)).etag, undefined, '"1"'],
+  emailObfuscation: [async () => (await headersOf(`${ORIGIN}/page`)).etag, undefined, '"1"'],
   resolveOverride: [
     async () =>
-      (await fieldsOf("https://unlisted.invalid/page", { cf: { resolveOverride: "origin.example.com" } })).etag,
+      (await headersOf("https://unlisted.invalid/page", { cf: { resolveOverride: "origin.example.com" } })).etag,
     '"1"',
     undefined,
   ],

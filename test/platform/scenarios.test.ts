@@ -36,10 +36,10 @@ const site = useSite(
 afterEach(async () => expect((await site.platform.calls()).refused).toEqual([]));
 
 /** A page whose text a test changes. */
-function page(path: string, fields: Record<string, string> = {}) {
+function page(path: string, headers: Record<string, string> = {}) {
   const state = { text: "first" };
   const requests = site.serve(path, (_, response) =>
-    response.writeHead(200, { ...CACHEABLE, ...fields }).end(state.text),
+    response.writeHead(200, { ...CACHEABLE, ...headers }).end(state.text),
   );
   return Object.assign(state, { requests });
 }
@@ -101,8 +101,8 @@ test("many cold files at once cost a scout and a fill each, which need connectio
   const requestedPaths: string[] = [];
   site.serve("/cold.png", ({ method, url = "" }, response) => {
     requestedPaths.push(`${method} ${url}`);
-    const fields = { "content-type": "image/png", etag: '"1"', "content-length": url.length };
-    response.writeHead(200, { ...CACHEABLE, ...fields }).end(url);
+    const headers = { "content-type": "image/png", etag: '"1"', "content-length": url.length };
+    response.writeHead(200, { ...CACHEABLE, ...headers }).end(url);
   });
   const paths = Array.from({ length: 16 }, (_, index) => `/cold.png?file=${index}`);
   expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));

@@ -14,7 +14,7 @@ const SIZES = { page: 2 * KiB, image: 700 * KiB, film: 4 * MiB + 5 };
 const KINDS = Object.entries(SIZES);
 
 /** An object at the origin whose bytes can change. It keeps its entity tag, as careless origins do. */
-function objectAt(site: Site, path: string, size: number, fields: object = {}) {
+function objectAt(site: Site, path: string, size: number, extraHeaders: object = {}) {
   const reel = Buffer.alloc(size + 16);
   fillBytes(reel, 0);
   let version = 0;
@@ -23,7 +23,7 @@ function objectAt(site: Site, path: string, size: number, fields: object = {}) {
     const part = range ? bytes().subarray(Number(range[1]), Number(range[2] || size) + 1) : bytes();
     const where = range && { "content-range": `bytes ${range[1]}-${Number(range[1]) + part.length - 1}/${size}` };
     const own = { "content-type": "video/mp4", etag: '"same"', "content-length": part.length };
-    response.writeHead(range ? 206 : 200, { ...CACHEABLE, ...own, ...where, ...fields }).end(part);
+    response.writeHead(range ? 206 : 200, { ...CACHEABLE, ...own, ...where, ...extraHeaders }).end(part);
   };
   site.serve(path, ({ method, headers }, response) => {
     if (method !== "POST") return send(response, /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? ""));

@@ -50,11 +50,11 @@ test("a purge warns while the origin sends only Cache-Tag, and never again after
     const { MERIDIAN_API, MERIDIAN_TOKEN } = platform.env;
     return runCommand(register, ["purge", "--tag", "news", "--api", MERIDIAN_API, "--token", MERIDIAN_TOKEN]);
   };
-  origin.pages.set("/old", { body: Buffer.from("old"), fields: { "cache-tag": "news" } });
+  origin.pages.set("/old", { body: Buffer.from("old"), headers: { "cache-tag": "news" } });
   await platform.store("/old");
   expect(await purge()).toMatchObject({ exit: 0, err: expect.stringMatching(/^warning: No cached response/) });
 
-  origin.pages.set("/new", { body: Buffer.from("new"), fields: { "edge-cache-tag": "news" } });
+  origin.pages.set("/new", { body: Buffer.from("new"), headers: { "edge-cache-tag": "news" } });
   await platform.store("/new", { from: "apac" });
   expect(await purge()).toMatchObject({ exit: 0, err: "" });
   await platform.restart();

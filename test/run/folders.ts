@@ -106,7 +106,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("conformance differential"),
     "fuzz/fuzz",
     "cost/ways",
-    ...platform("fields tags"),
+    ...platform("headers tags"),
     "sites/live-stream",
   ],
   "edge/images/": [...scenarios("images"), ...sites("resized-images"), "cost/images"],

@@ -122,10 +122,10 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
 
   beforeAll(async () => {
     plain = await startPlainOrigin();
-    const fields = { "cache-control": "no-store", "x-cache": "HIT" };
-    plain.pages.set("/plain", { body: Buffer.from("from another cache"), fields });
-    plain.pages.set("/varies", { body: Buffer.from("for each browser"), fields: { ...SHORT, vary: "User-Agent" } });
-    plain.pages.set("/purged", { body: Buffer.from("old"), fields: { "cache-tag": "forgotten" } });
+    const headers = { "cache-control": "no-store", "x-cache": "HIT" };
+    plain.pages.set("/plain", { body: Buffer.from("from another cache"), headers });
+    plain.pages.set("/varies", { body: Buffer.from("for each browser"), headers: { ...SHORT, vary: "User-Agent" } });
+    plain.pages.set("/purged", { body: Buffer.from("old"), headers: { "cache-tag": "forgotten" } });
     const input = {
       ...projectConfig,
       origins: { ...projectConfig.origins, plain: { url: plain.url, shield: "enam" as const } },

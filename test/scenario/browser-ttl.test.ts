@@ -29,8 +29,8 @@ test.skipIf(executablePath === undefined)(
 
     async function requestsInFiveViews(path: string): Promise<number> {
       const age = { age: "120", date: new Date(Date.now() - 120_000).toUTCString() };
-      const fields = { ...age, "content-type": "text/javascript", "cache-control": "max-age=60, s-maxage=86400" };
-      origin.pages.set(path, { fields, body: Buffer.from("// A script") });
+      const headers = { ...age, "content-type": "text/javascript", "cache-control": "max-age=60, s-maxage=86400" };
+      origin.pages.set(path, { headers, body: Buffer.from("// A script") });
       origin.pages.set(`${path}.html`, { body: Buffer.from(`<script src="${path}"></script>`) });
       const file = new URL(path, door).href;
       await expect

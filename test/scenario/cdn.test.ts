@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { NAVIGATION_LINES } from "../../config/runtime/http/browser-fields.ts";
+import { NAVIGATION_LINES } from "../../config/runtime/http/browser-headers.ts";
 import type { TailEvent } from "../../control-plane/api/observe/tail.ts";
 import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
@@ -319,8 +319,8 @@ describe("operations", () => {
     const requestCount = await cdn.originRequests("/products/12");
     const live = async () => {
       const url = encodeURIComponent(`${cdn.cluster.frontDoor}/products/12`);
-      const fields = encodeURIComponent(NAVIGATION_LINES.join("\n"));
-      const { json } = await cdn.api(`/v1/explain?live=true&url=${url}&fields=${fields}`);
+      const headerLines = encodeURIComponent(NAVIGATION_LINES.join("\n"));
+      const { json } = await cdn.api(`/v1/explain?live=true&url=${url}&fields=${headerLines}`);
       return new Map((json as { live: readonly LiveRegion[] }).live.map((region) => [region.region, region]));
     };
     // A page that a second visitor requests is written to disk in its shard's next pause.

@@ -65,8 +65,8 @@ class Book {
   publish(page: number): number {
     const version = (this.#versions.get(page) ?? 0) + 1;
     this.#versions.set(page, version);
-    const fields = { etag: `"${version}"`, "cache-control": "max-age=600", "cache-tag": `page-${page}` };
-    origin.pages.set(pathOf(page), { body: Buffer.from(`version ${version}`), fields });
+    const headers = { etag: `"${version}"`, "cache-control": "max-age=600", "cache-tag": `page-${page}` };
+    origin.pages.set(pathOf(page), { body: Buffer.from(`version ${version}`), headers });
     return version;
   }
 

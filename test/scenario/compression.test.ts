@@ -126,7 +126,7 @@ describe("text that the origin sends plain", () => {
 
   const sized = [TEXT, SHORT].flatMap((body) => ENCODINGS.map((encoding) => [...encoding, body] as const));
   for (const [encoding, , , body] of sized)
-    publish(`/once/${encoding}/${body.byteLength}`, { body, fields: { etag: '"v1"' } });
+    publish(`/once/${encoding}/${body.byteLength}`, { body, headers: { etag: '"v1"' } });
   test.each(sized)(
     "is sent as %s to a client with %j, on misses and hits, and the origin gets one request",
     async (...row) => {
@@ -160,7 +160,7 @@ describe("text that the origin sends plain", () => {
     expect(origin.requests("/crowd")).toBe(2);
   });
 
-  publish("/head", { body: TEXT, fields: { etag: '"v1"' } });
+  publish("/head", { body: TEXT, headers: { etag: '"v1"' } });
   test("has its length on a hit, and HEAD has the same headers as GET", async () => {
     const cold = await get("/head", "br", {}, "HEAD");
     await get("/head", "br");
@@ -175,7 +175,7 @@ describe("text that the origin sends plain", () => {
     expect(cold.headers["content-length"]).toBeUndefined();
   });
 
-  publish("/known", { body: TEXT, fields: { etag: '"v1"' } });
+  publish("/known", { body: TEXT, headers: { etag: '"v1"' } });
   test("gets a 304 for a client that already has it, by the tag that the client got", async () => {
     const { headers } = await get("/known", "br");
     const again = await get("/known", "br", { "if-none-match": String(headers.etag) });
@@ -186,7 +186,7 @@ describe("text that the origin sends plain", () => {
   // A file, because a page without a lifetime is private.
   publish("/stale.css", {
     body: TEXT,
-    fields: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" },
+    headers: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" },
   });
   test("is revalidated with the origin's own tag, and keeps its encoding", async () => {
     const first = await get("/stale.css", "br");
@@ -197,7 +197,7 @@ describe("text that the origin sends plain", () => {
     expect(brotliDecompressSync(again.bytes).equals(TEXT)).toBe(true);
   });
 
-  publish("/range", { body: TEXT, fields: { etag: '"v1"' } });
+  publish("/range", { body: TEXT, headers: { etag: '"v1"' } });
   test("serves a range with plain bytes, whatever encodings its client accepts", async () => {
     await get("/range", "br");
     await get("/range", "identity");
@@ -211,7 +211,7 @@ describe("text that the origin sends plain", () => {
     }
   });
 
-  publish("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
+  publish("/ranges", { body: TEXT, headers: { etag: '"v1"' } });
   test("has all requested ranges, also from an edge's copy", async () => {
     const lengths: number[] = [];
     const atEdge = async () => {
@@ -225,7 +225,7 @@ describe("text that the origin sends plain", () => {
     expect(Math.min(...lengths)).toBeGreaterThan(4);
   });
 
-  publish("/part-first", { body: TEXT, fields: { etag: '"v1"' } });
+  publish("/part-first", { body: TEXT, headers: { etag: '"v1"' } });
   test("is never assembled from parts, whichever was requested first", async () => {
     const part = await get("/part-first", "br", { range: "bytes=5-9" });
     if (part.status === 206) expect(part.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
@@ -296,17 +296,17 @@ describe("responses that must not be encoded", () => {
     ["event streams", TEXT, { "content-type": "text/event-stream" }],
   ];
   const pathOf = (name: string): string => `/alone/${encodeURIComponent(name)}`;
-  for (const [name, body, fields] of kinds) publish(pathOf(name), { body, fields });
-  test.each(kinds)("%s: bytes, tag and length are the origin's", async (name, body, fields) => {
+  for (const [name, body, headers] of kinds) publish(pathOf(name), { body, headers });
+  test.each(kinds)("%s: bytes, tag and length are the origin's", async (name, body, headers) => {
     for (const _time of ["miss", "again"]) {
       const got = await get(pathOf(name), "br, gzip");
       expect(got.bytes.equals(body)).toBe(true);
-      expect(got.headers["content-encoding"]).toBe(fields["content-encoding"]);
-      expect([got.headers.etag, got.headers.vary]).toEqual([fields.etag, fields.vary]);
+      expect(got.headers["content-encoding"]).toBe(headers["content-encoding"]);
+      expect([got.headers.etag, got.headers.vary]).toEqual([headers.etag, headers.vary]);
     }
   });
 
-  publish("/untouched/page", { body: TEXT, fields: { etag: '"v1"' } });
+  publish("/untouched/page", { body: TEXT, headers: { etag: '"v1"' } });
   test("text on a route that turns compression off", async () => {
     const got = await get("/untouched/page", "br");
     expect([got.headers["content-encoding"], got.headers.etag, got.bytes.equals(TEXT)]).toEqual([

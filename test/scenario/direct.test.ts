@@ -6,7 +6,7 @@ import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { rudeFields } from "../fixtures/rude-errors.ts";
+import { rudeHeaders } from "../fixtures/rude-errors.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
 let version = 1;
@@ -19,7 +19,7 @@ const origin = createServer(async (request, response) => {
   }
   let length = 0;
   for await (const piece of request) length += piece.length;
-  if (request.url === "/none") return void response.writeHead(404, rudeFields()).end();
+  if (request.url === "/none") return void response.writeHead(404, rudeHeaders()).end();
   version += 1;
   if (request.url === "/held") held.push(response);
   else if (request.url === "/group") response.writeHead(204, { "cache-group-invalidation": '"pages"' }).end();

@@ -31,9 +31,9 @@ function start(policy: { readonly eviction?: "lru" } = {}): Promise<Running> {
 
 beforeAll(async () => {
   origin = await startPlainOrigin();
-  const fields = { "cache-control": "public, max-age=3600", "content-type": "image/jpeg", "cache-tag": "files" };
+  const headers = { "cache-control": "public, max-age=3600", "content-type": "image/jpeg", "cache-tag": "files" };
   for (let index = 0; index < 40; index += 1)
-    origin.pages.set(`/${index}.jpg`, { body: Buffer.alloc(FILE_BYTES), fields });
+    origin.pages.set(`/${index}.jpg`, { body: Buffer.alloc(FILE_BYTES), headers });
   stateFolder = await mkdtemp(join(tmpdir(), "meridian-"));
   frontDoor = await freeFrontDoor();
   cdn = await start();
@@ -101,7 +101,7 @@ test("purged responses that give way to new ones are no evictions", async () => 
   await cdn.api("/v1/purges", { tags: ["files"], wait: "complete" });
   await visitFiles(15, 20);
   // A small response that is stored last shows that all counts have arrived.
-  origin.pages.set("/last.jpg", { body: Buffer.alloc(1), fields: { "cache-control": "public, max-age=3600" } });
+  origin.pages.set("/last.jpg", { body: Buffer.alloc(1), headers: { "cache-control": "public, max-age=3600" } });
   const hasLast = async (): Promise<boolean> => {
     await cdn.visit("/last.jpg");
     return ((await report()).entryBytes ?? 0) % FILE_BYTES === 1;

@@ -64,12 +64,12 @@ let cdn: Running;
 /** A site whose responses depend on the path and on nothing else that a test has not given it. */
 const site = createServer((request: IncomingMessage, response: ServerResponse) => {
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://site.test");
-  const fields: Record<string, string> = { "x-powered-by": "site", "surrogate-key": "product-7" };
-  if (pathname.endsWith(".jpg")) fields.vary = "Accept";
-  const accept = fields.vary && request.headers.accept;
-  if (pathname !== "/silent") fields["cache-control"] = "public, max-age=60";
+  const headers: Record<string, string> = { "x-powered-by": "site", "surrogate-key": "product-7" };
+  if (pathname.endsWith(".jpg")) headers.vary = "Accept";
+  const accept = headers.vary && request.headers.accept;
+  if (pathname !== "/silent") headers["cache-control"] = "public, max-age=60";
   const body = JSON.stringify([request.method, request.url, accept, request.headers["x-site"]]);
-  response.writeHead(pathname === "/missing" ? 404 : Number(searchParams.get("status") ?? 200), fields).end(body);
+  response.writeHead(pathname === "/missing" ? 404 : Number(searchParams.get("status") ?? 200), headers).end(body);
 });
 
 beforeAll(async () => {
@@ -95,21 +95,21 @@ afterAll(async () => {
   site.close();
 });
 
-const visit = (name: string, path: string, fields: Record<string, string> = {}, method: "GET" | "POST" = "GET") =>
-  cdn.prime(path, undefined, { method, headers: { host: `${name}.test`, ...fields } });
+const visit = (name: string, path: string, headers: Record<string, string> = {}, method: "GET" | "POST" = "GET") =>
+  cdn.prime(path, undefined, { method, headers: { host: `${name}.test`, ...headers } });
 /** Whether the second of two requests is served from the cache. */
 async function isShared(
   name: string,
   first: string,
   second: string,
-  fields: Record<string, string> = {},
+  headers: Record<string, string> = {},
 ): Promise<boolean> {
   await visit(name, first);
-  return HIT.test(cacheStatusOf(await visit(name, second, fields)));
+  return HIT.test(cacheStatusOf(await visit(name, second, headers)));
 }
 
 describe("a configuration stores and shares what its page says", () => {
-  test.each<[guide: string, first: string, second: string, fields: Record<string, string>, shared: boolean]>([
+  test.each<[guide: string, first: string, second: string, headers: Record<string, string>, shared: boolean]>([
     ["closing-the-origin", "/a", "/a?utm_source=x", {}, true],
     ["closing-the-origin", "/account/a", "/account/a", {}, false],
     ["cloudflare-s-rules", "/silent", "/silent?utm_source=x", {}, true],
@@ -143,8 +143,8 @@ describe("a configuration stores and shares what its page says", () => {
     ["an-api", "/a?b=2", "/a?b=2", {}, true],
     ["an-api", "/silent", "/silent", {}, false],
     ["an-api", "/me/a", "/me/a", { authorization: "Bearer a" }, false],
-  ])("%s: after %s, %s with %j is from the cache: %s", async (guide, first, second, fields, shared) => {
-    expect(await isShared(guide, first, second, fields)).toBe(shared);
+  ])("%s: after %s, %s with %j is from the cache: %s", async (guide, first, second, headers, shared) => {
+    expect(await isShared(guide, first, second, headers)).toBe(shared);
   });
 });
 

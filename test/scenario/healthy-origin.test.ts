@@ -6,7 +6,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Agent, request } from "undici";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { fetchFields, navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { fetchHeaders, navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
@@ -52,7 +52,7 @@ describe("after quick files, the origin gets at once", () => {
     const live = { name: "live", match: { paths: ["/live/*"] }, origin: "site", mode: "bypass" as const };
     const routes = [live, { name: "all", origin: "site" }];
     cdn = await startCdn({ input: { origins: { site: { url } }, regions: { weur: {} }, routes } });
-    for (let index = 0; index < 100; index += 1) await visit(`/${index}.css`, subresourceFields("style", 1));
+    for (let index = 0; index < 100; index += 1) await visit(`/${index}.css`, subresourceHeaders("style", 1));
   });
   afterAll(async () => {
     await dispatcher.destroy();
@@ -60,16 +60,16 @@ describe("after quick files, the origin gets at once", () => {
   });
 
   test.each([
-    [200, "cold pages", "/pages/", navigationFields(1)],
-    [100, "cold images of one path", "/_next/image?url=", subresourceFields("image", 1)],
-    [100, "long polls of one path", "/poll?session=", fetchFields(1)],
-    [1_000, "long polls that go straight from the edge", "/live/poll?session=", fetchFields(1)],
-  ])("%i %s, and still serves other pages", async (count, _, prefix, fields) => {
+    [200, "cold pages", "/pages/", navigationHeaders(1)],
+    [100, "cold images of one path", "/_next/image?url=", subresourceHeaders("image", 1)],
+    [100, "long polls of one path", "/poll?session=", fetchHeaders(1)],
+    [1_000, "long polls that go straight from the edge", "/live/poll?session=", fetchHeaders(1)],
+  ])("%i %s, and still serves other pages", async (count, _, prefix, headers) => {
     holding = prefix;
-    const statuses = statusesOf(count, (index) => visit(`${prefix}${index}`, fields));
+    const statuses = statusesOf(count, (index) => visit(`${prefix}${index}`, headers));
     await expect.poll(() => held.length).toBe(count);
     for (const path of [`/other-${prefix.length}`, "/live/cart"])
-      expect(await visit(path, navigationFields(2))).toBe(200);
+      expect(await visit(path, navigationHeaders(2))).toBe(200);
     release();
     expect(await statuses).toEqual([200]);
   });

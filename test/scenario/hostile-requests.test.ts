@@ -75,8 +75,8 @@ describe.each(["front door", "edge"])("at the %s", (where) => {
 });
 
 test("an edge refuses more headers than the tiers behind it can forward", async () => {
-  const fields = `Host: a.test\r\nX: ${"a".repeat(70_000)}\r\n`;
-  const response = await exchange(cdn.cluster.edges.weur ?? "", `GET / HTTP/1.1\r\n${fields}${END}`);
+  const headerLines = `Host: a.test\r\nX: ${"a".repeat(70_000)}\r\n`;
+  const response = await exchange(cdn.cluster.edges.weur ?? "", `GET / HTTP/1.1\r\n${headerLines}${END}`);
   expect(response.slice(9, 12)).toBe("431");
 });
 

@@ -23,7 +23,7 @@ let door: URL;
 beforeAll(async () => {
   origin = await startPlainOrigin();
   for (let page = 0; page < 4; page++) {
-    origin.pages.set(`/${page}`, { body: Buffer.from("page"), fields: { "cache-tag": `page-${page}` } });
+    origin.pages.set(`/${page}`, { body: Buffer.from("page"), headers: { "cache-tag": `page-${page}` } });
   }
   const config = {
     origins: { shop: { url: origin.url, shield: "enam" as const } },

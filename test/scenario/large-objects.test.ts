@@ -59,12 +59,12 @@ const bytesOf = (of: number, first: number, last: number): Uint8Array =>
  */
 function respond(request: IncomingMessage, response: ServerResponse): void {
   const { pathname } = new URL(request.url ?? "/", "http://origin");
-  const fields = { "cache-control": "max-age=600", "content-type": "application/octet-stream" };
+  const headers = { "cache-control": "max-age=600", "content-type": "application/octet-stream" };
   requests.push(`${pathname} ${request.method === "HEAD" ? "HEAD" : (request.headers.range ?? "whole")}`);
   if (pathname === "/film.mp4") return void serveFilm(request, response);
   if (pathname.startsWith("/short/")) {
     const length = pathname.endsWith("length") ? { "content-length": 100_000 } : {};
-    response.writeHead(200, { ...fields, ...length });
+    response.writeHead(200, { ...headers, ...length });
     response.write(bytesOf(1, 0, 49_999), () => response.socket?.destroy());
     return;
   }
@@ -75,7 +75,7 @@ function respond(request: IncomingMessage, response: ServerResponse): void {
   const [first, last] = isPart ? [Number(range[1]), Math.min(Number(range[2]), TOTAL - 1)] : [0, TOTAL - 1];
   const part = isPart ? { "content-range": `bytes ${first}-${last}/${TOTAL}` } : {};
   const length = { "content-length": last - first + 1 };
-  response.writeHead(isPart ? 206 : 200, { ...fields, ...length, ...part, etag, "accept-ranges": "bytes" });
+  response.writeHead(isPart ? 206 : 200, { ...headers, ...length, ...part, etag, "accept-ranges": "bytes" });
   if (pathname === "/short-large") {
     const max = Math.min(last, first + 300_000);
     response.write(bytesOf(version, first, max), () => response.socket?.destroy());

@@ -32,7 +32,7 @@ afterAll(async () => {
 const publish = (text: string) =>
   origin.pages.set("/page", {
     body: Buffer.from(text),
-    fields: { "cache-control": "max-age=600", "cache-tag": "page" },
+    headers: { "cache-control": "max-age=600", "cache-tag": "page" },
   });
 
 const visit = () => cdn.visit("/page", FRANKFURT);

@@ -74,7 +74,7 @@ async function launch({ origin = {}, binding = false }: Setting = {}): Promise<n
 const send = async (port: number, path: string, init: RequestInit = {}) => {
   const headers = { "x-test": path, ...(init.headers as Record<string, string>) };
   const response = await fetch(`http://127.0.0.1:${port}${path}`, { ...init, headers });
-  return (await response.json()) as { readonly text?: string; readonly fields?: string[][] };
+  return (await response.json()) as { readonly text?: string; readonly headers?: string[][] };
 };
 
 describe("an origin", () => {
@@ -131,7 +131,7 @@ describe("an origin", () => {
     async (length) => {
       const result = await send(port, `/chunked-and-${length}`);
       expect(result).toMatchObject({ status: 200, text: "hello" });
-      expect(result.fields?.filter(([name]) => name === "content-length")).toEqual([]);
+      expect(result.headers?.filter(([name]) => name === "content-length")).toEqual([]);
       expect(server.counts.get(`/chunked-and-${length}`)).toBe(1);
     },
   );
@@ -157,13 +157,13 @@ describe("an origin", () => {
   test("has its redirects, separate cookies and encoded bytes forwarded unchanged", async () => {
     expect(await send(port, "/redirect")).toMatchObject({
       status: 302,
-      fields: expect.arrayContaining([["location", "/elsewhere"]]),
+      headers: expect.arrayContaining([["location", "/elsewhere"]]),
     });
     const cookies = await send(port, "/cookies");
-    expect(cookies.fields?.filter(([name]) => name === "set-cookie")).toHaveLength(2);
+    expect(cookies.headers?.filter(([name]) => name === "set-cookie")).toHaveLength(2);
     expect(await send(port, "/gzip")).toMatchObject({
       text: "not really gzip",
-      fields: expect.arrayContaining([["content-encoding", "gzip"]]),
+      headers: expect.arrayContaining([["content-encoding", "gzip"]]),
     });
   });
 

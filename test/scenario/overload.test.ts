@@ -53,8 +53,8 @@ test("an overloaded shard's clients get 503 with Retry-After, and no object is c
 
 test("an overloaded shield is called once, and no other; what is stored is served stale", async () => {
   // A file, because a page without a lifetime is private.
-  const fields = { "content-type": "text/css", "cache-control": "max-age=0", etag: '"1"' };
-  origin.pages.set("/old.css", { body: Buffer.from("old"), fields });
+  const headers = { "content-type": "text/css", "cache-control": "max-age=0", etag: '"1"' };
+  origin.pages.set("/old.css", { body: Buffer.from("old"), headers });
   // Miniflare adds a header of its own, so the first request is a scout. The second ends only after the fill.
   for (const _ of ["scout", "fill"]) expect(await (await visit("/old.css")).text()).toBe("old");
   await recorded();

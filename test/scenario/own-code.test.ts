@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { WebSocketServer } from "ws";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
 import { READ_MARK } from "../../edge/http/page-marks.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 
 const page = (title, paragraphs = 4_000) => `<h1>${title}</h1>${"<p>tea</p>".repeat(paragraphs)}`;
 const LARGE = page("old", 600_000);
@@ -25,9 +25,9 @@ const unaware = { hasForm: false, arrived: () => undefined, released: Promise.re
 const site = createServer(async (request, response) => {
   const { url, method, headers } = request;
   const has = (word) => url.split("?")[0].includes(word);
-  const send = (status, fields, body) => {
+  const send = (status, responseHeaders, body) => {
     received.push({ url, headers, status, port: request.socket.remotePort });
-    response.writeHead(status, { ...fields, ...(body && { "content-length": body.length }) }).end(body);
+    response.writeHead(status, { ...responseHeaders, ...(body && { "content-length": body.length }) }).end(body);
   };
   if (isDown || has("drops")) return request.socket.destroy();
   if (has("empty")) return send(200, { "content-encoding": "gzip", "content-length": 0 });
@@ -48,16 +48,16 @@ const site = createServer(async (request, response) => {
   const common = { ...caching, ...extra, ...(!has("untagged") && { etag: '"1"' }) };
   if (headers["if-none-match"]?.endsWith('"1"')) return send(304, common);
   const body = has("zipped") ? gzipSync(page("old")) : Buffer.from(has("large") ? LARGE : page("old"));
-  const fields = {
+  const responseHeaders = {
     ...common,
     "content-type": "text/html",
     "accept-ranges": "bytes",
     ...(has("zipped") && { "content-encoding": "gzip" }),
   };
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? "")?.map(Number) ?? [];
-  if (first === undefined) return send(200, fields, body);
+  if (first === undefined) return send(200, responseHeaders, body);
   const part = body.subarray(first, last + 1);
-  send(206, { ...fields, "content-range": `bytes ${first}-${first + part.length - 1}/${body.length}` }, part);
+  send(206, { ...responseHeaders, "content-range": `bytes ${first}-${first + part.length - 1}/${body.length}` }, part);
 });
 new WebSocketServer({ server: site }).on("connection", (socket) => socket.send("hello"));
 
@@ -320,7 +320,7 @@ describe("with pageSeconds", () => {
   const tokenIn = (body) => /value="(.+?)"/.exec(body)?.[1];
   /** Unlike `cdn.fetch`, this does not wait for earlier requests. A fill has no `X-Visitor`. */
   async function visit(path, encoding, more) {
-    const headers = { ...navigationFields(), "accept-encoding": encoding, "x-visitor": "1", ...more };
+    const headers = { ...navigationHeaders(), "accept-encoding": encoding, "x-visitor": "1", ...more };
     const response = await fetch(cdn.url + path, { headers });
     return response.text();
   }

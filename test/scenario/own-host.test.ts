@@ -29,14 +29,14 @@ async function platform(request: Request): Promise<Response> {
     lastMark = headers.get(MARK) ?? lastMark;
     const init = { method, body, headers: { ...Object.fromEntries(headers), "x-returned": "1" } };
     const response = await cdn.dispatchFetch(url, init);
-    const fields = [...response.headers].filter(([name]) =>
+    const lines = [...response.headers].filter(([name]) =>
       /^(?:cache-control|content-type|meridian-internal-.*)$/.test(name),
     );
-    return new Response(await response.text(), { status: response.status, headers: fields });
+    return new Response(await response.text(), { status: response.status, headers: lines });
   }
   arrived.push(request);
-  const fields = { "cache-control": "public, max-age=60", "content-type": "text/plain" };
-  return new Response(`${method} ${url} ${body ?? ""}`.trim(), { headers: fields });
+  const responseHeaders = { "cache-control": "public, max-age=60", "content-type": "text/plain" };
+  return new Response(`${method} ${url} ${body ?? ""}`.trim(), { headers: responseHeaders });
 }
 
 const cdn: Miniflare = await launchScript(
@@ -55,19 +55,19 @@ afterAll(() => cdn.dispose());
 
 async function visit(url: string, init?: Parameters<Miniflare["dispatchFetch"]>[1]) {
   const response = await cdn.dispatchFetch(url, init);
-  return { status: response.status, text: await response.text(), fields: Object.fromEntries(response.headers) };
+  return { status: response.status, text: await response.text(), headers: Object.fromEntries(response.headers) };
 }
 
 test("a fetch that returns to the edge reaches the server, without its mark, and the page is stored", async () => {
   expect(await visit(`${SITE}/a?b=%C3%A9`)).toMatchObject({ status: 200, text: `GET ${SITE}/a?b=%C3%A9` });
-  await expect.poll(async () => (await visit(`${SITE}/a`)).fields["cache-status"]).toContain(";hit");
+  await expect.poll(async () => (await visit(`${SITE}/a`)).headers["cache-status"]).toContain(";hit");
   expect((await visit(`${SITE}/form`, { method: "POST", body: "x=1" })).text).toBe(`POST ${SITE}/form x=1`);
   expect(arrived.filter(({ headers }) => headers.has(MARK))).toEqual([]);
 });
 
 test("the client's Host is sent for a route's host, and no other name is fetched", async () => {
   expect((await visit("https://shop.example.com/b")).text).toBe("GET https://shop.example.com/b");
-  expect((await visit("https://other.example.com/b")).fields["proxy-status"]).toContain("proxy_configuration_error");
+  expect((await visit("https://other.example.com/b")).headers["proxy-status"]).toContain("proxy_configuration_error");
 });
 
 test("a mark is refused for another request, with another server, or if it is made up", async () => {
@@ -84,7 +84,7 @@ test("a mark is refused for another request, with another server, or if it is ma
 
 test("the check after a deployment gets its response without the origin, and confirms only its own version", async () => {
   const match = async (version: string) =>
-    (await visit(`${SITE}/check`, { headers: { "meridian-deployment": version } })).fields["meridian-deployment"];
+    (await visit(`${SITE}/check`, { headers: { "meridian-deployment": version } })).headers["meridian-deployment"];
   expect([await match("version-1"), await match("version-2")]).toEqual(["same", "other"]);
   expect(arrived.filter(({ url }) => url.endsWith("/check"))).toEqual([]);
 });

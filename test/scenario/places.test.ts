@@ -16,7 +16,7 @@ let origin: PlainOrigin;
 let miniflare: Miniflare;
 beforeAll(async () => {
   origin = await startPlainOrigin();
-  origin.pages.set("/page", { body: Buffer.from("page"), fields: { "cache-control": "max-age=600" } });
+  origin.pages.set("/page", { body: Buffer.from("page"), headers: { "cache-control": "max-age=600" } });
   const config: ConfigInput = {
     origins: { site: { url: origin.url } },
     regions: projectConfig.regions,

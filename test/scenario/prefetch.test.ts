@@ -5,10 +5,10 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
 import { type PrefetchLine, type PrefetchResult, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
 import { PREFETCH_CONCURRENCY } from "../../control-plane/api/prefetch.worker.ts";
-import { navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;
@@ -37,8 +37,8 @@ beforeAll(async () => {
     }
     const sitemap = sitemaps[request.url ?? ""];
     const type = sitemap === undefined ? "text/plain" : "application/xml";
-    const fields = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
-    response.writeHead(200, { "content-type": type, "cache-control": "public, max-age=600", ...fields });
+    const headers = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
+    response.writeHead(200, { "content-type": type, "cache-control": "public, max-age=600", ...headers });
     response.end(sitemap ?? `page ${request.url}`);
   });
   await new Promise<void>((resolve) => site.listen(0, "127.0.0.1", resolve));
@@ -209,11 +209,11 @@ describe("a prefetch", () => {
   });
 
   test.each([
-    ["/site/page?vary=Accept&content-type=text/html", [navigationFields().accept, ...BROWSER_ACCEPT.document]],
+    ["/site/page?vary=Accept&content-type=text/html", [navigationHeaders().accept, ...BROWSER_ACCEPT.document]],
     ["/site/data?vary=Accept&content-type=application/json", ["*/*", ...BROWSER_ACCEPT.document]],
     [
       "/site/picture?vary=Accept,Accept-Language&content-type=image/png",
-      [subresourceFields("image").accept, ...BROWSER_ACCEPT.image],
+      [subresourceHeaders("image").accept, ...BROWSER_ACCEPT.image],
     ],
     ["/devices/page?vary=Accept&content-type=text/html", BROWSER_ACCEPT.document],
   ])("of %s makes a hit for each browser, on desktops and phones", async (path, accepts) => {

@@ -10,7 +10,7 @@ import { compiledText } from "../../config/version/compiled.ts";
 import { makeToken } from "../../control-plane/deploy/secrets/new-token.node.ts";
 import { COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 import { MAX_FORM_BYTES } from "../../origin/example/storefront.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { bundleOnce } from "../fixtures/bundle-once.node.ts";
 
 const { token, record } = makeToken({ name: "test", scopes: ["admin"] });
@@ -72,13 +72,13 @@ test.each([
   ["/products/7", { tags: ["product-7"] }],
   ["/products/8", { tags: ["product-8"], soft: true }],
 ])("browsers share %s, and see a later time after the purge %j", async (path, scopes) => {
-  await expect.poll(async () => (await visit(path, { headers: navigationFields(1) })).cache).toContain("hit");
-  const before = await visit(path, { headers: navigationFields(2) });
+  await expect.poll(async () => (await visit(path, { headers: navigationHeaders(1) })).cache).toContain("hit");
+  const before = await visit(path, { headers: navigationHeaders(2) });
   expect([before.cache, before.headers.get("cache-control")]).toEqual([
     expect.stringContaining("hit"),
     expect.stringContaining("max-age=0"),
   ]);
-  const reload = { ...navigationFields(2), "cache-control": "max-age=0" };
+  const reload = { ...navigationHeaders(2), "cache-control": "max-age=0" };
   expect((await visit(path, { headers: reload })).text).toBe(before.text);
 
   const purge = await visit("https://control.test/v1/purges", {

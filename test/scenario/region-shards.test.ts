@@ -33,8 +33,8 @@ function serveFilm({ headers }: IncomingMessage, response: ServerResponse): void
   const [, first = "0", last = `${FILM.length - 1}`] = /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? "") ?? [];
   const part = FILM.subarray(Number(first), Number(last || FILM.length - 1) + 1);
   const range = { "content-range": `bytes ${first}-${Number(first) + part.length - 1}/${FILM.length}` };
-  const fields = { "cache-control": "max-age=3600", etag: '"film"', "content-length": part.length };
-  response.writeHead(headers.range ? 206 : 200, headers.range ? { ...fields, ...range } : fields).end(part);
+  const filmHeaders = { "cache-control": "max-age=3600", etag: '"film"', "content-length": part.length };
+  response.writeHead(headers.range ? 206 : 200, headers.range ? { ...filmHeaders, ...range } : filmHeaders).end(part);
 }
 
 let cdn: Running;

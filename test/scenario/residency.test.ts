@@ -19,15 +19,15 @@ const origin = createServer(async (request, response) => {
   let text = /\w{24}/.exec(request.url ?? "")?.[0] ?? "none";
   for await (const piece of request) text = String(piece);
   const size = request.url?.includes("large") ? 4 << 20 : 400;
-  const fields = { "cache-control": "max-age=3600", etag: `"${text}"`, "cache-tag": text, "set-cookie": `a=${text}` };
-  const { "set-cookie": _cookie, ...shared } = fields;
+  const headers = { "cache-control": "max-age=3600", etag: `"${text}"`, "cache-tag": text, "set-cookie": `a=${text}` };
+  const { "set-cookie": _cookie, ...shared } = headers;
   const whole = text.repeat(Math.ceil(size / text.length)).slice(0, size);
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(request.headers.range ?? "") ?? [];
   const body = first === undefined ? whole : whole.slice(Number(first), Number(last) + 1);
   const part =
     first === undefined ? {} : { "content-range": `bytes ${first}-${Number(first) + body.length - 1}/${size}` };
   const own = { "accept-ranges": "bytes", "content-length": `${body.length}`, ...part };
-  response.writeHead(first === undefined ? 200 : 206, { ...(request.method === "GET" ? shared : fields), ...own });
+  response.writeHead(first === undefined ? 200 : 206, { ...(request.method === "GET" ? shared : headers), ...own });
   response.end(body);
 });
 

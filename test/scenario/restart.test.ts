@@ -24,8 +24,8 @@ const notices: string[] = [];
 beforeAll(async () => {
   origin = await startPlainOrigin();
   for (const path of PATHS) {
-    const fields = { "cache-control": "max-age=3600", "cache-tag": path === PATHS[0] ? "news" : "other" };
-    origin.pages.set(path, { body: Buffer.from(`${path} `.repeat(500)), fields });
+    const headers = { "cache-control": "max-age=3600", "cache-tag": path === PATHS[0] ? "news" : "other" };
+    origin.pages.set(path, { body: Buffer.from(`${path} `.repeat(500)), headers });
   }
   const routes = [{ name: "all", origin: "site", edgeCache: "never" as const }];
   const regions = Object.fromEntries(REGIONS.map((region) => [region, { shards: 2 }]));
@@ -89,7 +89,7 @@ test("all regions are killed: the origin gets no request for what they had store
 
 test("a file that is larger than memory costs the origin a scout and one download", async () => {
   const body = Buffer.alloc(60 * MiB, "a film ");
-  origin.pages.set("/film.mp4", { body, fields: { etag: '"1"', "content-type": "video/mp4" } });
+  origin.pages.set("/film.mp4", { body, headers: { etag: '"1"', "content-type": "video/mp4" } });
   for (const country of [CLIENTS.weur, CLIENTS.weur, CLIENTS.enam]) {
     const response = await fetch(`${cdn.cluster.frontDoor}/film.mp4`, { headers: { "meridian-from": country } });
     expect(body.equals(await response.bytes())).toBe(true);
@@ -99,14 +99,14 @@ test("a file that is larger than memory costs the origin a scout and one downloa
 
 test("files that one visitor requested outlast a deployment and a restart, in every region and encoding", async () => {
   const text = "export const build = 1;\n".repeat(200);
-  const fields = { "content-type": "text/javascript", "cache-control": "public, max-age=31536000, immutable" };
+  const fileHeaders = { "content-type": "text/javascript", "cache-control": "public, max-age=31536000, immutable" };
   const encoded = { "content-encoding": "gzip", vary: "Accept-Encoding" };
   const files = new Map<string, Page>([
-    ["/build/tagged.js", { body: Buffer.from(text), fields: { ...fields, etag: '"1"' } }],
-    ["/build/plain.js", { body: Buffer.from(text), fields }],
-    ["/build/encoded.js", { body: gzipSync(text), fields: { ...fields, ...encoded } }],
+    ["/build/tagged.js", { body: Buffer.from(text), headers: { ...fileHeaders, etag: '"1"' } }],
+    ["/build/plain.js", { body: Buffer.from(text), headers: fileHeaders }],
+    ["/build/encoded.js", { body: gzipSync(text), headers: { ...fileHeaders, ...encoded } }],
   ]);
-  const pages = new Map([...files, ["/build/", { body: Buffer.from("old"), fields: {} }]]);
+  const pages = new Map([...files, ["/build/", { body: Buffer.from("old"), headers: {} }]]);
   for (const [path, page] of pages) {
     origin.pages.set(path, page);
     await cdn.prime(path, CLIENTS.enam);
@@ -137,7 +137,7 @@ test("a page that changed while shards stored nothing on disk does not return wi
   const frontDoor = await freeFrontDoor();
   const path = "/changes";
   const publish = (text: string) =>
-    origin.pages.set(path, { body: Buffer.from(text), fields: { "cache-control": "max-age=3600" } });
+    origin.pages.set(path, { body: Buffer.from(text), headers: { "cache-control": "max-age=3600" } });
   /** Runs one release after the other on the same disk. */
   const release = async (shelfMiB: number, use: (running: Running) => Promise<void>): Promise<void> => {
     const routes = [{ name: "all", origin: "site", edgeCache: "never" as const }];

@@ -29,7 +29,7 @@ afterAll(async () => {
 });
 
 const publish = (path: string, text: string) =>
-  origin.pages.set(path, { body: Buffer.from(text), fields: { "cache-control": "max-age=3600", etag: `"${text}"` } });
+  origin.pages.set(path, { body: Buffer.from(text), headers: { "cache-control": "max-age=3600", etag: `"${text}"` } });
 
 test("a page that changed at its origin without a purge is named, and then served in its present version", async () => {
   publish("/news", "old");

@@ -18,7 +18,7 @@ import {
   startCdn,
   type VisitInit,
 } from "../fixtures/cluster.node.ts";
-import { rudeFields } from "../fixtures/rude-errors.ts";
+import { rudeHeaders } from "../fixtures/rude-errors.ts";
 import { LinkRecorder } from "./residency/search.node.ts";
 import { Faults } from "./soak/faults.node.ts";
 
@@ -37,7 +37,7 @@ interface Arrival {
 
 interface SitePage {
   readonly status?: number;
-  readonly fields: Record<string, string>;
+  readonly headers: Record<string, string>;
   readonly body: string;
 }
 
@@ -49,8 +49,8 @@ const origin = createServer(async (request, response) => {
   const arrival = { method, headers, content: await text(request) };
   arrivals.set(url, [...arrivalsAt(url), arrival]);
   const page = await pages.get(url)?.(arrival);
-  if (page === undefined) return void response.writeHead(404, rudeFields()).end();
-  response.writeHead(page.status ?? 200, { "content-type": "text/html", ...page.fields }).end(page.body);
+  if (page === undefined) return void response.writeHead(404, rudeHeaders()).end();
+  response.writeHead(page.status ?? 200, { "content-type": "text/html", ...page.headers }).end(page.body);
 });
 
 const recorder = new LinkRecorder();
@@ -133,7 +133,7 @@ test.each([
   [["/lab", "/lab?", "/lab?&"]],
   [["/bound/list?a=1&b", "/bound/list?a=1&&b"]],
 ])("each of %j reaches the origin as it was written, and is stored for itself", async (spellings) => {
-  for (const path of spellings) pages.set(path, () => ({ fields: PUBLIC, body: path }));
+  for (const path of spellings) pages.set(path, () => ({ headers: PUBLIC, body: path }));
   for (const path of spellings) {
     for (const cookie of ["_ga=1", "sessionid=1"]) expect((await asWritten(path, cookie)).text).toBe(path);
     await cdn.filled();
@@ -143,7 +143,7 @@ test.each([
 });
 
 test("for visitors from all regions, the origin gets one whole request and one without any visitor's headers", async () => {
-  pages.set("/news", () => ({ fields: PUBLIC, body: PAGE }));
+  pages.set("/news", () => ({ headers: PUBLIC, body: PAGE }));
   const responses = await crowd(PLACES.length, "/news");
   await cdn.filled();
   expect(new Set(responses.map(regionOf))).toEqual(new Set(REGIONS));
@@ -163,23 +163,26 @@ describe("a crowd whose responses differ by a header", () => {
     ["/api/sites", "origin", { vary: "Origin" }],
     ["/api/orders", "x-api-key", { vary: "X-Api-Key" }],
     ["/api/invoices", "x-api-key", {}],
-  ])("at %s, each client gets the one for its %s, in any encoding and also later: %j", async (path, name, fields) => {
-    pages.set(path, ({ headers }) => ({ fields: { ...PUBLIC, ...fields }, body: `${headers[name]} ${PAGE}` }));
-    const own = Array.from({ length: 30 }, (_, visitor) => `client-${visitor % 5}`);
-    const optionsOf = (visitor: number): VisitInit => ({
-      headers: { [name]: `${own[visitor]}`, "accept-encoding": `${ENCODINGS[visitor % ENCODINGS.length]}` },
-    });
-    for (let round = 0; round < 3; round += 1) {
-      expect((await crowd(own.length, path, optionsOf)).map(nameIn)).toEqual(own);
-      await cdn.filled();
-    }
-  });
+  ])(
+    "at %s, each client gets the one for its %s, in any encoding and also later: %j",
+    async (path, name, extraHeaders) => {
+      pages.set(path, ({ headers }) => ({ headers: { ...PUBLIC, ...extraHeaders }, body: `${headers[name]} ${PAGE}` }));
+      const own = Array.from({ length: 30 }, (_, visitor) => `client-${visitor % 5}`);
+      const optionsOf = (visitor: number): VisitInit => ({
+        headers: { [name]: `${own[visitor]}`, "accept-encoding": `${ENCODINGS[visitor % ENCODINGS.length]}` },
+      });
+      for (let round = 0; round < 3; round += 1) {
+        expect((await crowd(own.length, path, optionsOf)).map(nameIn)).toEqual(own);
+        await cdn.filled();
+      }
+    },
+  );
 
   test.each([
     ["/api/prices", "x-land"],
     ["/prices", "meridian-country"],
   ])("at %s, each client gets the one for the country that Meridian sends as %s", async (path, name) => {
-    pages.set(path, ({ headers }) => ({ fields: { ...PUBLIC, vary: name }, body: `${headers[name]} ${PAGE}` }));
+    pages.set(path, ({ headers }) => ({ headers: { ...PUBLIC, vary: name }, body: `${headers[name]} ${PAGE}` }));
     const own = Array.from({ length: 12 }, (_, visitor) => `${["NL", "DE", "JP"][visitor % 3]}`);
     for (let round = 0; round < 2; round += 1) {
       expect((await Promise.all(own.map((country) => cdn.visit(path, country)))).map(nameIn)).toEqual(own);
@@ -198,14 +201,14 @@ describe("private requests", () => {
       ...options,
       headers: { cookie: `shopper=${visitor}`, ...(options.body && { "content-type": "application/json" }) },
     });
-    pages.set(path, () => ({ fields: PRIVATE, body: "" }));
+    pages.set(path, () => ({ headers: PRIVATE, body: "" }));
     // Each region learns from two responses that the URL is private.
     for (const _ of ["first", "second"]) await crowd(PLACES.length, path, optionsOf);
     const allArrived = Promise.withResolvers<void>();
     pages.set(path, async (arrival) => {
       if (arrivalsAt(path).length === 2 * PLACES.length + visitors) allArrived.resolve();
       await allArrived.promise;
-      return { fields: PRIVATE, body: `${arrival.method} ${arrival.content} ${cookieIn(arrival, "shopper")}` };
+      return { headers: PRIVATE, body: `${arrival.method} ${arrival.content} ${cookieIn(arrival, "shopper")}` };
     });
     const responses = await crowd(visitors, path, optionsOf);
     const { method = "GET", body = "" } = options;
@@ -216,7 +219,7 @@ describe("private requests", () => {
   });
 
   test("on a route with residency pass through its region, and never through the origin's shield", async () => {
-    pages.set("/bound/record", (arrival) => ({ fields: PRIVATE, body: `${cookieIn(arrival, "patient")}` }));
+    pages.set("/bound/record", (arrival) => ({ headers: PRIVATE, body: `${cookieIn(arrival, "patient")}` }));
     for (const kind of ["the scout", "the second scout", "a referred request"]) {
       const secret = randomBytes(12).toString("hex");
       const response = await cdn.visit(`${cdn.cluster.edges.apac}/bound/record`, "JP", having(`patient=${secret}`));
@@ -231,9 +234,9 @@ describe("private requests", () => {
   });
 
   test("end when an edge reports that the page has become cacheable", async () => {
-    pages.set("/draft", () => ({ fields: PRIVATE, body: "a draft" }));
+    pages.set("/draft", () => ({ headers: PRIVATE, body: "a draft" }));
     for (const _ of ["first", "second"]) await cdn.prime("/draft", "NL");
-    pages.set("/draft", () => ({ fields: PUBLIC, body: PAGE }));
+    pages.set("/draft", () => ({ headers: PUBLIC, body: PAGE }));
     expect(cacheStatusOf(await cdn.visit("/draft", "NL"))).toMatch(/^meridian-edge;fwd=/);
     // The report follows the response, and only it can cause this fill.
     await expect.poll(() => arrivalsAt("/draft").length).toBe(4);
@@ -250,16 +253,16 @@ test.each([
 ])("an edge's copy never serves a user who is logged in by %s", async (name, value) => {
   const path = `/home/${name}`;
   // The origin calls even the user's page cacheable.
-  pages.set(path, ({ headers }) => ({ fields: PUBLIC, body: headers[name]?.includes(value) ? "Hello, Ada" : PAGE }));
+  pages.set(path, ({ headers }) => ({ headers: PUBLIC, body: headers[name]?.includes(value) ? "Hello, Ada" : PAGE }));
   await cdn.prime(path, "NL");
   for (const own of await besideCopies(path, { headers: { [name]: value } })) expect(own.text).toBe("Hello, Ada");
   for (const shared of await untilCopied(path)) expect(shared.text).toBe(PAGE);
 });
 
 test("an origin's error with no-store and a cookie leaves the stored page in every region", async () => {
-  pages.set("/fragile", () => ({ fields: { ...PUBLIC, "cache-tag": "fragile" }, body: PAGE }));
+  pages.set("/fragile", () => ({ headers: { ...PUBLIC, "cache-tag": "fragile" }, body: PAGE }));
   for (const place of PLACES) await cdn.prime("/fragile", place);
-  pages.set("/fragile", () => ({ status: 500, fields: rudeFields(), body: "Out of order" }));
+  pages.set("/fragile", () => ({ status: 500, headers: rudeHeaders(), body: "Out of order" }));
   expect((await cdn.api("/v1/purges", { tags: ["fragile"], soft: true, wait: "complete" })).status).toBe(200);
   for (const place of [...PLACES, "NL"]) {
     const response = await cdn.prime("/fragile", place);
@@ -275,10 +278,10 @@ describe("a compressed page that sets a guest cookie", () => {
 
   async function store(path: string): Promise<void> {
     pages.set(path, (arrival) => {
-      if (cookieIn(arrival, "guest") !== undefined) return { fields: PUBLIC, body: PAGE };
+      if (cookieIn(arrival, "guest") !== undefined) return { headers: PUBLIC, body: PAGE };
       const cookie = `guest=${randomBytes(8).toString("hex")}`;
       if (cookieIn(arrival, "_ga") !== undefined) issued.add(cookie);
-      return { fields: { ...PUBLIC, "set-cookie": cookie }, body: PAGE };
+      return { headers: { ...PUBLIC, "set-cookie": cookie }, body: PAGE };
     });
     await cdn.prime(path, "NL", GUEST);
   }

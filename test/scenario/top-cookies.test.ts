@@ -27,9 +27,9 @@ const origin = createServer(async ({ url = "", headers: { cookie = "" } }, respo
       gzipSync(url.endsWith("/form") ? '<input type="hidden" name="_token" value="secret">' : "Tea"),
     );
   }
-  const fields = url === "/welcome" ? { "set-cookie": "banner=secret; Path=/" } : {};
+  const headers = url === "/welcome" ? { "set-cookie": "banner=secret; Path=/" } : {};
   const vary = url === "/varying" ? { vary: "Cookie" } : {};
-  response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=3600", ...fields, ...vary });
+  response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=3600", ...headers, ...vary });
   response.write("Hello");
   if (url === "/slow" && cookie.includes("late=")) await slowBody.promise;
   response.end(cookie.includes("who=") ? " member" : "");

@@ -28,15 +28,15 @@ export function routeFor(selector: Selector | undefined): Pick<NonNullable<Confi
 }
 
 /** The headers that a customer sends besides a visitor's usual ones. */
-export function fieldsOf(customer: number, { field }: Selector): readonly (readonly [string, string])[] {
+export function headersOf(customer: number, { field: header }: Selector): readonly (readonly [string, string])[] {
   const { name, agent } = CUSTOMERS[customer] ?? CUSTOMERS[0];
-  const own = OF_CLIENTS.filter((one) => one === field).map((one) => [one, name] as const);
-  return field === "x-device" ? [["user-agent", agent]] : own;
+  const own = OF_CLIENTS.filter((one) => one === header).map((one) => [one, name] as const);
+  return header === "x-device" ? [["user-agent", agent]] : own;
 }
 
 /** Where a customer is. Tenants come through one gateway, so only their header tells them apart. */
-export const placeOf = (customer: number, { field }: Selector): { address: string; country: string } =>
-  CUSTOMERS[field === "x-tenant" ? 0 : customer] ?? CUSTOMERS[0];
+export const placeOf = (customer: number, { field: header }: Selector): { address: string; country: string } =>
+  CUSTOMERS[header === "x-tenant" ? 0 : customer] ?? CUSTOMERS[0];
 
 /** Whether the value of the selecting header is that of the first customer, who is over its quota. */
 export const isOverQuota = (value: string): boolean => ["mobile", ...Object.values(CUSTOMERS[0])].includes(value);

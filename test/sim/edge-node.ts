@@ -14,7 +14,7 @@ import { Cancellation } from "../../edge/body/in-flight.ts";
 import type { ChangeReport } from "../../edge/changes/invalidation.ts";
 import type { ReportOutcome } from "../../edge/changes/report-change.ts";
 import { Crowds } from "../../edge/coalescing/crowds.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import type { Admitted } from "../../edge/request/admit.ts";
 import type { ShardId } from "../../edge/ring/known-rings.ts";
@@ -40,7 +40,7 @@ import type { ReleaseChecks } from "./checks/releases.ts";
 import type { ReplicaChecks } from "./checks/replicas.ts";
 import type { Journey, ResponseChecks, VersionArrival } from "./checks/responses.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
-import { fieldsOf, placeOf, type Selector } from "./customers.ts";
+import { headersOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
 import type { Accepted } from "./encodings.ts";
 import { Life, type Target } from "./links.ts";
@@ -307,7 +307,7 @@ export class EdgeNode {
   }
 
   async #serve(isolate: Isolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
-    const { url, fields } = this.#requestOf(client, wish);
+    const { url, headers } = this.#requestOf(client, wish);
     const { selector, releases, copies, changes, sharing, responses } = this.#around;
     const { object, visitor: kind = "analytics", customer } = wish;
     const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
@@ -321,8 +321,8 @@ export class EdgeNode {
     const fetchFromOrigin = toServers((...sent) => this.#fetchFromOrigin(isolate.edge, journey, ...sent));
     const ports = this.#ports(isolate, { signal: () => signal, fetchFromOrigin }, journey);
     const isNewIsolate = isolate.requests === 1;
-    const sent = wish.isWriter ? this.#withJar(fields) : fields;
-    const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields: sent }, arrival);
+    const sent = wish.isWriter ? this.#withJar(headers) : headers;
+    const served = await serveAt(isolate.edge, ports, { method: "GET", url, headers: sent }, arrival);
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
       client.outcome = "refused";
@@ -340,11 +340,11 @@ export class EdgeNode {
       object,
       requestedAt,
       url,
-      fields: asWhole(admitted, fields, id),
+      headers: asWhole(admitted, headers, id),
     };
     sharing.responded(visit, response.status, admitted);
     const error = errorOf(response.meta);
-    if (error === undefined) this.#responded(isolate, journey, response.fields);
+    if (error === undefined) this.#responded(isolate, journey, response.headers);
     else if (client.outcome !== "left") responses.refused(journey, error);
     const delivered = (bytes: Uint8Array): void => {
       releases.delivered(visit, response, releasedAt, bytes, admitted.requiredPurges);
@@ -383,11 +383,11 @@ export class EdgeNode {
     }
   }
 
-  #withJar(given: Fields): Fields {
+  #withJar(given: HeadersList): HeadersList {
     if (this.#jar === undefined || this.#jar.until <= this.site.around.scheduler.now) return given;
-    const fields = Fields.from(given);
-    fields.set("cookie", [...given.all("cookie"), this.#jar.cookie].join("; "));
-    return fields;
+    const headers = HeadersList.from(given);
+    headers.set("cookie", [...given.all("cookie"), this.#jar.cookie].join("; "));
+    return headers;
   }
 
   #journeyOf({ versionArrival, deployment, privatePages }: Isolate, { id, requestedAt }: Client, wish: Wish): Journey {
@@ -404,25 +404,26 @@ export class EdgeNode {
     };
   }
 
-  #responded({ privatePages }: Isolate, journey: Journey, fields: Fields): void {
+  #responded({ privatePages }: Isolate, journey: Journey, headers: HeadersList): void {
     const { object, visitor, lastReply } = journey;
     this.#around.responses.responded(journey);
-    if (lastReply === "response" && fields.get("cache-control") === "private") privatePages.add(`${object} ${visitor}`);
+    if (lastReply === "response" && headers.get("cache-control") === "private")
+      privatePages.add(`${object} ${visitor}`);
   }
 
   #requestOf({ id }: Client, wish: Wish): HttpRequest {
     const { object, visitor: kind = "analytics", language, minPurge, accepts, customer } = wish;
     const { selector } = this.#around;
-    const { url, fields } = requestOf(kind, hash32(id), urlOf(object));
-    if (language === undefined || kind === "program") fields.delete("accept-language");
-    else fields.set("accept-language", language);
-    if (minPurge !== undefined) fields.set("meridian-min-purge", minPurge);
-    if (accepts !== undefined) fields.set("accept-encoding", accepts);
-    if (selector === undefined || customer === undefined) return { url, fields };
+    const { url, headers } = requestOf(kind, hash32(id), urlOf(object));
+    if (language === undefined || kind === "program") headers.delete("accept-language");
+    else headers.set("accept-language", language);
+    if (minPurge !== undefined) headers.set("meridian-min-purge", minPurge);
+    if (accepts !== undefined) headers.set("accept-encoding", accepts);
+    if (selector === undefined || customer === undefined) return { url, headers };
     // It would decide about the device.
-    fields.delete("sec-ch-ua-mobile");
-    for (const [name, value] of fieldsOf(customer, selector)) fields.set(name, value);
-    return { url, fields };
+    headers.delete("sec-ch-ua-mobile");
+    for (const [name, value] of headersOf(customer, selector)) headers.set(name, value);
+    return { url, headers };
   }
 
   /** Stands for the origin's client. */
@@ -442,7 +443,7 @@ export class EdgeNode {
     findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${requestId}`);
     if (route.mode !== "bypass") responses.sentDirectly(journey);
     const done = journey.handover && load?.sentUnder(journey.handover);
-    const response = origin.refuses(server) ? undefined : origin.read(fetch, sent.fields);
+    const response = origin.refuses(server) ? undefined : origin.read(fetch, sent.headers);
     const takes = (response && origin.timeFor(fetch.object)) ?? chances.of(`origin ${this.#life.name}`).between(1, 200);
     await new Promise<void>((resolve) => scheduler.at(takes, resolve));
     done?.();
@@ -460,7 +461,7 @@ export class EdgeNode {
       fetchFromOrigin: async () => {
         const at = isolate.edge.now();
         version = origin.publish(object);
-        const head = { status: 204, fields: new Fields() };
+        const head = { status: 204, headers: new HeadersList() };
         return { kind: "response", ...head, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
       },
       sendReport: (to, report) => this.#report(to, report),
@@ -469,7 +470,7 @@ export class EdgeNode {
     const served = await serveAt(isolate.edge, ports, {
       method: "POST",
       url,
-      fields: Fields.from([["cookie", "editor=1"]]),
+      headers: HeadersList.from([["cookie", "editor=1"]]),
     });
     const hasFailed =
       served.kind === "refused" || `${served.response.meta?.cacheStatus}`.includes("invalidation-failed");
@@ -504,7 +505,7 @@ export class EdgeNode {
         if (also !== undefined) ownPage = { object: also, version: origin.publish(also) };
         const at = isolate.edge.now();
         const response = origin.post(objectAt(context.url));
-        written.version = Number(response.fields.get("x-version"));
+        written.version = Number(response.headers.get("x-version"));
         return { kind: "response", ...response, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
       }),
       sendReport: async (to, report) => {
@@ -520,12 +521,12 @@ export class EdgeNode {
       },
     });
     const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
-    const fields = Fields.from(also === undefined ? [] : [["cookie", "PHPSESSID=writer"]]);
-    const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields });
+    const headers = HeadersList.from(also === undefined ? [] : [["cookie", "PHPSESSID=writer"]]);
+    const served = await serveAt(isolate.edge, ports, { method: "POST", url, headers });
     const error = served.kind === "refused" ? served.code : errorOf(served.response.meta);
     if (error !== undefined) this.#around.responses.refusedWrite(error, isForm ? "forms" : "pages");
     if (served.kind === "refused") return;
-    written.version = Number(served.response.fields.get("x-version"));
+    written.version = Number(served.response.headers.get("x-version"));
     const [, cookie, seconds] = /^([^;]+);.*Max-Age=(\d+)/.exec(served.sent.get("set-cookie") ?? "") ?? [];
     if (cookie !== undefined) this.#jar = { cookie, until: scheduler.now + 1_000 * Number(seconds) };
     if (ownPage !== undefined) changes.confirmed({ dataCentre }, ownPage);

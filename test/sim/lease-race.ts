@@ -13,7 +13,7 @@ import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import type { ExchangeRequest } from "../../control-plane/purge/wire.ts";
 import type { Body } from "../../edge/body/source.ts";
 import { CopyList } from "../../edge/changes/copy-list.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
 import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
@@ -198,7 +198,7 @@ class LeaseRace implements Case {
       fetchFromShard: (_to, request) => this.#reply(request),
       renewLease: (_to, request) => this.#leaseEdge(request),
     });
-    const received = { method: "GET", url: URL, fields: new Fields() };
+    const received = { method: "GET", url: URL, headers: new HeadersList() };
     const served = await serveAt(this.#edge, ports, received, { requestId: `${index}` });
     this.#open.delete(index);
     if (served.kind === "refused" || served.response.status !== 200) return;
@@ -228,7 +228,7 @@ class LeaseRace implements Case {
     const common = { kind: "response", requestAt, responseAt: this.#now(), timings: {} } as const;
     return {
       kind: "response",
-      response: { ...common, status, fields: Fields.from(response.fields), meta, body },
+      response: { ...common, status, headers: HeadersList.from(response.headers), meta, body },
     } as const;
   }
 
@@ -248,13 +248,13 @@ class LeaseRace implements Case {
 
   async #fetchFromOrigin(): Promise<UpstreamResponse> {
     const requestAt = this.#now();
-    const fields = Fields.from([
+    const headers = HeadersList.from([
       ["date", new Date(requestAt).toUTCString()],
       ["cache-control", "max-age=600"],
     ]);
     const body = streamOf(new TextEncoder().encode(`${this.#version}`));
     await this.#takesTime("fill");
-    return { kind: "response", status: 200, fields, body, requestAt, responseAt: this.#now(), timings: {} };
+    return { kind: "response", status: 200, headers, body, requestAt, responseAt: this.#now(), timings: {} };
   }
 
   #takesTime(what: LeasePlan["slow"][number]): Promise<void> {

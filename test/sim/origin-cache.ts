@@ -4,17 +4,17 @@
 // with `no-store`; another zone's, or the origin's own CDN, is not. No purge of Meridian reaches either. Visitors'
 // whole requests pass it, so that it shares nothing that is private.
 
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import type { Fetch, OriginResponse } from "./origin.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** Reads what a fetch gets when its request arrives. */
-export type Read = (fetch: Fetch, request: Fields) => OriginResponse;
+export type Read = (fetch: Fetch, request: HeadersList) => OriginResponse;
 
 interface Stored {
   readonly response: OriginResponse;
   readonly fetch: Fetch;
-  readonly request: Fields;
+  readonly request: HeadersList;
   readonly at: number;
 }
 
@@ -28,7 +28,7 @@ export class OriginCache {
     this.#scheduler = scheduler;
   }
 
-  read(fetch: Fetch, request: Fields): OriginResponse {
+  read(fetch: Fetch, request: HeadersList): OriginResponse {
     if (fetch.sentAs !== "fill") return this.#next(fetch, request);
     const { now } = this.#scheduler;
     const stored = this.#stored.get(fetch.object);
@@ -41,10 +41,15 @@ export class OriginCache {
         age: `${Math.floor((now - stored.at) / 1_000)}`,
       });
     }
-    const unconditional = Fields.from(request);
+    const unconditional = HeadersList.from(request);
     for (const name of CONDITIONS) unconditional.delete(name);
     const response = this.#next(fetch, unconditional);
-    if (response.status === 200 && !response.breaks && !response.fields.has("set-cookie") && lifetimeOf(response) > 0) {
+    if (
+      response.status === 200 &&
+      !response.breaks &&
+      !response.headers.has("set-cookie") &&
+      lifetimeOf(response) > 0
+    ) {
       this.#stored.set(fetch.object, { response, fetch, request, at: now });
     }
     return conditionalResponse(response, request, { "cf-cache-status": "MISS" });
@@ -53,28 +58,28 @@ export class OriginCache {
 
 const CONDITIONS = ["if-none-match", "if-modified-since"];
 
-function isSameVariant({ response, request }: Stored, other: Fields): boolean {
-  const name = response.fields.get("vary")?.toLowerCase();
+function isSameVariant({ response, request }: Stored, other: HeadersList): boolean {
+  const name = response.headers.get("vary")?.toLowerCase();
   return name === undefined || request.get(name) === other.get(name);
 }
 
 /** In milliseconds. */
-function lifetimeOf({ fields }: OriginResponse): number {
-  return 1_000 * Number(/^max-age=(\d+)/.exec(fields.get("cache-control") ?? "")?.[1] ?? 0);
+function lifetimeOf({ headers }: OriginResponse): number {
+  return 1_000 * Number(/^max-age=(\d+)/.exec(headers.get("cache-control") ?? "")?.[1] ?? 0);
 }
 
 function conditionalResponse(
   response: OriginResponse,
-  request: Fields,
+  request: HeadersList,
   more: Readonly<Record<string, string>>,
 ): OriginResponse {
-  const fields = Fields.from(response.fields);
-  for (const [name, value] of Object.entries(more)) fields.set(name, value);
-  const [etag, modified] = [fields.get("etag"), fields.get("last-modified")];
+  const headers = HeadersList.from(response.headers);
+  for (const [name, value] of Object.entries(more)) headers.set(name, value);
+  const [etag, modified] = [headers.get("etag"), headers.get("last-modified")];
   const isConfirmed =
     (etag !== undefined && request.get("if-none-match")?.includes(etag) === true) ||
     (modified !== undefined && request.get("if-modified-since") === modified);
-  if (response.status !== 200 || !isConfirmed) return { ...response, fields };
-  fields.delete("content-length");
-  return { status: 304, fields, pieces: [], breaks: false };
+  if (response.status !== 200 || !isConfirmed) return { ...response, headers };
+  headers.delete("content-length");
+  return { status: 304, headers, pieces: [], breaks: false };
 }

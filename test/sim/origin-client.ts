@@ -56,7 +56,7 @@ export class LimitedOrigin {
     const outcome = await this.#client.request({
       method,
       path,
-      fields: [],
+      headers: [],
       holdSlot: context.passes ? "header" : "body",
       signal,
       rank: rankOf(request),
@@ -82,7 +82,7 @@ export class LimitedOrigin {
       return {
         kind: "reply",
         status: response.status,
-        fields: [...response.fields],
+        headers: [...response.headers],
         body: SOME_BODY,
         socket: response,
         ended,

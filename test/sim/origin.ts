@@ -3,7 +3,7 @@
 // off. Every fetch is recorded, so that the checks can compare released responses with fetches.
 
 import type { Body, ByteSource } from "../../edge/body/source.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import type { BeginDigest } from "../../edge/sharing/content.ts";
 import type { Chance } from "./chance.ts";
 import { isOverQuota, OF_MERIDIAN, type Selector } from "./customers.ts";
@@ -103,7 +103,7 @@ export interface Content {
 /** The head of a response, and the chunks of its body. */
 export interface OriginResponse {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly pieces: readonly Uint8Array[];
   readonly breaks: boolean;
 }
@@ -202,7 +202,7 @@ export class Origin {
   }
 
   /** The value of that header, for which the response to this request is made. */
-  variantFor(object: number, request: Fields): string {
+  variantFor(object: number, request: HeadersList): string {
     const name = this.selectorOf(object);
     return (name && request.get(name)) ?? "none";
   }
@@ -213,7 +213,7 @@ export class Origin {
   }
 
   /** Whether this request gets another page than an anonymous one. */
-  isPersonal(object: number, request: Fields): boolean {
+  isPersonal(object: number, request: HeadersList): boolean {
     const kind = this.kindOf(object);
     if (kind === "by-cookie") return hasCookie(request, "guest");
     if (kind === "club" || isShop(kind)) return request.get("cookie")?.includes(MEMBER) === true;
@@ -221,7 +221,7 @@ export class Origin {
     return kind === "members" && (hasCookie(request, "PHPSESSID") || request.has("authorization"));
   }
 
-  setsGuestCookie(object: number, request: Fields): boolean {
+  setsGuestCookie(object: number, request: HeadersList): boolean {
     return this.kindOf(object) === "guest" && !hasCookie(request, "guest");
   }
 
@@ -236,10 +236,10 @@ export class Origin {
   }
 
   /** Carries out a form, and redirects to the object that it has changed. */
-  post(object: number): Pick<OriginResponse, "status" | "fields"> {
-    const fields = Fields.from([["location", urlOf(object)]]);
-    fields.set("x-version", `${this.publish(object)}`);
-    return { status: 303, fields };
+  post(object: number): Pick<OriginResponse, "status" | "headers"> {
+    const headers = HeadersList.from([["location", urlOf(object)]]);
+    headers.set("x-version", `${this.publish(object)}`);
+    return { status: 303, headers };
   }
 
   /** The newest version of each object. */
@@ -279,7 +279,7 @@ export class Origin {
   }
 
   /** The request has arrived. The origin reads the object now. */
-  read(fetch: Fetch, request: Fields): OriginResponse {
+  read(fetch: Fetch, request: HeadersList): OriginResponse {
     const { object } = fetch;
     const kind = this.kindOf(object);
     const { lag, replicaLag = 0 } = this.#plan;
@@ -288,18 +288,18 @@ export class Origin {
     const variant = kind === "throttled" ? undefined : this.variantFor(object, request);
     const tag = `"v${version}-${variant ?? "none"}"`;
     const isOdd = version % 2 === 1;
-    const fields = new Fields();
-    fields.set("date", new Date(EPOCH + this.#scheduler.now).toUTCString());
-    if (fetch.id === this.#plan.failedFetch) return this.#error(fetch, fields, undefined, 503);
+    const headers = new HeadersList();
+    headers.set("date", new Date(EPOCH + this.#scheduler.now).toUTCString());
+    if (fetch.id === this.#plan.failedFetch) return this.#error(fetch, headers, undefined, 503);
     if (this.isErring || (kind === "failing" && !this.#mended && this.#chance.is(0.4)))
-      return this.#error(fetch, fields);
+      return this.#error(fetch, headers);
     const selector = this.selectorOf(object);
-    if (selector !== undefined && (kind === "varied" || this.#plan.selector?.isDeclared)) fields.set("vary", selector);
+    if (selector !== undefined && (kind === "varied" || this.#plan.selector?.isDeclared)) headers.set("vary", selector);
     // No other request is known to have the same value of a header that Meridian sets.
-    if (OF_MERIDIAN.some((name) => name === fields.get("vary"))) fetch.recipients = "one";
+    if (OF_MERIDIAN.some((name) => name === headers.get("vary"))) fetch.recipients = "one";
     const customer = kind === "metered" || kind === "throttled" ? this.variantFor(object, request) : undefined;
     const isAnonymous = kind === "metered" && customer === "none";
-    if (customer !== undefined && (isAnonymous || isOverQuota(customer))) return this.#error(fetch, fields, customer);
+    if (customer !== undefined && (isAnonymous || isOverQuota(customer))) return this.#error(fetch, headers, customer);
     const isPersonal = this.isPersonal(object, request);
     const isMissing = (kind === "missing" && isOdd) || (kind === "picky" && !isPersonal) || this.dropped.has(object);
     const status = isMissing ? 404 : 200;
@@ -309,42 +309,42 @@ export class Origin {
       kind === "private" || (kind === "fickle" && isOdd) || ((kind === "members" || kind === "club") && isPersonal);
     if (isPrivate) fetch.recipients = "one";
     const directives = cacheControlOf(kind, isPrivate);
-    fields.set(
+    headers.set(
       "cache-control",
       this.#plan.warmRegions ? directives.replace(", stale-while-revalidate=30", "") : directives,
     );
-    fields.set("cache-tag", tagsOf(object).join(","));
+    headers.set("cache-tag", tagsOf(object).join(","));
     // Text is negotiated, so its response may come from a variant in another encoding.
     if (object % 2 === 0)
-      fields.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
-    if (kind === "page" || kind === "article") fields.set("content-type", "text/html");
-    if (kind === "by-cookie" || kind === "declared-shop") fields.set("vary", "Cookie");
-    if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
-    if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
-    else if (kind !== "public-by-customer" && !isShop(kind)) fields.set("etag", tag);
-    if (isConfirmed(request, kind, tag) && status === 200) return { status: 304, fields, pieces: [], breaks: false };
+      headers.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
+    if (kind === "page" || kind === "article") headers.set("content-type", "text/html");
+    if (kind === "by-cookie" || kind === "declared-shop") headers.set("vary", "Cookie");
+    if (this.setsGuestCookie(object, request)) headers.set("set-cookie", `guest=fetch-${fetch.id}`);
+    if (kind === "dated") headers.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
+    else if (kind !== "public-by-customer" && !isShop(kind)) headers.set("etag", tag);
+    if (isConfirmed(request, kind, tag) && status === 200) return { status: 304, headers, pieces: [], breaks: false };
     const isUnique = isPersonal || isPrivate || kind === "nonce-shop";
     const is = kind === "opaque-shop" ? "opaque" : isUnique ? "unique" : undefined;
-    return this.#withBody(fetch, { status, fields }, { variant, is });
+    return this.#withBody(fetch, { status, headers }, { variant, is });
   }
 
   /** `variant`: the customer who alone gets this error. `given`: its status, for an error without a lifetime. */
-  #error(fetch: Fetch, fields: Fields, variant?: string, given?: number): OriginResponse {
+  #error(fetch: Fetch, headers: HeadersList, variant?: string, given?: number): OriginResponse {
     // An origin that declares an error cacheable without `Vary` declares it for everybody.
-    const isUndeclared = variant !== undefined && !fields.has("vary");
+    const isUndeclared = variant !== undefined && !headers.has("vary");
     const directive = this.#chance.pick(isUndeclared || given ? ERROR_DIRECTIVES.slice(0, -1) : ERROR_DIRECTIVES);
-    if (directive !== undefined) fields.set("cache-control", directive);
-    if (this.#chance.is(0.25)) fields.set("set-cookie", `incident=fetch-${fetch.id}`);
+    if (directive !== undefined) headers.set("cache-control", directive);
+    if (this.#chance.is(0.25)) headers.set("set-cookie", `incident=fetch-${fetch.id}`);
     if (fetch.recipients === "all") fetch.recipients = "those-waiting";
     // An outage is never one customer's alone. A 500 for an anonymous request, without `Vary`, looks like one.
     const ofCustomer = isUndeclared && variant === "none" ? [429] : [500, 429];
     const status = given ?? this.#chance.pick(variant === undefined ? [500, 503, 429] : ofCustomer);
-    return this.#withBody(fetch, { status, fields }, { variant, is: "unique" });
+    return this.#withBody(fetch, { status, headers }, { variant, is: "unique" });
   }
 
   #withBody(
     fetch: Fetch,
-    { status, fields }: Pick<OriginResponse, "status" | "fields">,
+    { status, headers }: Pick<OriginResponse, "status" | "headers">,
     details: Pick<Content, "variant" | "is">,
   ): OriginResponse {
     const { object, version } = fetch;
@@ -354,12 +354,12 @@ export class Origin {
     this.#sizes.set(nameOf(content), size);
     const said = JSON.stringify(content);
     const whole = encoder.encode(`${said} <p>`.padEnd(size, "."));
-    fields.set("content-length", `${whole.byteLength}`);
+    headers.set("content-length", `${whole.byteLength}`);
     // The body's information about itself is in one chunk.
     const cut = this.#chance.between(said.length, whole.byteLength - 1);
     const pieces = this.#chance.is(0.5) ? [whole] : [whole.subarray(0, cut), whole.subarray(cut)];
     fetch.breaks = !this.#mended && this.#chance.is(this.#plan.broken);
-    return { status, fields, pieces, breaks: fetch.breaks };
+    return { status, headers, pieces, breaks: fetch.breaks };
   }
 
   /** Parses the first chunk of a body in any encoding; undefined if it is not the origin's. */
@@ -431,7 +431,7 @@ function cacheControlOf(kind: ObjectKind, isPrivate: boolean): string {
   }
 }
 
-const isConfirmed = (request: Fields, kind: ObjectKind, tag: string): boolean =>
+const isConfirmed = (request: HeadersList, kind: ObjectKind, tag: string): boolean =>
   kind === "dated" ? request.has("if-modified-since") : request.get("if-none-match")?.includes(tag) === true;
 
 /** Chunks that arrive one after the other, each after a `pause`. Rejects if the reader's node has ended. */

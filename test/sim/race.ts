@@ -11,7 +11,7 @@ import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { covers, type Dot, join, type Vector } from "../../control-plane/purge/vector.ts";
 import type { Body } from "../../edge/body/source.ts";
 import { CopyList } from "../../edge/changes/copy-list.ts";
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
 import { IsolatePurgeState } from "../../edge/shard/purges/isolate-purge-state.ts";
 import { PurgeState } from "../../edge/shard/purges/purge-state.ts";
@@ -159,7 +159,7 @@ class Race implements Case {
   #requestOf(vector: Vector, tier: "shard" | "shield"): TierRequest {
     return {
       method: "GET",
-      fields: new Fields(),
+      headers: new HeadersList(),
       context: {
         v: 1,
         tier,
@@ -213,7 +213,7 @@ class Race implements Case {
       this.pending.add("origin", () => {
         this.#originRequests++;
         const response = this.#responseOf(this.#version, this.#originRequests);
-        const isSame = this.#confirms(request.fields);
+        const isSame = this.#confirms(request.headers);
         this.pending.add(node, () => {
           const { body, ...head } = response;
           resolve(
@@ -253,9 +253,9 @@ class Race implements Case {
 
   #reply(response: TierResponse | BehindResponse): ShardReply {
     if (!("status" in response)) return { kind: "behind", vector: response.vector };
-    const { status, fields, meta, body } = response;
+    const { status, headers, meta, body } = response;
     const common = { kind: "response", requestAt: this.now, responseAt: this.now, timings: {} } as const;
-    return { kind: "response", response: { ...common, status, fields: Fields.from(fields), meta, body } };
+    return { kind: "response", response: { ...common, status, headers: HeadersList.from(headers), meta, body } };
   }
 
   /** A body whose end is an event of its own. */
@@ -269,18 +269,18 @@ class Race implements Case {
     return { ...body, open: () => ({ read, cancel: () => source.cancel() }) };
   }
 
-  #confirms(fields: Fields): boolean {
-    if (this.#plan.stored === "stale-by-date") return fields.has("if-modified-since");
-    return fields.get("if-none-match") === `"${this.#version}"`;
+  #confirms(headers: HeadersList): boolean {
+    if (this.#plan.stored === "stale-by-date") return headers.has("if-modified-since");
+    return headers.get("if-none-match") === `"${this.#version}"`;
   }
 
   #responseOf(version: number, serial: number): UpstreamResponse {
-    const fields = new Fields();
-    fields.set("date", new Date(this.now).toUTCString());
-    fields.set("cache-control", "max-age=60");
-    fields.set("cache-tag", "page");
-    if (this.#plan.stored === "stale-by-date") fields.set("last-modified", new Date(NOW - 86_400_000).toUTCString());
-    else fields.set("etag", `"${version}"`);
+    const headers = new HeadersList();
+    headers.set("date", new Date(this.now).toUTCString());
+    headers.set("cache-control", "max-age=60");
+    headers.set("cache-tag", "page");
+    if (this.#plan.stored === "stale-by-date") headers.set("last-modified", new Date(NOW - 86_400_000).toUTCString());
+    else headers.set("etag", `"${version}"`);
     const whole = encoder.encode(`${version} ${serial}`);
     let rest: Uint8Array | undefined = whole;
     const read = async (): Promise<Uint8Array | undefined> => {
@@ -289,7 +289,7 @@ class Race implements Case {
       return piece;
     };
     const body: Body = { kind: "stream", length: whole.byteLength, open: () => ({ read, cancel: () => undefined }) };
-    return { kind: "response", status: 200, fields, body, requestAt: this.now, responseAt: this.now, timings: {} };
+    return { kind: "response", status: 200, headers, body, requestAt: this.now, responseAt: this.now, timings: {} };
   }
 }
 

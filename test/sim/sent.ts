@@ -2,9 +2,9 @@
 
 import type { Route } from "../../config/schema/schema.ts";
 import { type Body, discard } from "../../edge/body/source.ts";
-import type { Fields } from "../../edge/http/fields.ts";
+import type { HeadersList } from "../../edge/http/headers-list.ts";
 import type { Admitted } from "../../edge/request/admit.ts";
-import { forwardedFields } from "../../edge/request/forwarded.ts";
+import { forwardedHeaders } from "../../edge/request/forwarded.ts";
 import type { TierResponse, UpstreamFailure, UpstreamRequest, UpstreamResponse } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
 import type { Life } from "./links.ts";
@@ -19,8 +19,8 @@ export type ShardResponse = TierResponse | BehindResponse | "overloaded" | undef
 /** The request as the origin receives it. Imitates `fetch-from-origin.worker.ts`. */
 export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
   const { context, selecting, isOwn, keyed } = request;
-  const fields = forwardedFields({
-    request: request.fields,
+  const headers = forwardedHeaders({
+    request: request.headers,
     route,
     client: context.client,
     requestId: context.requestId,
@@ -30,16 +30,16 @@ export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
     extent: isOwn || context.passes ? "everything" : undefined,
   });
   for (const name of ["if-none-match", "if-modified-since"]) {
-    const value = request.fields.get(name);
-    if (value !== undefined) fields.set(name, value);
+    const value = request.headers.get(name);
+    if (value !== undefined) headers.set(name, value);
   }
-  return { url: context.passes ? context.url : `http://origin.test${keyed.forwardPath}`, fields };
+  return { url: context.passes ? context.url : `http://origin.test${keyed.forwardPath}`, headers };
 }
 
 /** A client's whole request as the origin would receive it from the edge. */
-export const asWhole = (admitted: Admitted, fields: Fields, requestId: string): Fields =>
-  forwardedFields({
-    request: fields,
+export const asWhole = (admitted: Admitted, headers: HeadersList, requestId: string): HeadersList =>
+  forwardedHeaders({
+    request: headers,
     route: admitted.route,
     client: { ...admitted.client, host: admitted.host, country: admitted.place.country },
     requestId,
@@ -55,8 +55,8 @@ export function received(
   requestAt: UpstreamResponse["requestAt"],
   responseAt: UpstreamResponse["responseAt"],
 ): UpstreamResponse {
-  const { status, fields, meta } = response;
-  return { kind: "response", status, fields, meta, body, requestAt, responseAt, timings: meta.timings };
+  const { status, headers, meta } = response;
+  return { kind: "response", status, headers, meta, body, requestAt, responseAt, timings: meta.timings };
 }
 
 /** Drops a response without a receiver: the platform cancels its body. */

@@ -1,14 +1,14 @@
 // The clients of the simulation, and what each sends. All but `program` send a real browser's headers. Cookies, tokens
 // and campaign parameters contain the visitor's number, so the origin's log shows whose input a response was made from.
 
-import { Fields } from "../../edge/http/fields.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import {
-  type BrowserFields,
-  fetchFields,
-  navigationFields,
-  subresourceFields,
+  type BrowserHeaders,
+  fetchHeaders,
+  navigationHeaders,
+  subresourceHeaders,
   withCookie,
-} from "../fixtures/browser-fields.ts";
+} from "../fixtures/browser-headers.ts";
 
 /** The cookie of the visitor `regular`. */
 export const REGULAR = "guest=regular";
@@ -16,48 +16,48 @@ export const REGULAR = "guest=regular";
 export const MEMBER = "h3=member-";
 const LAPSED = ["h3=lapsed-0", "h3=lapsed-1"] as const;
 
-const FIELDS = {
+const HEADERS = {
   /** A first visit, without cookies. */
-  new: () => navigationFields(),
-  analytics: navigationFields,
+  new: () => navigationHeaders(),
+  analytics: navigationHeaders,
   /** Follows a link with campaign parameters. */
-  campaign: navigationFields,
-  reload: (number) => ({ ...navigationFields(number), "cache-control": "max-age=0" }),
+  campaign: navigationHeaders,
+  reload: (number) => ({ ...navigationHeaders(number), "cache-control": "max-age=0" }),
   /** Has the cookie that the origin gives to guests. */
-  guest: (number) => withCookie(navigationFields(number), `guest=${number}`),
+  guest: (number) => withCookie(navigationHeaders(number), `guest=${number}`),
   /** The one guest who returns. */
-  regular: (number) => withCookie(navigationFields(number), REGULAR),
-  session: (number) => withCookie(navigationFields(number), `PHPSESSID=${number}`),
+  regular: (number) => withCookie(navigationHeaders(number), REGULAR),
+  session: (number) => withCookie(navigationHeaders(number), `PHPSESSID=${number}`),
   /** A member's request for an image. Unlike one for a page, it waits for others at the edge. */
-  "session-image": (number) => withCookie(subresourceFields("image", number), `PHPSESSID=${number}`),
+  "session-image": (number) => withCookie(subresourceHeaders("image", number), `PHPSESSID=${number}`),
   /** Has logged in at a site whose cookie no list knows. */
-  member: (number) => withCookie(navigationFields(number), `${MEMBER}${number}`),
+  member: (number) => withCookie(navigationHeaders(number), `${MEMBER}${number}`),
   /** Has a value of that cookie which the origin no longer knows. */
-  expired: (number) => withCookie(navigationFields(number), `h3=expired-${number}`),
+  expired: (number) => withCookie(navigationHeaders(number), `h3=expired-${number}`),
   /** The same, with one of only two values. */
-  lapsed: (number) => withCookie(navigationFields(number), LAPSED[number % 2] as string),
-  token: (number) => ({ ...fetchFields(number), authorization: `Bearer ${number}` }),
+  lapsed: (number) => withCookie(navigationHeaders(number), LAPSED[number % 2] as string),
+  token: (number) => ({ ...fetchHeaders(number), authorization: `Bearer ${number}` }),
   /** Sends nothing that a shared fill would withhold. */
-  program: () => ({ "accept-encoding": navigationFields()["accept-encoding"] ?? "" }),
-} satisfies Record<string, (number: number) => BrowserFields>;
+  program: () => ({ "accept-encoding": navigationHeaders()["accept-encoding"] ?? "" }),
+} satisfies Record<string, (number: number) => BrowserHeaders>;
 
-export type VisitorKind = keyof typeof FIELDS;
+export type VisitorKind = keyof typeof HEADERS;
 const RARE: readonly VisitorKind[] = ["regular", "session-image", "member", "expired", "lapsed"];
 /** Those who may come in any run, once. */
-export const VISITORS = (Object.keys(FIELDS) as VisitorKind[]).filter((kind) => !RARE.includes(kind));
+export const VISITORS = (Object.keys(HEADERS) as VisitorKind[]).filter((kind) => !RARE.includes(kind));
 /** Those who get a cacheable page from the store. */
 export const ANONYMOUS: readonly VisitorKind[] = ["new", "analytics", "campaign", "guest"];
 
 /** A request as a client sends it, or as the origin receives it. */
 export interface HttpRequest {
   readonly url: string;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
 }
 
 /** The request of visitor `number` for `url`. */
 export const requestOf = (kind: VisitorKind, number: number, url: string): HttpRequest => ({
   url: kind === "campaign" ? `${url}?utm_source=letter&gclid=${number}` : url,
-  fields: Fields.from(Object.entries(FIELDS[kind](number))),
+  headers: HeadersList.from(Object.entries(HEADERS[kind](number))),
 });
 
 /** A route that forwards all headers trusts the origin's `Vary` for those that are no credentials. */
@@ -67,7 +67,8 @@ const UNKEYED = {
 } as const;
 
 /** What a request contains of its client's input outside the cache key; empty if nothing. */
-export const unkeyedInputOf = ({ url, fields }: HttpRequest, forward: keyof typeof UNKEYED = "key"): string =>
-  [url.split("?")[1] ?? [], ...UNKEYED[forward].map((name) => fields.all(name))].flat().join(" | ");
+export const unkeyedInputOf = ({ url, headers }: HttpRequest, forward: keyof typeof UNKEYED = "key"): string =>
+  [url.split("?")[1] ?? [], ...UNKEYED[forward].map((name) => headers.all(name))].flat().join(" | ");
 
-export const hasCookie = (fields: Fields, name: string): boolean => fields.get("cookie")?.includes(`${name}=`) === true;
+export const hasCookie = (headers: HeadersList, name: string): boolean =>
+  headers.get("cookie")?.includes(`${name}=`) === true;

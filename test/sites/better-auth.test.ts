@@ -27,9 +27,9 @@ beforeAll(async () => (await meridianBefore(direct, ports.cdn)).stop);
 /** A visitor with cookies of their own. */
 function newVisitor() {
   const jar = new CookieJar();
-  const send = async (path: string, fields: Record<string, string>, body?: object): Promise<Response> => {
+  const send = async (path: string, requestHeaders: Record<string, string>, body?: object): Promise<Response> => {
     const cookie = jar.pairsFor(path).join("; ");
-    const headers = { "user-agent": "Mozilla/5.0 Chrome/140.0.0.0", ...fields, ...(cookie && { cookie }) };
+    const headers = { "user-agent": "Mozilla/5.0 Chrome/140.0.0.0", ...requestHeaders, ...(cookie && { cookie }) };
     const response = await fetch(through + path, {
       headers,
       ...(body && { method: "POST", body: JSON.stringify(body) }),
@@ -42,8 +42,8 @@ function newVisitor() {
     session: async () => (await (await send("/api/auth/get-session", {})).json())?.user.name,
     post: async (action: string, body: object, origin = through): Promise<number> => {
       const site = origin === through ? "same-origin" : "cross-site";
-      const fields = { origin, referer: `${origin}/`, "sec-fetch-site": site, "content-type": "application/json" };
-      const response = await send(`/api/auth/${action}`, fields, body);
+      const headers = { origin, referer: `${origin}/`, "sec-fetch-site": site, "content-type": "application/json" };
+      const response = await send(`/api/auth/${action}`, headers, body);
       await response.arrayBuffer();
       return response.status;
     },
@@ -83,7 +83,7 @@ test.each([
   const step = {
     url: new URL(through),
     destination: "document",
-    plan: { origin, route, originPath: "/", originFields: {} },
+    plan: { origin, route, originPath: "/", originHeaders: {} },
   } as const;
   const observed = await observeAsGuests(step, twoGuests(), { cdn: through, get: fetchResponse, now });
   expect((await checkForms([observed], fetchResponse)).map(({ severity }) => severity)).toEqual(severities);

@@ -13,12 +13,12 @@ let build = 1;
 const site = createServer(({ url, headers }, response) => {
   const script = `/assets/index-Bq${build}x4f2a.js`;
   if (url === script) {
-    const fields = {
+    const scriptHeaders = {
       "content-type": "text/javascript",
       "cache-control": "public, max-age=0, must-revalidate",
       etag: '"1"',
     };
-    return response.writeHead(200, fields).end(`document.querySelector("h1").textContent = "Build ${build}"`);
+    return response.writeHead(200, scriptHeaders).end(`document.querySelector("h1").textContent = "Build ${build}"`);
   }
   if (url === "/login" || url === "/logout") {
     const cookie = url === "/login" ? "session=ann" : "session=; Max-Age=0";

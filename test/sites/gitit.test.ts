@@ -8,7 +8,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { request } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { NAVIGATION_LINES } from "../../config/runtime/http/browser-fields.ts";
+import { NAVIGATION_LINES } from "../../config/runtime/http/browser-headers.ts";
 import { requirePackages } from "./debian.node.ts";
 import { freePorts, type Meridian, meridianBefore } from "./meridian.node.ts";
 import { serve } from "./program.node.ts";

@@ -10,27 +10,31 @@ import { freePorts, type Meridian, meridianOnPlatform } from "./meridian.node.ts
 import { type Program, serve } from "./program.node.ts";
 import { startRecipe } from "./recipes.node.ts";
 
-type Fields = Readonly<Record<string, string>>;
+type StringRecord = Readonly<Record<string, string>>;
 
 interface Call {
   readonly method: "GET" | "POST";
   readonly search?: string;
   readonly body?: string;
-  readonly fields: Fields;
+  readonly headers: StringRecord;
 }
 
-const CLIENT: Fields = { "user-agent": "Mozilla/5.0", origin: "https://app.example.com", cookie: "_ga=GA1.1.1.1" };
-const JSON_TYPE: Fields = { "content-type": "application/json" };
+const CLIENT: StringRecord = {
+  "user-agent": "Mozilla/5.0",
+  origin: "https://app.example.com",
+  cookie: "_ga=GA1.1.1.1",
+};
+const JSON_TYPE: StringRecord = { "content-type": "application/json" };
 
-const get = (parameters: Fields, fields: Fields): Call => ({
+const get = (parameters: StringRecord, headers: StringRecord): Call => ({
   method: "GET",
   search: `?${new URLSearchParams(parameters)}`,
-  fields,
+  headers,
 });
-const post = (query: string, fields: Fields = {}): Call => ({
+const post = (query: string, headers: StringRecord = {}): Call => ({
   method: "POST",
   body: JSON.stringify({ query }),
-  fields: { ...JSON_TYPE, ...fields },
+  headers: { ...JSON_TYPE, ...headers },
 });
 const price = (id: number): string => `{ price(id: ${id}) }`;
 
@@ -48,8 +52,11 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
   });
   afterAll(() => Promise.all([cdn?.end(), program?.stop()]));
 
-  const send = ({ search = "", fields, ...rest }: Call, base = cdn.cluster.frontDoor): ReturnType<Running["request"]> =>
-    cdn.request(`${base}/graphql${search}`, { ...rest, headers: { ...CLIENT, ...fields } });
+  const send = (
+    { search = "", headers, ...rest }: Call,
+    base = cdn.cluster.frontDoor,
+  ): ReturnType<Running["request"]> =>
+    cdn.request(`${base}/graphql${search}`, { ...rest, headers: { ...CLIENT, ...headers } });
 
   async function compared(call: Call): Promise<{ readonly text: string; readonly isHit: boolean }> {
     const { status, text, headers } = await send(call, direct);
@@ -81,10 +88,10 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
     expect(await compared(call)).toEqual({ text: `{"data":{"price":${value}}}`, isHit: true });
   });
 
-  test.each(["authorization", "x-api-key"])("users with %s get their own responses", async (field) => {
+  test.each(["authorization", "x-api-key"])("users with %s get their own responses", async (header) => {
     await compared(post("{ me }"));
     for (const user of ["ada", "bob"]) {
-      expect(await compared(post("{ me }", { [field]: user }))).toEqual({
+      expect(await compared(post("{ me }", { [header]: user }))).toEqual({
         text: `{"data":{"me":"${user}"}}`,
         isHit: false,
       });
@@ -148,9 +155,9 @@ describe("Apollo's persisted queries behind init", () => {
     return { status: response.status, text: (await response.text()).trim(), isHit };
   }
 
-  function read(id: number, fields: Fields = headers): ReturnType<typeof send> {
+  function read(id: number, requestHeaders: StringRecord = headers): ReturnType<typeof send> {
     const parameters = { operationName: "Price", variables: `{"id":${id}}`, extensions: JSON.stringify(extensions) };
-    return send(`?${new URLSearchParams(parameters)}`, { headers: fields });
+    return send(`?${new URLSearchParams(parameters)}`, { headers: requestHeaders });
   }
 
   const write = (body: object): ReturnType<typeof send> =>

@@ -10,16 +10,16 @@ import { travel, type Ways } from "./visitors.node.ts";
 const MIN_SHARE = 0.95;
 
 /** Whether the origin lets shared caches reuse a response without revalidation (RFC 9111 sections 3 and 4.2). */
-function isCacheable(status: number, fields: IncomingHttpHeaders, pages: PageLifetime): boolean {
+function isCacheable(status: number, headers: IncomingHttpHeaders, pages: PageLifetime): boolean {
   const control = String(
-    fields["meridian-cdn-cache-control"] ?? fields["cdn-cache-control"] ?? fields["cache-control"] ?? "",
+    headers["meridian-cdn-cache-control"] ?? headers["cdn-cache-control"] ?? headers["cache-control"] ?? "",
   );
-  if (![200, 206, 301, 308].includes(status) || fields["set-cookie"] !== undefined) return false;
+  if (![200, 206, 301, 308].includes(status) || headers["set-cookie"] !== undefined) return false;
   if (/private|no-store|no-cache/.test(control)) return false;
   const seconds = (/s-maxage=(\d+)/.exec(control) ?? /max-age=(\d+)/.exec(control))?.[1];
   if (seconds !== undefined) return Number(seconds) > 0;
-  if (fields.expires !== undefined) return Date.parse(fields.expires) > Date.parse(fields.date ?? "");
-  return fields["last-modified"] !== undefined || pages === "from-route";
+  if (headers.expires !== undefined) return Date.parse(headers.expires) > Date.parse(headers.date ?? "");
+  return headers["last-modified"] !== undefined || pages === "from-route";
 }
 
 /** With `from-route`, responses without any caching header count too, because `init` gives them a lifetime. */

@@ -4,7 +4,7 @@
 import { writeFile } from "node:fs/promises";
 import { type APIResponse, request } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { followAdvice } from "./advice.node.ts";
 import { workingCopy } from "./app.node.ts";
 import { requirePackages } from "./debian.node.ts";
@@ -44,7 +44,7 @@ afterAll(() => cdn?.stop());
 /** A cookie jar with a browser's headers. The shop has no scripts, so Chromium would only add time. */
 class Visitor {
   readonly responses: APIResponse[] = [];
-  readonly #client = request.newContext({ baseURL: cdn.url, extraHTTPHeaders: navigationFields(), maxRedirects: 0 });
+  readonly #client = request.newContext({ baseURL: cdn.url, extraHTTPHeaders: navigationHeaders(), maxRedirects: 0 });
   #page = { path: "", token: "" };
 
   /** Follows redirects, and returns the page's heading. */

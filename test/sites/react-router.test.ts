@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { cp } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { APPS, follow, load, submit, workingCopy } from "./app.node.ts";
 import { expectHitsOnReturn } from "./hits.node.ts";
 import { freePorts, meridianBefore } from "./meridian.node.ts";
@@ -119,7 +119,7 @@ test("a member who logs out is a guest again", async () => {
 
 /** Requests a page and reads it up to its fallback. The returned function reads the rest. */
 async function upToFallback(url: string, visitor: number): Promise<() => Promise<string>> {
-  const { body } = await fetch(url, { headers: { ...navigationFields(visitor), "user-agent": userAgent } });
+  const { body } = await fetch(url, { headers: { ...navigationHeaders(visitor), "user-agent": userAgent } });
   const reader = (body ?? expect.unreachable()).pipeThrough(new TextDecoderStream()).getReader();
   const readUntil = async (end: string): Promise<string> => {
     let text = "";

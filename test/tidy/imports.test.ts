@@ -68,13 +68,13 @@ describe("imports between the top-level folders", () => {
   });
 
   test.each([
-    ["origin/origin.ts", "../edge/http/fields.ts"],
+    ["origin/origin.ts", "../edge/http/headers-list.ts"],
     ["origin/origin.ts", "../control-plane/purge/vector.ts"],
     ["control-plane/api/purge.ts", "../../edge/serve/serve.worker.ts"],
     ["control-plane/api/purge.ts", "../../origin/origin.ts"],
     ["edge/serve/serve.worker.ts", "../../control-plane/hub/hub.worker.ts"],
     ["edge/serve/serve.worker.ts", "../../control-plane/worker.ts"],
-    ["config/runtime/units.ts", "../../edge/http/fields.ts"],
+    ["config/runtime/units.ts", "../../edge/http/headers-list.ts"],
     ["edge/serve/serve.worker.ts", "../../test/origin/world.ts"],
   ])("are found when %s imports %s", (path, specifier) => {
     expect(importArrows(file(path, `import { x } from "${specifier}";`))).toHaveLength(1);

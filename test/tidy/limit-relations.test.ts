@@ -18,7 +18,7 @@ import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
 import { SLOT_LAPSES_MILLIS } from "../../edge/coalescing/waiting-list.ts";
 import { CHANGED_UNSTORED_MILLIS } from "../../edge/copies/edge-cache.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
-import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
+import { REQUEST_HEADER_BYTES } from "../../edge/request/admit.ts";
 import { VERY_SLOW_FROM_MILLIS } from "../../edge/route/region-health.ts";
 import { SEGMENTS_AHEAD } from "../../edge/segments/assemble.ts";
 import { STORE_SEGMENTS } from "../../edge/segments/near-segments.ts";
@@ -113,7 +113,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["every flight may wait for a connection", SHARD_LIMITS.flights, CONNECTION_QUEUE],
   [
     "the edge refuses a large request before the local door does",
-    REQUEST_FIELD_BYTES + LIMITS.urlCharacters,
+    REQUEST_HEADER_BYTES + LIMITS.urlCharacters,
     DOOR_REQUEST_HEAD_BYTES,
   ],
   ["the local door accepts the largest fields of an origin", ORIGIN_HEADER_BYTES, LOCAL_LIMITS.doorResponseHeadBytes],

@@ -14,7 +14,7 @@ export interface ExplainQuery {
   readonly from?: string;
   readonly method: string;
   /** The client's request headers, which may select a variant or be a part of the key. */
-  readonly fields?: readonly (readonly [string, string])[];
+  readonly headers?: readonly (readonly [string, string])[];
   /** The client's content, if its response can be cached by that. */
   readonly content?: string;
   /** The version of the configuration to explain; by default the present one. */

@@ -2,7 +2,7 @@
 // `Location` at another region's address, 307 at the global address of a new bucket, and 400 to a signature for another
 // region. None of these is meant for a visitor, who cannot sign a request. The Worker and `doctor` share this rule.
 
-import type { ReadableFields } from "./sign-of-cache.ts";
+import type { ReadableHeaders } from "./sign-of-cache.ts";
 
 /** A bucket's reference to another place. */
 export interface BucketRedirect {
@@ -17,11 +17,15 @@ const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 const REGION_IN_HOST = /^https?:\/\/[^/]*\bs3[.-]([a-z]{2}(?:-[a-z]+){1,2}-\d)\./;
 
 /** The redirect in a response of a bucket that is configured with the region `configured`; undefined if it has none. */
-export function bucketRedirect(status: number, fields: ReadableFields, configured: string): BucketRedirect | undefined {
-  const location = fields.get("location") ?? "";
+export function bucketRedirect(
+  status: number,
+  headers: ReadableHeaders,
+  configured: string,
+): BucketRedirect | undefined {
+  const location = headers.get("location") ?? "";
   // The request had no query, so this one is the service's own: it sends visitors to a presigned URL.
   if (location.includes("?")) return undefined;
-  const named = fields.get("x-amz-bucket-region") ?? REGION_IN_HOST.exec(location)?.[1] ?? "";
+  const named = headers.get("x-amz-bucket-region") ?? REGION_IN_HOST.exec(location)?.[1] ?? "";
   const region = BUCKET_REGION.test(named) ? named : undefined;
   const isForOtherRegion = status === 400 && region !== undefined && region !== configured;
   return REDIRECTS.has(status) || isForOtherRegion ? { region } : undefined;

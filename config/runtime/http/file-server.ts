@@ -3,17 +3,17 @@
 // A server that shows none is taken for an application, which costs hits and never serves an outdated page.
 
 import { unmarked } from "./marked-tag.ts";
-import type { ReadableFields } from "./sign-of-cache.ts";
+import type { ReadableHeaders } from "./sign-of-cache.ts";
 
 /** Whether a response with these headers is a file from a disk or a bucket. */
-export function isFromFileServer(fields: ReadableFields): boolean {
-  const modifiedAt = Date.parse(fields.get("last-modified") ?? "");
+export function isFromFileServer(headers: ReadableHeaders): boolean {
+  const modifiedAt = Date.parse(headers.get("last-modified") ?? "");
   if (Number.isNaN(modifiedAt)) return false;
   // A server stops offering ranges when it compresses, and a bucket's website endpoint never offers them.
   return (
-    fields.get("accept-ranges") === "bytes" ||
-    hasTime(fields.get("etag") ?? "", modifiedAt) ||
-    fields.get("x-amz-request-id") !== undefined
+    headers.get("accept-ranges") === "bytes" ||
+    hasTime(headers.get("etag") ?? "", modifiedAt) ||
+    headers.get("x-amz-request-id") !== undefined
   );
 }
 

@@ -18,8 +18,8 @@ export const PURGE_REFUSAL = `Nothing was purged: the site's address takes no pu
  * Node parses no `BAN`. The local front door refuses such a request itself, and has it counted by sending a `PURGE`
  * with the real method in this header. It changes only the name in reports.
  */
-export const SENT_METHOD_FIELD = "meridian-sent-method";
+export const SENT_METHOD_HEADER = "meridian-sent-method";
 
-/** The method under which a refused purge is reported. `sent`: the value of `SENT_METHOD_FIELD`. */
+/** The method under which a refused purge is reported. `sent`: the value of `SENT_METHOD_HEADER`. */
 export const reportedMethod = (method: string, sent: string | undefined): string =>
   sent !== undefined && isPurgeMethod(sent) ? sent : method;

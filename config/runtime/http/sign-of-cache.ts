@@ -3,7 +3,7 @@
 // themselves. A cache that reports nothing cannot be recognized.
 
 /** The headers of a response, by lower-case name; several lines of one header joined by commas. */
-export interface ReadableFields {
+export interface ReadableHeaders {
   get(name: string): string | undefined;
 }
 
@@ -14,7 +14,7 @@ export interface ReadableFields {
 const saysStored = (value: string): boolean =>
   /(?:^|[^a-z]|refresh)(?:hit|stale|updating|revalidated)\b/i.test(value.replace(/ from [^,]*/gi, ""));
 
-const SIGNS: readonly (readonly [field: string, shows: (value: string) => boolean])[] = [
+const SIGNS: readonly (readonly [header: string, shows: (value: string) => boolean])[] = [
   ["cache-status", (value) => membersOf(value).some(isFromStore)],
   ["cf-cache-status", saysStored],
   ["x-cache", saysStored],
@@ -25,10 +25,10 @@ const SIGNS: readonly (readonly [field: string, shows: (value: string) => boolea
 ];
 
 /** The header that shows that a cache gave the response, as `name: value`; undefined if none does. */
-export function signOfCache(fields: ReadableFields): string | undefined {
-  for (const [field, shows] of SIGNS) {
-    const value = fields.get(field);
-    if (value !== undefined && shows(value)) return `${field}: ${value}`;
+export function signOfCache(headers: ReadableHeaders): string | undefined {
+  for (const [header, shows] of SIGNS) {
+    const value = headers.get(header);
+    if (value !== undefined && shows(value)) return `${header}: ${value}`;
   }
   return undefined;
 }

@@ -26,8 +26,8 @@ export const limitOfError = (cause: unknown): ObjectLimit | undefined =>
   );
 
 /** Whether a response may be Cloudflare's page for a limit of this account. One that has passed Meridian is the origin's. */
-export const mayBeLimit = (status: number, fields: Readonly<Record<string, unknown>> | undefined): boolean =>
-  (status === 429 || status === 503) && fields?.["meridian-request-id"] === undefined;
+export const mayBeLimit = (status: number, headers: Readonly<Record<string, unknown>> | undefined): boolean =>
+  (status === 429 || status === 503) && headers?.["meridian-request-id"] === undefined;
 
 /** The error's number in plain text, in JSON and in the two kinds of page. */
 const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]*>|>\s*Error )(1027|1102)\b/;
@@ -35,10 +35,10 @@ const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]
 /** The limit that a response reports. */
 export function limitOfResponse(response: {
   readonly status: number;
-  readonly fields?: Readonly<Record<string, unknown>>;
+  readonly headers?: Readonly<Record<string, unknown>>;
   readonly body?: string;
 }): PlanLimit | undefined {
-  if (!mayBeLimit(response.status, response.fields)) return undefined;
+  if (!mayBeLimit(response.status, response.headers)) return undefined;
   const number = ERROR_NUMBER.exec(response.body ?? "")?.[1];
   if (number === undefined) return undefined;
   return number === "1027" ? "worker-requests" : "processor-time";

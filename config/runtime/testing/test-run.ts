@@ -10,10 +10,10 @@ export const ADVANCE_PATH = "/advance";
 export const ADVANCED_BINDING = "MERIDIAN_ADVANCED_MILLIS";
 
 /** The request header with a JSON object whose members replace those of `request.cf`. `up` reads it too. */
-export const CF_FIELD = "meridian-cf";
+export const CF_HEADER = "meridian-cf";
 
 /** The header of each request to the binding server: the cluster key, and which object it is meant for. */
-export const BINDING_SERVER_FIELD = "meridian-internal-bindings";
+export const BINDING_SERVER_HEADER = "meridian-internal-bindings";
 
 /** A value on its way between a test and the runtime (test-values.web.ts). */
 export type Packed = null | boolean | number | string | readonly [kind: string, ...parts: unknown[]];

@@ -51,8 +51,8 @@ function remedyFor(route: Route, later: Route, rules: readonly string[]): string
 }
 
 /** Whether the only condition is on `Accept`, as in the routes that the advice of release 0.15.0 printed. */
-const matchesByAccept = ({ match: { when: { fields = {}, ...others } = {} } }: Route): boolean =>
-  Object.keys({ ...fields, ...others })
+const matchesByAccept = ({ match: { when: { fields: headers = {}, ...others } = {} } }: Route): boolean =>
+  Object.keys({ ...headers, ...others })
     .join()
     .toLowerCase() === "accept";
 

@@ -33,7 +33,7 @@ export function checkNames(config: Config, report: Report): void {
 
 function checkRoute(route: Route, report: Report): void {
   const { key, match } = route;
-  const { fields = {}, cookies = {}, share } = match.when ?? {};
+  const { fields: headers = {}, cookies = {}, share } = match.when ?? {};
   for (const setting of ["variantHeaders", "targets", "tagHeader"] as const) {
     checkEach(route[setting], whyNoName, below(report, setting));
   }
@@ -45,7 +45,7 @@ function checkRoute(route: Route, report: Report): void {
   }
   checkEach(match.methods, whyNoMethod, below(report, "match", "methods"));
   checkEach(share?.cookie, whyNoName, below(report, "match", "when", "share", "cookie"));
-  for (const [part, conditions] of Object.entries({ fields, cookies })) {
+  for (const [part, conditions] of Object.entries({ fields: headers, cookies })) {
     checkEach(conditions, whyNoName, below(report, "match", "when", part));
     for (const [name, patterns] of Object.entries(conditions)) {
       checkEach(patterns, (pattern) => whyNoValue(name, pattern), below(report, "match", "when", part, name));

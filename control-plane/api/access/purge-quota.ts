@@ -9,7 +9,7 @@ import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, secondsUntil, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import { type ApiProblem, problem } from "../problems.ts";
-import type { AppliedLimit } from "./rate-limit-fields.ts";
+import type { AppliedLimit } from "./rate-limit-headers.ts";
 
 /** Rate limits that an isolate remembers, by the names of tokens. */
 const API_BUCKETS = 1_024;
@@ -31,7 +31,7 @@ const SETTLES = {
 /** Taken, or refused with a reason and the 429's `Retry-After`. `limits` are those that applied. */
 export type QuotaTaken = { readonly limits: readonly AppliedLimit[] } & (
   | { readonly kind: "taken" }
-  | { readonly kind: "refused"; readonly problem: ApiProblem; readonly fields: { readonly "retry-after": string } }
+  | { readonly kind: "refused"; readonly problem: ApiProblem; readonly headers: { readonly "retry-after": string } }
 );
 
 export class PurgeQuota {
@@ -87,5 +87,5 @@ const refused = (detail: string, retryAfter: Seconds, limits: readonly AppliedLi
   kind: "refused",
   limits,
   problem: problem("too-many-requests", `${detail}; retry in ${retryAfter} s`),
-  fields: { "retry-after": String(retryAfter) },
+  headers: { "retry-after": String(retryAfter) },
 });

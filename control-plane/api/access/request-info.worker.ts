@@ -5,7 +5,7 @@ import type { Context } from "hono";
 import type { TokenRecord } from "../../access/access.ts";
 import type { Requested } from "../../purge/event.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import type { AppliedLimit } from "./rate-limit-fields.ts";
+import type { AppliedLimit } from "./rate-limit-headers.ts";
 
 export const limitsApplied = (context: Context): readonly AppliedLimit[] => context.get("limits") ?? [];
 

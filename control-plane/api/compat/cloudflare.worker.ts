@@ -41,7 +41,7 @@ const hasGlobalKey = (context: Context): boolean =>
 async function findZone(on: Mount, context: Context): Promise<Response> {
   if (hasGlobalKey(context)) return refuse(GLOBAL_KEY);
   const admission = await admit(on, context, tokenOf(context), ["purge"]);
-  if (admission.kind === "refused") return refuse(admission.problem, admission.fields);
+  if (admission.kind === "refused") return refuse(admission.problem, admission.headers);
   return Response.json(cloudflareZones(context.req.query("name"), context.req.query("page")));
 }
 
@@ -51,7 +51,7 @@ async function purge(on: Mount, context: Context, severity: "soft" | "hard"): Pr
     const text = await readBody(context.req.raw);
     return text.kind === "problem" ? text : readCloudflarePurge(text.value, severity, on.ports.config.aliases);
   });
-  if (purged.kind === "problem") return refuse(purged.problem, purged.fields);
+  if (purged.kind === "problem") return refuse(purged.problem, purged.headers);
   const { receipt, warnings, wait, status, headers } = purged.value;
   const note = status === 200 ? undefined : `accepted, but not ${wait} yet: see ${headers.location}`;
   return Response.json(cloudflareReceipt(receipt, note, warnings), { status, headers });
@@ -63,7 +63,7 @@ const GLOBAL_KEY = problem(
   "X-Auth-Key is not supported: send Authorization: Bearer with a token of this deployment (apiToken in the client)",
 );
 
-function refuse(what: ApiProblem, fields: Readonly<Record<string, string>> = {}): Response {
+function refuse(what: ApiProblem, headers: Readonly<Record<string, string>> = {}): Response {
   const { status, response } = cloudflareProblem(what);
-  return Response.json(response, { status, headers: fields });
+  return Response.json(response, { status, headers });
 }

@@ -11,7 +11,7 @@ import { type PurgeBody, readPurgeValue } from "../purges/purge-body.ts";
 /** The target of one of Fastly's calls. */
 export type FastlyPurge =
   | { readonly kind: "key"; readonly key: string }
-  | { readonly kind: "keys"; readonly body: string; readonly field: string | undefined }
+  | { readonly kind: "keys"; readonly body: string; readonly header: string | undefined }
   /** `target` is the part after `/purge/` in the request, with its query. */
   | { readonly kind: "url"; readonly target: string }
   | { readonly kind: "everything" };
@@ -35,7 +35,7 @@ export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Confi
       if (call.target === "") return refusedFor(problem("invalid-body", NO_URL));
       return readPurgeValue({ urls: [withoutScheme(call.target)], soft }, aliases);
     case "keys": {
-      const named = readKeys(call.body, call.field);
+      const named = readKeys(call.body, call.header);
       if (named.kind === "problem") return named;
       return readPurgeValue({ tags: named.value, soft }, aliases);
     }
@@ -46,8 +46,8 @@ export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Confi
 const withoutScheme = (target: string): string => `//${target.replace(/^(?:https?:)?\/*/i, "")}`;
 
 /** The keys of the body and of the header `Surrogate-Key`, each once. */
-function readKeys(body: string, field: string | undefined): Result<readonly string[]> {
-  const listed = (field ?? "").split(/ +/).filter((key) => key !== "");
+function readKeys(body: string, header: string | undefined): Result<readonly string[]> {
+  const listed = (header ?? "").split(/ +/).filter((key) => key !== "");
   if (body.trim() === "") return named(listed);
   const json = readJson(body);
   if (json.kind === "problem") return json;

@@ -40,7 +40,7 @@ const tokenOf = ({ req }: Context): string | undefined =>
 /** Fastly's WordPress plugin requests the service's name before each purge, and silently gives up without it. */
 async function describeService(on: Mount, context: Context): Promise<Response> {
   const admission = await admit(on, context, tokenOf(context), ["purge"]);
-  if (admission.kind === "refused") return refuse(withFastlyKey(admission.problem), admission.fields);
+  if (admission.kind === "refused") return refuse(withFastlyKey(admission.problem), admission.headers);
   return Response.json({ id: context.req.param("service"), name: "Meridian" });
 }
 
@@ -51,10 +51,10 @@ async function purge(on: Mount, context: Context, call: FastlyPurge | "keys"): P
     if (call !== "keys") return readFastlyPurge(call, soft, aliases);
     const text = await readBodyIfAny(context.req.raw);
     if (text.kind === "problem") return text;
-    const field = context.req.header("surrogate-key");
-    return readFastlyPurge({ kind: "keys", body: text.value, field }, soft, aliases);
+    const header = context.req.header("surrogate-key");
+    return readFastlyPurge({ kind: "keys", body: text.value, header }, soft, aliases);
   });
-  if (purged.kind === "problem") return refuse(withFastlyKey(purged.problem), purged.fields);
+  if (purged.kind === "problem") return refuse(withFastlyKey(purged.problem), purged.headers);
   const { receipt, status, headers } = purged.value;
   const { id, state, scopes } = receipt;
   if (call !== "keys") return Response.json({ status: status === 200 ? "ok" : state, id }, { status, headers });
@@ -68,7 +68,7 @@ const withFastlyKey = (what: ApiProblem): ApiProblem =>
     ? problem("token-missing", "send a token of this deployment in the field Fastly-Key")
     : what;
 
-function refuse(what: ApiProblem, fields: Readonly<Record<string, string>> = {}): Response {
+function refuse(what: ApiProblem, headers: Readonly<Record<string, string>> = {}): Response {
   const { status, response: body } = fastlyProblem(what);
-  return Response.json(body, { status, headers: fields });
+  return Response.json(body, { status, headers });
 }

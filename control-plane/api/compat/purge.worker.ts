@@ -33,7 +33,7 @@ export async function purgeCompatibly(
   read: () => Promise<PurgeBody>,
 ): Promise<Result<CompatiblePurge>> {
   const admission = await admit(on, context, presented, ["purge"]);
-  if (admission.kind === "refused") return { ...refusedFor(admission.problem), fields: admission.fields };
+  if (admission.kind === "refused") return { ...refusedFor(admission.problem), headers: admission.headers };
   const wait = readWait(context.req.header("meridian-wait"));
   if (wait.kind === "problem") return wait;
   const body = await read();

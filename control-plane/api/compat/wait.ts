@@ -9,8 +9,8 @@ const STATES = ["accepted", "applied", "complete"] as const;
 export type Wait = (typeof STATES)[number];
 
 /** Reads the header; absent is `accepted`. Problem: malformed-field. */
-export function readWait(field: string | undefined): Result<Wait> {
-  const wait = STATES.find((state) => state === (field ?? "accepted").trim().toLowerCase());
+export function readWait(header: string | undefined): Result<Wait> {
+  const wait = STATES.find((state) => state === (header ?? "accepted").trim().toLowerCase());
   if (wait !== undefined) return { kind: "value", value: wait };
   return refusedFor(problem("malformed-field", `Meridian-Wait must be one of ${STATES.join(", ")}`));
 }

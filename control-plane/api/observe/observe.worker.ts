@@ -71,7 +71,7 @@ export function mountObservation(on: Mount): void {
       live: isLive,
       from: query.from,
       content: query.content,
-      fields: query.fields === undefined ? undefined : fieldsIn(query.fields),
+      headers: query.fields === undefined ? undefined : headersIn(query.fields),
     });
     // The edge has resolved aliases, so its URL says whose site this is.
     if (isOutside(explained.kind === "invalid" ? query.url : explained.explanation.url))
@@ -101,7 +101,7 @@ export function mountObservation(on: Mount): void {
 }
 
 /** The lines `Name: value` as pairs. */
-const fieldsIn = (text: string): (readonly [string, string])[] =>
+const headersIn = (text: string): (readonly [string, string])[] =>
   text
     .split(/\r?\n/)
     .filter((line) => line !== "")

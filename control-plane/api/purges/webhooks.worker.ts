@@ -19,7 +19,7 @@ export function mountWebhooks(on: Mount): void {
   mount(on, ACCESS_ROUTES.webhook, async ({ context }) => {
     const admission = await admit(on, context, context.req.param("secret") ?? "", ["webhook"]);
     await discardBody(context.req.raw);
-    if (admission.kind === "refused") return problemResponse(admission.problem, admission.fields);
+    if (admission.kind === "refused") return problemResponse(admission.problem, admission.headers);
     const { token } = admission;
     if (!isWebhook(token)) {
       const detail = `the token ${token.name} is no webhook, and must not be part of an address: rotate it`;

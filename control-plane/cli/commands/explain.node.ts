@@ -4,7 +4,7 @@
 
 import type { Command } from "commander";
 import { SEE_THE_ADVISOR } from "../../../config/runtime/explain/causes.ts";
-import { NAVIGATION_LINES } from "../../../config/runtime/http/browser-fields.ts";
+import { NAVIGATION_LINES } from "../../../config/runtime/http/browser-headers.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { TracedRequest } from "../../api/observe/traced.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -90,8 +90,8 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   if (options.from && from === undefined)
     command.error(`error: --from: ${whyNoPlace(options.from)}`, { code: "malformed-query" });
   const { method, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
-  const fields = header.join("\n") || undefined;
-  const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content };
+  const headers = header.join("\n") || undefined;
+  const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields: headers, content };
   let result = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
   // A limited token may see the route of its host's alias, but not what is stored for it.
   const isForbidden =

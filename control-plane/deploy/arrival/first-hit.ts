@@ -2,7 +2,7 @@
 // page's files. Pure. It reports only what `Cache-Status` said, and a miss never fails the deployment.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
-import { BROWSER_ACCEPT, type Destination } from "../../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT, type Destination } from "../../../config/runtime/http/browser-headers.ts";
 import { explainLimit, hintsWithoutHits, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { cacheStatusOf, missCauseOf } from "../../doctor/site/misses.ts";
@@ -22,7 +22,7 @@ const FILES = 3;
 /** Requests and time. */
 export interface HitPorts {
   /** Sends a GET with these headers. */
-  readonly visit: (url: URL, fields: Readonly<Record<string, string>>) => Promise<SeenResponse | NoResponse>;
+  readonly visit: (url: URL, headers: Readonly<Record<string, string>>) => Promise<SeenResponse | NoResponse>;
   readonly pause: (time: Millis) => Promise<void>;
 }
 
@@ -56,7 +56,7 @@ export async function reportHit(start: string, ports: HitPorts): Promise<string[
     page = await repeat(url, "document", ports);
   }
   if (!("status" in page)) return [`${url.href} gave no hit: ${page.clause}.`];
-  if (page.fields["meridian-error"] === "password-needed")
+  if (page.headers["meridian-error"] === "password-needed")
     return [`${url.href} asks for its password. To see a hit, run this three times:  curl -si -u team ${url.href}`];
   const limit = limitOfResponse(page);
   if (limit !== undefined) return [`${url.href} gave no hit: ${explainLimit(limit)}.`];

@@ -12,11 +12,11 @@ const REDIRECTS = 5;
 
 /** A response's head, with the body of some errors, or why there is none. `code` is the system's or TLS's. */
 export type HostResponse =
-  | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>>; readonly body?: string }
+  | { readonly status: number; readonly headers: Readonly<Record<string, string | undefined>>; readonly body?: string }
   | { readonly code: string; readonly error: ConnectionError };
 
 /** Sends a GET with these headers. */
-export type FetchHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostResponse>;
+export type FetchHost = (url: string, headers: Readonly<Record<string, string>>) => Promise<HostResponse>;
 
 /** Where the redirects of a first page end. */
 export interface FirstPage {
@@ -36,10 +36,10 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
     requested.add(url);
     const response = await fetchHost(url, {});
     if ("error" in response) return { response, isLoop: false, isMeridians: false };
-    const { status, fields } = response;
+    const { status, headers } = response;
     isMeridians &&= isFromMeridian(response);
-    hasCookie ||= fields["set-cookie"] !== undefined;
-    const next = (status >= 300 && status < 400 && fields.location && resolved(fields.location, url)?.href) || "";
+    hasCookie ||= headers["set-cookie"] !== undefined;
+    const next = (status >= 300 && status < 400 && headers.location && resolved(headers.location, url)?.href) || "";
     if (!next.startsWith(href) || requested.has(next) || requested.size > REDIRECTS)
       return { response, isLoop: requested.has(next) && !hasCookie, isMeridians };
     url = next;
@@ -63,22 +63,22 @@ const NO_ORIGIN =
 /** Why a page fails the deployment, if it does. */
 export function whyBroken({ response, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
   if ("error" in response) return `Meridian answers, but not for its first page: ${response.error.clause}`;
-  const { status, fields } = response;
+  const { status, headers } = response;
   const limit = limitOfResponse(response);
   const before = statusOf(earlier);
   const earlierLimit = earlier && "status" in earlier.response ? limitOfResponse(earlier.response) : undefined;
   if (limit !== undefined && limit !== earlierLimit) return explainLimit(limit);
-  const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
+  const error = NO_ORIGIN.exec(headers["proxy-status"] ?? "")?.[1];
   if (error !== undefined && status >= 500)
     return `it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`;
   if (before === undefined) return undefined;
   if (isLoop)
     return "its first page redirects to itself through Meridian: check the origin's url, and the zone's SSL mode";
-  const ownError = fields["meridian-error"];
+  const ownError = headers["meridian-error"];
   if (ownError === "no-route" && before < 400) return "no route of the configuration matches its first page";
-  const isOrigins = ownError === undefined && /\bmeridian-\w+;/.test(fields["cache-status"] ?? "");
+  const isOrigins = ownError === undefined && /\bmeridian-\w+;/.test(headers["cache-status"] ?? "");
   // A waiting room or a page for maintenance says when to return.
-  const isFailure = status >= 500 && before < 500 && fields["retry-after"] === undefined;
+  const isFailure = status >= 500 && before < 500 && headers["retry-after"] === undefined;
   return isFailure || (isOrigins && status >= 400 && before < 400) ? describeChange(before, status) : undefined;
 }
 
@@ -87,7 +87,7 @@ export function whyDoubtful(page: FirstPage, earlier: FirstPage | undefined): st
   const status = statusOf(page);
   if (status === undefined) return "its first page redirects to itself";
   if (status < 400) return undefined;
-  if ("fields" in page.response && page.response.fields["meridian-error"] === "password-needed")
+  if ("headers" in page.response && page.response.headers["meridian-error"] === "password-needed")
     return "its first page asks for the password, as configured: open it in a browser";
   return `its first page answers with ${status}${status === statusOf(earlier) ? ", as before" : ""}`;
 }

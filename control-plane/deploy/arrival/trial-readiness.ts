@@ -3,7 +3,7 @@
 // **Decided: a result counts only if it repeats, and everything that is not the trial's own response is retried.**
 // A trial has no visitors who would wait, and no zone whose settings could help. arrival.ts checks production.
 
-import { DEPLOYMENT_FIELD, type DeploymentMatch } from "../../../config/deployment/deployment-check.ts";
+import { DEPLOYMENT_HEADER, type DeploymentMatch } from "../../../config/deployment/deployment-check.ts";
 import { explainLimit, isDaily, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { isChallenge, WORKERS_DEV_CHALLENGE_ADVICE } from "../../client/cloudflare-challenge.ts";
@@ -79,8 +79,9 @@ async function checkOnce(
   fetchHost: FetchHost,
 ): Promise<Finding | undefined> {
   for (const url of [site, control]) {
-    const response = await fetchHost(`${url}/`, { [DEPLOYMENT_FIELD]: version });
-    const match = "fields" in response ? (response.fields[DEPLOYMENT_FIELD] as DeploymentMatch | undefined) : undefined;
+    const response = await fetchHost(`${url}/`, { [DEPLOYMENT_HEADER]: version });
+    const match =
+      "headers" in response ? (response.headers[DEPLOYMENT_HEADER] as DeploymentMatch | undefined) : undefined;
     if (match !== "same") return findingIn(url, response, match);
   }
   const page = await firstPage(site, "", fetchHost);
@@ -117,9 +118,9 @@ function findingIn(url: string, response: HostResponse, match?: DeploymentMatch)
   }
   const limit = limitIn(response);
   if (limit !== undefined) return (isDaily(limit) ? broken : pending)(explainLimit(limit));
-  if (isChallenge((name) => response.fields[name]))
+  if (isChallenge((name) => response.headers[name]))
     return broken(`Cloudflare answers with a challenge, which only a browser passes. ${WORKERS_DEV_CHALLENGE_ADVICE}`);
-  if (isAccessLogin(response.fields.location)) return broken("Cloudflare Access asks for a login");
+  if (isAccessLogin(response.headers.location)) return broken("Cloudflare Access asks for a login");
   if (match === "regions-silent") return pending("the Worker runs, but its Durable Objects do not answer");
   if (match !== undefined || isFromMeridian(response)) return pending("another version of the Worker still answers");
   return pending(`Cloudflare answers with ${response.status} instead of the Worker`);

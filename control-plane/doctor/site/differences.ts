@@ -127,9 +127,9 @@ function redirectDifference(observed: ObservedUrl): CheckResult | undefined {
   return change && problem("site redirects", `redirects ${change.text}`, adviceFor(observed, aspect));
 }
 
-function isSetByRoute({ plan }: ObservedUrl, field: string): boolean {
+function isSetByRoute({ plan }: ObservedUrl, header: string): boolean {
   const { remove = [], set = {}, add = {} } = plan.route.actions?.response ?? {};
-  return [...remove, ...Object.keys({ ...set, ...add })].some((name) => name.toLowerCase() === field);
+  return [...remove, ...Object.keys({ ...set, ...add })].some((name) => name.toLowerCase() === header);
 }
 
 function typeDifference(observed: ObservedUrl): CheckResult | undefined {
@@ -150,10 +150,13 @@ function languageDifference(observed: ObservedUrl): CheckResult | undefined {
 }
 
 function corsDifference(observed: ObservedUrl): CheckResult | undefined {
-  const field = "access-control-allow-origin";
-  if (observed.plan.route.actions?.cors !== undefined || isSetByRoute(observed, field)) return undefined;
+  const header = "access-control-allow-origin";
+  if (observed.plan.route.actions?.cors !== undefined || isSetByRoute(observed, header)) return undefined;
   // Only the second visitor sends Origin.
-  const change = changeOf({ ...observed, through: [[], observed.through[1]] }, ({ fields }) => fields[field] ?? "none");
+  const change = changeOf(
+    { ...observed, through: [[], observed.through[1]] },
+    ({ headers }) => headers[header] ?? "none",
+  );
   const advice = `${variantAdvice(observed, "Origin")}; or set actions.cors`;
   return change && problem("site CORS", `Access-Control-Allow-Origin ${change.text}`, advice);
 }

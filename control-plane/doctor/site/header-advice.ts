@@ -1,10 +1,10 @@
 // Names the request header by which an origin chooses its response. The evidence is the origin's own responses to
 // requests that differ in one header. A header that the origin or the route already declares is never blamed.
 
-import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
 import { targetsOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
-import { fieldsOf, variesBy } from "../../site/response.ts";
+import { headersOf, variesBy } from "../../site/response.ts";
 import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
 
 /** Where a setting belongs. */
@@ -16,7 +16,9 @@ export const variantAdvice = (observed: ObservedUrl, header: string): string =>
 
 /** The headers that keep a response out of all caches. `Cache-Control` is not enough if one for CDNs overrides it. */
 export function privateHeaders({ direct, plan }: ObservedUrl): string {
-  const isOverridden = direct.flat().some((visit) => selectDirectives(fieldsOf(visit), targetsOf(plan.route)).targeted);
+  const isOverridden = direct
+    .flat()
+    .some((visit) => selectDirectives(headersOf(visit), targetsOf(plan.route)).targeted);
   return `Cache-Control: private${isOverridden ? " and Meridian-CDN-Cache-Control: private" : ""}`;
 }
 

@@ -39,7 +39,7 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
   const ofGuests = ([0, 1] as const).flatMap((guest): Probe[] => {
     const last = through[guest].at(-1);
     // The edge's own responses are not misses.
-    if (last?.fields["cache-status"] === undefined) return [];
+    if (last?.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last) ?? "hit";
     if (isAboutChanges(cause, observed)) return [];
     const [first = last, ...later] = direct[guest].length > 0 ? direct[guest] : through[guest];

@@ -6,7 +6,7 @@ import { lifetimeOf as cacheLifetimeOf } from "../../../edge/http/freshness.ts";
 import { policyOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { longTimeText, staysOldForLong } from "../../site/long-lifetimes.ts";
-import { fieldsOf, pathAndQuery, sentAt } from "../../site/response.ts";
+import { headersOf, pathAndQuery, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { cacheStatusOf } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
@@ -17,10 +17,10 @@ const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined
 function givenSeconds({ url, plan, direct }: ObservedUrl): number {
   const last = direct[0].at(-1);
   if (last === undefined) return 0;
-  const fields = fieldsOf({ ...last, fields: { ...last.fields, age: "0" } });
+  const headers = headersOf({ ...last, headers: { ...last.headers, age: "0" } });
   const policy = policyOf(plan.route, RETENTION_SECONDS);
-  const head = { status: last.status, fields, bornAt: sentAt(last) };
-  const { freshFor } = cacheLifetimeOf(head, selectDirectives(fields, policy.targets), policy, url.href);
+  const head = { status: last.status, headers, bornAt: sentAt(last) };
+  const { freshFor } = cacheLifetimeOf(head, selectDirectives(headers, policy.targets), policy, url.href);
   return Math.min(freshFor / 1000, RETENTION_SECONDS);
 }
 
@@ -32,7 +32,7 @@ function lifetimeOf(observed: ObservedUrl): number {
   const left = /;hit\b.*?;ttl=(\d+)/.exec(cacheStatusOf(last).join())?.[1];
   if (left === undefined) return 0;
   // Both numbers are rounded down.
-  const shown = Number(left) + (Number(last.fields.age) || 0) + 1;
+  const shown = Number(left) + (Number(last.headers.age) || 0) + 1;
   // With resetAge, a hit shows only the rest of its TTL.
   const seconds = plan.route.resetAge ? Math.max(shown, givenSeconds(observed)) : shown;
   return staysOldForLong(pathAndQuery(url), last, seconds) ? seconds : 0;

@@ -41,8 +41,8 @@ export function checkLogin(info: LoginInfo): CheckResult[] {
 }
 
 function wordsIn(response: SeenResponse, observed: ObservedUrl): ReadonlySet<string> {
-  const { status, fields, body } = response;
-  return new Set([`status ${status}`, ...wordsOf(`${fields.location ?? ""} ${body}`, hostsOfSite(observed))]);
+  const { status, headers, body } = response;
+  return new Set([`status ${status}`, ...wordsOf(`${headers.location ?? ""} ${body}`, hostsOfSite(observed))]);
 }
 
 /** The words that the origin always sends to one visitor, and never to the other. */

@@ -27,7 +27,7 @@ export function withoutSecrets(response: SeenResponse, pairs: readonly string[])
     .filter(({ length }) => length >= SECRET_LENGTH)
     .flatMap((value) => [value, encodeURIComponent(value), new URLSearchParams(`v=${value}`).get("v") ?? value]);
   const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, "HIDDEN"), text);
-  const { location } = response.fields;
-  const fields = { ...response.fields, ...(location !== undefined && { location: hidden(location) }) };
-  return { ...response, fields, body: hidden(response.body) };
+  const { location } = response.headers;
+  const headers = { ...response.headers, ...(location !== undefined && { location: hidden(location) }) };
+  return { ...response, headers, body: hidden(response.body) };
 }

@@ -19,10 +19,10 @@ export async function checkForms(urls: readonly ObservedUrl[], get: VisitPorts["
   const results: CheckResult[] = [];
   for (const group of Map.groupBy(reached, ({ plan }) => plan.route.origin).values()) {
     const first = group[0] as ObservedUrl;
-    const { origin, originFields } = first.plan;
+    const { origin, originHeaders } = first.plan;
     const fetchFromServer: FetchFromServer = async (path, host) => {
-      const fields = { "user-agent": "meridian-doctor", ...originFields, host };
-      const response = await get({ server: origin.url, path, fields });
+      const headers = { "user-agent": "meridian-doctor", ...originHeaders, host };
+      const response = await get({ server: origin.url, path, headers });
       return "status" in response ? response : undefined;
     };
     const hasLibrary = (await loginHostOf(fetchFromServer, hostAtOrigin(first))) !== undefined;
@@ -65,7 +65,7 @@ function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): 
   // Many templates have the public name in their links, whatever the program knows. None has a local run's address.
   const evidence = [
     ...(isLoopback(hostname) ? responses.map(htmlOf) : forms),
-    ...responses.flatMap(({ fields }) => [fields.location ?? "", fields["access-control-allow-origin"] ?? ""]),
+    ...responses.flatMap(({ headers }) => [headers.location ?? "", headers["access-control-allow-origin"] ?? ""]),
   ];
   if ((forms.length === 0 && !responses.some(hasLogin)) || !evidence.some(namesSite)) return [];
   return [warning(CHECK, `logins and forms may be refused: ${mismatch}`, keepPublicName(page))];

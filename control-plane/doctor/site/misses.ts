@@ -9,9 +9,9 @@ import { type CheckResult, ok, warning } from "../check-result.ts";
 import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./observation.ts";
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
-export function cacheStatusOf({ fields }: SeenResponse): string[] {
+export function cacheStatusOf({ headers }: SeenResponse): string[] {
   // Quoted keys may contain anything, and other caches have members of their own.
-  const unquoted = (fields["cache-status"] ?? "").replace(/"(?:[^"\\]|\\.)*"/g, "");
+  const unquoted = (headers["cache-status"] ?? "").replace(/"(?:[^"\\]|\\.)*"/g, "");
   return unquoted.split(/,\s*/).filter((member) => /^meridian-(?!image;)/.test(member));
 }
 
@@ -33,7 +33,7 @@ function lastCauses({ through }: ObservedUrl): string[] {
   const causes = through.flatMap((visits) => {
     const last = visits.at(-1);
     // Errors are reported as such, and the edge's own responses are not misses.
-    if (last === undefined || last.status >= 400 || last.fields["cache-status"] === undefined) return [];
+    if (last === undefined || last.status >= 400 || last.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last);
     // A fill may end when its only client stops reading.
     return cause === undefined || (!last.isWhole && (cause === "new" || cause === "partial")) ? [] : [cause];
@@ -73,7 +73,7 @@ function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
   switch (cause) {
     case "compared":
     case "cross-origin":
-      return isAlike(outlineOf) && isAlike(({ fields }) => fields["access-control-allow-origin"] ?? "");
+      return isAlike(outlineOf) && isAlike(({ headers }) => headers["access-control-allow-origin"] ?? "");
     case "cookie": {
       const variesByCookie = direct.some((visit) => variesBy(visit).includes("cookie"));
       return isAlike(outlineOf) && !variesByCookie && observed.plan.route.unknownCookies !== "origin";
@@ -143,4 +143,4 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
 
 /** What a fill has to agree in. */
 export const outlineOf: Aspect = (response) =>
-  `${response.status} ${mediaTypeOf(response)} ${response.fields.location?.replace(/\?.*/, "")}`;
+  `${response.status} ${mediaTypeOf(response)} ${response.headers.location?.replace(/\?.*/, "")}`;

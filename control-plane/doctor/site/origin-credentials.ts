@@ -7,7 +7,7 @@ import type { UrlPlan } from "./observation.ts";
 const CREDENTIAL = /(?:auth|cookie|key|passw|secret|signature|token)(?!.*-(?:domain|host|realm)$)/i;
 
 /** The credentials of a URL's origin as `name=value` pairs, without a scheme such as `Bearer`. */
-export const credentialsOf = ({ origin, originFields }: UrlPlan): string[] =>
-  Object.entries(originFields)
+export const credentialsOf = ({ origin, originHeaders }: UrlPlan): string[] =>
+  Object.entries(originHeaders)
     .filter(([name]) => name === origin.secretHeader?.name || CREDENTIAL.test(name))
     .flatMap(([name, value]) => (name === "cookie" ? value.split(";") : `${name}=${value.replace(/^\w+ /, "")}`));

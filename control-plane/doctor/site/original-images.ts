@@ -9,7 +9,7 @@ import type { ObservedUrl } from "./observation.ts";
 /** Only a guest's last response counts, because a first one may precede the size. */
 export function originalImages({ through }: ObservedUrl): CheckResult[] {
   const last = through[0].at(-1);
-  const reason = /meridian-image;\s*detail=([\w-]+)/.exec(last?.fields["cache-status"] ?? "")?.[1] ?? "";
+  const reason = /meridian-image;\s*detail=([\w-]+)/.exec(last?.headers["cache-status"] ?? "")?.[1] ?? "";
   if (last?.status !== 200 || !isImageError(reason)) return [];
   const finding = `visitors get the original, because ${IMAGE_REASONS[reason].text}`;
   return [warning("site images", finding, originalsAdvice(reason).replace(/\.$/, ""))];

@@ -6,12 +6,12 @@ import { seconds as asSeconds, toMillis } from "../../../config/runtime/units.ts
 import { configSchema } from "../../../config/schema/schema.ts";
 import { conflictsOfPageSeconds } from "../../../edge/advice/page-check.ts";
 import type { Directives } from "../../../edge/http/cache-control.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
 import { type Policy, policyOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { routeForUrl } from "../../../edge/request/cache-key.ts";
-import { fieldsOf, htmlOf, type SeenResponse, sentAt } from "../../site/response.ts";
+import { headersOf, htmlOf, type SeenResponse, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { hasHits } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
@@ -31,7 +31,7 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   const policy = policyOf(route, RETENTION_SECONDS);
   const decision = decisionOn(url, page, policy);
   if (decision.kind === "refuse" && !["no-freshness", "never-usable"].includes(decision.reason)) return [];
-  const { directives } = selectDirectives(fieldsOf(page), policy.targets);
+  const { directives } = selectDirectives(headersOf(page), policy.targets);
   const seconds = staleSeconds(decision);
   const forced = staleSeconds(decisionOn(url, page, { ...policy, forceStaleIfError: true }));
   const setting = `ttl.forceStaleIfError: true on the route ${route.name}`;
@@ -60,9 +60,9 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
 
 /** Other checks report the cookies that keep a page out of the cache. */
 function decisionOn(url: URL, page: SeenResponse, policy: Policy): StoreDecision {
-  const [fields, at] = [fieldsOf({ ...page, setCookies: [] }), sentAt(page)];
-  const request = { method: "GET", url: url.href, fields: Fields.from([]) };
-  return decideStore(request, { status: page.status, fields, bornAt: at, receivedAt: at }, policy);
+  const [headers, at] = [headersOf({ ...page, setCookies: [] }), sentAt(page)];
+  const request = { method: "GET", url: url.href, headers: HeadersList.from([]) };
+  return decideStore(request, { status: page.status, headers, bornAt: at, receivedAt: at }, policy);
 }
 
 /** A page that is served while it is refreshed also outlasts a refresh that fails. */

@@ -23,8 +23,8 @@ export async function checkQuirks(
   const endAt = ports.now() + QUIRKS_MILLIS;
   const repeat: Repeat<Sample> = async ({ observed: { plan }, sent }, changed) => {
     if (ports.now() >= endAt) return undefined;
-    const fields = { ...sent, ...changed, ...plan.originFields };
-    const response = await ports.get({ server: plan.origin.url, path: plan.originPath, fields });
+    const headers = { ...sent, ...changed, ...plan.originHeaders };
+    const response = await ports.get({ server: plan.origin.url, path: plan.originPath, headers });
     return "status" in response ? response : undefined;
   };
   const results: CheckResult[] = [];

@@ -33,7 +33,7 @@ import { credentialsOf } from "./origin-credentials.ts";
 import { passwordSecret } from "./password.ts";
 import { checkQuirks } from "./quirk-checks.ts";
 import type { SiteInfo } from "./site-checks.ts";
-import { visitorFieldsFor } from "./visitor-fields.ts";
+import { visitorHeadersFor } from "./visitor-headers.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
 
 export interface SiteSources {
@@ -89,7 +89,7 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
     get: async (request) => {
       const from = country !== undefined && { "meridian-from": country };
       const local = request.server === door && { [PROBE_HEADER]: "?1", ...from };
-      const response = await fetchResponse({ ...request, fields: { ...request.fields, ...local } });
+      const response = await fetchResponse({ ...request, headers: { ...request.headers, ...local } });
       return "status" in response ? withoutSecrets(response, [...secrets]) : response;
     },
     now: () => epochMillis(Date.now()),
@@ -235,13 +235,13 @@ async function planOf(
   } = result.value;
   const [route, origin] = [routes.find((each) => each.name === result.value.route), origins[name]];
   if (route === undefined || origin === undefined) return undefined;
-  const visitorFields = visitorFieldsFor(url, sources.tops?.advice ?? []);
-  const originFields = { ...fieldsOfRoute(route, url, country), ...(country && { "meridian-country": country }) };
+  const visitorHeaders = visitorHeadersFor(url, sources.tops?.advice ?? []);
+  const originHeaders = { ...headersOfRoute(route, url, country), ...(country && { "meridian-country": country }) };
   const lacksCountry = country === undefined && result.value.byCountry?.some((rule) => rule !== "access");
   const { password, advice: forPassword } =
     edgeResponse?.reason === "password-needed" ? passwordFor(url, route, sources) : {};
   const isTrial = sources.trial !== undefined;
-  const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry, password, isTrial };
+  const plan = { route, origin, originPath, originHeaders, visitorHeaders, lacksCountry, password, isTrial };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
   if (edgeResponse !== undefined && password === undefined) {
     const isByCountry = result.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeResponse.reason);
@@ -261,7 +261,7 @@ async function planOf(
   const { secretHeader } = origin;
   if (secretHeader === undefined) return plan;
   const secret = mayGetSecret(origin, sources) ? sources.environment[secretHeader.secret] : undefined;
-  if (secret) return { ...plan, originFields: { ...plan.originFields, [secretHeader.name]: secret } };
+  if (secret) return { ...plan, originHeaders: { ...plan.originHeaders, [secretHeader.name]: secret } };
   const advice = `Set ${secretHeader.secret} in the environment of this command, and give the CDN's own file with --config`;
   return notDirect(`the origin ${name} expects a secret`, advice);
 }
@@ -280,7 +280,7 @@ function passwordFor(
 }
 
 /** The constants and the country that a route adds, and `X-Forwarded-Proto` for an origin that leaves TLS to the CDN. */
-function fieldsOfRoute({ actions }: Route, { protocol }: URL, country: string | undefined): UrlPlan["originFields"] {
+function headersOfRoute({ actions }: Route, { protocol }: URL, country: string | undefined): UrlPlan["originHeaders"] {
   const added = Object.entries({ ...actions?.request?.add, ...actions?.request?.set });
   const constant = added.flatMap(([name, value]) => {
     const text = typeof value === "object" && "client" in value && value.client === "country" ? country : value;

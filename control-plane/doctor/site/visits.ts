@@ -1,7 +1,7 @@
 // Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
 // the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../../site/agents.ts";
 import type { ConnectionError } from "../../site/connection-errors.ts";
@@ -98,7 +98,7 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   // The origin is contacted again last, in case it has changed meanwhile.
   await play(["direct"]);
   // Meridian would be compared with itself.
-  if (observed.direct.flat().some(({ fields }) => "meridian-request-id" in fields)) {
+  if (observed.direct.flat().some(({ headers }) => "meridian-request-id" in headers)) {
     const notDirect = { reason: "the origin's name leads to Meridian from this machine" };
     return { ...observed, plan: { ...step.plan, notDirect }, direct: [[], []] };
   }
@@ -106,14 +106,14 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   await play(CONFIRMATION);
   const usual = requestOf(observed, guests[0], "direct", ports);
   const varied: VariedResponse[] = [];
-  const ofVisitors = Object.keys(step.plan.visitorFields ?? {}).map((name) => [name] as const);
+  const ofVisitors = Object.keys(step.plan.visitorHeaders ?? {}).map((name) => [name] as const);
   // An API such as CouchDB's responds alike to browsers and fills, and differently only if a client requests JSON.
   const isData = step.destination === "document" && observed.direct[0].every((visit) => htmlOf(visit) === "");
   const ofScripts = isData && isMissingHeader(observed) ? [["Accept", "application/json"] as const] : [];
   for (const [header, value] of [...VARIATIONS, ...ofScripts, ...ofVisitors]) {
-    const { [header.toLowerCase()]: _, ...others } = usual.fields;
-    const fields = value === undefined ? others : { ...others, [header.toLowerCase()]: value };
-    const response = await ports.get({ ...usual, fields });
+    const { [header.toLowerCase()]: _, ...others } = usual.headers;
+    const headers = value === undefined ? others : { ...others, [header.toLowerCase()]: value };
+    const response = await ports.get({ ...usual, headers });
     if (!("status" in response) || isThrottled(response)) break;
     varied.push({ header, value, response });
   }
@@ -142,10 +142,14 @@ function visitsTo(
         if (errors[side] !== undefined || visits[side].flat().some(isThrottled)) break;
         const request = requestOf(observed, visitor, side, ports);
         const password = side === "through" && plan.password !== undefined && { authorization: plan.password };
-        const response = await ports.get({ ...request, fields: { ...request.fields, ...password } });
+        const response = await ports.get({ ...request, headers: { ...request.headers, ...password } });
         if ("status" in response) {
           visitor.jars[side].receive(response.setCookies, pathOnly(request.path), ports.now());
-          visits[side][visitor.index].push({ ...response, sent: request.fields, cookies: visitor.jars[side].values() });
+          visits[side][visitor.index].push({
+            ...response,
+            sent: request.headers,
+            cookies: visitor.jars[side].values(),
+          });
         } else errors[side] = response;
       }
     }
@@ -163,7 +167,7 @@ function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide,
   const path = side === "direct" ? plan.originPath : pathAndQuery(url);
   const isCors = visitor.isCrossSite && first?.status === 200 && mediaTypeOf(first) !== "text/html";
   const analytics = `_ga=GA1.1.${visitor.index + 1}.1700000000`;
-  const fields = {
+  const headers = {
     "user-agent": visitor.agent,
     accept: BROWSER_ACCEPT[destination][0],
     "accept-encoding": "gzip, deflate, br, zstd",
@@ -171,9 +175,13 @@ function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide,
     "sec-fetch-dest": destination,
     "sec-fetch-mode": destination === "document" ? "navigate" : "no-cors",
     cookie: [analytics, ...visitor.jars[side].pairsFor(pathOnly(path))].join("; "),
-    ...plan.visitorFields,
+    ...plan.visitorHeaders,
     ...(isCors && { origin: "https://other-site.example", "sec-fetch-mode": "cors" }),
   };
-  if (side === "through") return { server: cdn, path, fields: { ...fields, host: url.host } };
-  return { server: plan.origin.url, path, fields: { ...fields, ...plan.originFields, host: hostAtOrigin(observed) } };
+  if (side === "through") return { server: cdn, path, headers: { ...headers, host: url.host } };
+  return {
+    server: plan.origin.url,
+    path,
+    headers: { ...headers, ...plan.originHeaders, host: hostAtOrigin(observed) },
+  };
 }

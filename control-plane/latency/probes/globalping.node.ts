@@ -83,10 +83,10 @@ function resultOf(result: TestResult): ProbeResult {
   const { statusCode: status, headers, timings } = result;
   if (status < 200 || status > 299) return { kind: "failed", reason: `status ${status}`, status };
   if (timings.firstByte === null) return { kind: "failed", reason: "the probe reports no time" };
-  const fields = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+  const lowerCased = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
   return {
     kind: "responded",
-    observation: observe(status, fields),
+    observation: observe(status, lowerCased),
     timeToFirstByte: millis(timings.firstByte),
     timeToLastByte: millis(timings.firstByte + (timings.download ?? 0)),
   };

@@ -23,7 +23,7 @@ import { requestTarget } from "./request-target.ts";
 /** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
 const REFUSED_CONNECTION_MILLIS = 1_000;
 /**
- * A request's line and headers at a door: more than `REQUEST_FIELD_BYTES` and a URL, so that the edge rejects excess
+ * A request's line and headers at a door: more than `REQUEST_HEADER_BYTES` and a URL, so that the edge rejects excess
  * itself, and less than the 128 KiB that workerd reads of a head.
  */
 export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;
@@ -190,16 +190,16 @@ function passageOf(
     return method === "OPTIONS" ? target : { kind: "refused", detail: "Only OPTIONS may have the target `*`." };
   request.url = target.path;
   const passage = options.choose(request);
-  const { fields = [] } = passage;
-  const isSet = fields.some(([name]) => name.toLowerCase() === "host");
+  const { headers = [] } = passage;
+  const isSet = headers.some(([name]) => name.toLowerCase() === "host");
   if (target.host === undefined || isSet) return { ...passage, kind: "passage" };
-  return { ...passage, kind: "passage", fields: [...fields, ["Host", target.host]] };
+  return { ...passage, kind: "passage", headers: [...headers, ["Host", target.host]] };
 }
 
 /** A problem that the door itself reports. */
 interface DoorProblem {
   readonly status: number;
-  readonly fields: readonly (readonly [name: string, value: string])[];
+  readonly headers: readonly (readonly [name: string, value: string])[];
   readonly body: string;
 }
 
@@ -227,7 +227,7 @@ function problemOf(name: string, status: number, detail: string, special?: keyof
   return {
     status,
     body: `${JSON.stringify(problem)}\n`,
-    fields: [
+    headers: [
       ["Content-Type", "application/problem+json"],
       ["Cache-Control", "no-store"],
       ["Proxy-Status", `${name}; error=${proxyError}`],
@@ -248,22 +248,22 @@ function errorOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProble
   return problemOf(name, 400, `The request is not valid HTTP (${code}).`);
 }
 
-function wireOf({ status, fields, body }: DoorProblem, more: readonly string[] = []): Buffer {
+function wireOf({ status, headers, body }: DoorProblem, more: readonly string[] = []): Buffer {
   const lines = [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
-    ...fields.map(([name, value]) => `${name}: ${value}`),
+    ...headers.map(([name, value]) => `${name}: ${value}`),
     ...more,
   ];
   return Buffer.from(`${lines.join("\r\n")}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
 }
 
-function refuse(response: ServerResponse, { status, fields, body }: DoorProblem): void {
+function refuse(response: ServerResponse, { status, headers, body }: DoorProblem): void {
   // After the response has begun, an error can only be signalled by closing the connection.
   if (response.headersSent || response.destroyed) {
     response.destroy();
     return;
   }
-  response.writeHead(status, fields.flat());
+  response.writeHead(status, headers.flat());
   response.end(body);
 }
 

@@ -6,13 +6,13 @@ import { createHmac, createSecretKey, type KeyObject } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  CLIENT_FIELD,
+  CLIENT_HEADER,
   formatClientAssertion,
-  SCHEME_FIELD,
+  SCHEME_HEADER,
   schemeNamed,
   signedText,
 } from "../../../config/rpc/client-assertion.ts";
-import { DATA_CENTRE_FIELD } from "../../../config/rpc/emulated-edges.ts";
+import { DATA_CENTRE_HEADER } from "../../../config/rpc/emulated-edges.ts";
 import { nearestDataCentre } from "../../../config/runtime/geo/data-centres.ts";
 import { roundTrip } from "../../../config/runtime/geo/distance.ts";
 import type { Coordinates, RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -22,7 +22,7 @@ import { LOCAL_LIMITS } from "../limits.ts";
 import type { Barrier } from "./barrier.node.ts";
 import { createDoor, type DoorOptions } from "./door.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
-import type { Handed, ProxyField, ProxyTarget } from "./proxy.node.ts";
+import type { Handed, ProxyHeader, ProxyTarget } from "./proxy.node.ts";
 import { purgeCounter } from "./refused-purges.node.ts";
 import { PROBE_PAUSE_MILLIS, RegionQueue } from "./region-queue.ts";
 import { untilCaughtUp } from "./sign-of-life.node.ts";
@@ -91,10 +91,10 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
         silentUntil.set(port, Date.now() + LOCAL_LIMITS.silentEdgeMillis);
       };
       const address = request.socket.remoteAddress ?? "127.0.0.1";
-      const scheme = surroundings.schemes === "claimed" ? schemeNamed(request.headers[SCHEME_FIELD]) : undefined;
-      const proof = (): ProxyField => [CLIENT_FIELD, signClient(clusterKey, address, Date.now(), scheme)];
-      const fields: ProxyField[] = centre === undefined ? [] : [[DATA_CENTRE_FIELD, centre.code]];
-      return { targets, fields, proof, drop: INTERNAL, ...(surroundings.waits() === "as-deployed" && { onSilent }) };
+      const scheme = surroundings.schemes === "claimed" ? schemeNamed(request.headers[SCHEME_HEADER]) : undefined;
+      const proof = (): ProxyHeader => [CLIENT_HEADER, signClient(clusterKey, address, Date.now(), scheme)];
+      const headers: ProxyHeader[] = centre === undefined ? [] : [[DATA_CENTRE_HEADER, centre.code]];
+      return { targets, headers, proof, drop: INTERNAL, ...(surroundings.waits() === "as-deployed" && { onSilent }) };
     },
     onUnseenPurge: purgeCounter(),
     ...(onHanded && { onHanded }),
@@ -144,7 +144,7 @@ export function createDirectDoor(
       const roundTrip = roundTripOf(surroundings, placeOf(request, surroundings), place);
       return {
         targets: [{ host: url.hostname, port: Number(url.port || (secure ? 443 : 80)), secure, roundTrip }],
-        fields: [["Host", host]],
+        headers: [["Host", host]],
         drop: [...INTERNAL, "meridian-from", "meridian-origin"],
       };
     },

@@ -52,9 +52,9 @@ export interface ClientPlace {
  * never refuses a request: for an unreadable or unknown place the client is at home with the kind `unknown`. The edge
  * receives the header too, and may refuse it.
  */
-export function placeClient(field: string | undefined, atlas: Atlas): ClientPlace {
-  if (field === undefined || field.trim() === "") return { kind: "home", place: atlas.home };
-  const from = parseMeridianFrom(field);
+export function placeClient(header: string | undefined, atlas: Atlas): ClientPlace {
+  if (header === undefined || header.trim() === "") return { kind: "home", place: atlas.home };
+  const from = parseMeridianFrom(header);
   switch (from.kind) {
     case "coordinates":
       return { kind: "coordinates", place: from.coordinates };

@@ -7,7 +7,7 @@ import {
   isPurgeMethod,
   RELAY_ADVICE,
   reportedMethod,
-  SENT_METHOD_FIELD,
+  SENT_METHOD_HEADER,
 } from "../../../config/runtime/http/purge-methods.ts";
 
 /** Methods that one run reports on the screen, each once. Real senders use two or three. */
@@ -32,7 +32,7 @@ export function purgeIn(packet: Buffer | undefined): UnseenPurge | undefined {
 
 /** The purge in a request whose client has left; undefined if it is none, or was itself sent to be counted. */
 export const abandonedPurge = ({ method, url = "/", headers }: IncomingMessage): UnseenPurge | undefined =>
-  method === "PURGE" && !(SENT_METHOD_FIELD in headers) ? { method, target: url, host: headers.host } : undefined;
+  method === "PURGE" && !(SENT_METHOD_HEADER in headers) ? { method, target: url, host: headers.host } : undefined;
 
 /** Returns a function that has an edge count such a purge, by sending a `PURGE` in its place to the door at `port`. */
 export function purgeCounter(): (purge: UnseenPurge, port: number) => void {
@@ -40,7 +40,7 @@ export function purgeCounter(): (purge: UnseenPurge, port: number) => void {
   return ({ method, target, host }, port) => {
     if (open >= COUNTED_AT_ONCE) return;
     open += 1;
-    const headers = { [SENT_METHOD_FIELD]: method, ...(host !== undefined && { host }) };
+    const headers = { [SENT_METHOD_HEADER]: method, ...(host !== undefined && { host }) };
     const signal = AbortSignal.timeout(COUNTING_MILLIS);
     request({ host: "127.0.0.1", port, method: "PURGE", path: target, headers, agent: false, signal })
       .on("response", (response) => response.resume())
@@ -60,7 +60,7 @@ export function purgeNotices(
   const noticed = new Set<string>();
   return ({ method, url = "/", headers }) => {
     if (method !== "PURGE") return;
-    const sent = reportedMethod(method, headers[SENT_METHOD_FIELD]?.toString());
+    const sent = reportedMethod(method, headers[SENT_METHOD_HEADER]?.toString());
     if (noticed.has(sent) || noticed.size >= NOTICED_METHODS) return;
     noticed.add(sent);
     onNotice(`${sent} ${url.split("?", 1)[0]} was refused, so nothing was purged. ${RELAY_ADVICE}`);

@@ -6,7 +6,7 @@ import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { DelayStream } from "../link/delay-stream.node.ts";
-import { endToEnd } from "./end-to-end-fields.ts";
+import { endToEnd } from "./end-to-end-headers.ts";
 
 /** Where a response comes from. */
 export interface ResponseSource {
@@ -29,7 +29,7 @@ export interface ResponseHead {
   readonly status: number;
   readonly message: string | undefined;
   /** Name, value, name, value. */
-  readonly fields: readonly string[];
+  readonly headers: readonly string[];
 }
 
 /**
@@ -38,11 +38,11 @@ export interface ResponseHead {
  */
 export function begin(response: ServerResponse, from: ResponseSource, head: ResponseHead): Writable {
   response.sendDate = false;
-  const named = head.fields.findIndex((name, index) => index % 2 === 0 && name.toLowerCase() === "connection");
-  const fields = lengthLast(endToEnd(head.fields, named < 0 ? undefined : head.fields[named + 1], []));
+  const named = head.headers.findIndex((name, index) => index % 2 === 0 && name.toLowerCase() === "connection");
+  const headers = lengthLast(endToEnd(head.headers, named < 0 ? undefined : head.headers[named + 1], []));
   // A reason phrase has no meaning (RFC 9112 section 4), so one that is not plain text is dropped.
   const message = /^[\t\x20-\x7e]+$/.test(head.message ?? "") ? head.message : "";
-  response.writeHead(head.status, message, fields);
+  response.writeHead(head.status, message, headers);
   // Send the head together with an available body, but do not wait for a late one.
   setTimeout(() => response.writableEnded || response.destroyed || response.flushHeaders(), from.roundTrip);
   return wayBack(response, from);
@@ -52,12 +52,12 @@ export function begin(response: ServerResponse, from: ResponseSource, head: Resp
  * Moves `Content-Length` to the end: if `Content-Disposition` follows it, Node decodes that header and then refuses the
  * result. The order of different headers has no meaning (RFC 9110 section 5.3).
  */
-export function lengthLast(fields: readonly string[]): string[] {
+export function lengthLast(headers: readonly string[]): string[] {
   const others: string[] = [];
   const lengths: string[] = [];
-  for (let index = 0; index + 1 < fields.length; index += 2) {
-    const name = fields[index] ?? "";
-    (name.toLowerCase() === "content-length" ? lengths : others).push(name, fields[index + 1] ?? "");
+  for (let index = 0; index + 1 < headers.length; index += 2) {
+    const name = headers[index] ?? "";
+    (name.toLowerCase() === "content-length" ? lengths : others).push(name, headers[index + 1] ?? "");
   }
   return [...others, ...lengths];
 }

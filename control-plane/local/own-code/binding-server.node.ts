@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getWorkerRegistry, resolveDevRegistryPath } from "miniflare";
-import { BINDING_SERVER_FIELD, type Chain, type Outcome } from "../../../config/runtime/testing/test-run.ts";
+import { BINDING_SERVER_HEADER, type Chain, type Outcome } from "../../../config/runtime/testing/test-run.ts";
 import { HOST, leadingTo, Runtime, type RuntimeOptions, type RuntimeWorker, type Wiring } from "../runtime.node.ts";
 import { Repetition, type RuntimeLine, screenText } from "../supervision/runtime-lines.ts";
 
@@ -25,7 +25,7 @@ export class BindingServer extends Runtime<BindingServerOptions> {
 
   /** Makes a test's calls on a binding. */
   async follow(chain: Chain): Promise<Outcome> {
-    const headers = { [BINDING_SERVER_FIELD]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
+    const headers = { [BINDING_SERVER_HEADER]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
     const init = { method: "POST", headers, body: JSON.stringify(chain) };
     return (await (await fetch(`http://${HOST}:${this.options.ports.server}/`, init)).json()) as Outcome;
   }

@@ -1,8 +1,8 @@
-// Tells the user that an origin relies on a header which a deployment may not get (config/runtime/http/lost-fields.ts).
+// Tells the user that an origin relies on a header which a deployment may not get (config/runtime/http/lost-headers.ts).
 // Every region reports that, and again after each restart; the user reads it once for each origin and header.
 
 import { existsSync } from "node:fs";
-import { type FieldLoss, lossText } from "../../../config/runtime/http/lost-fields.ts";
+import { type HeaderLoss, lossText } from "../../../config/runtime/http/lost-headers.ts";
 import { readLogLine } from "../../../config/runtime/log-line.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
@@ -13,7 +13,7 @@ import type { RuntimeLine } from "./runtime-lines.ts";
 export function lossNotices(notify: (text: string) => void, file?: string): (line: RuntimeLine) => void {
   const said = new Set<string>();
   return ({ message }) => {
-    const { origin, loss } = (readLogLine(message) ?? {}) as { readonly origin?: string; readonly loss?: FieldLoss };
+    const { origin, loss } = (readLogLine(message) ?? {}) as { readonly origin?: string; readonly loss?: HeaderLoss };
     if (origin === undefined || loss === undefined || said.has(`${loss.kind} ${origin}`)) return;
     said.add(`${loss.kind} ${origin}`);
     if (isBound(origin, file ?? wranglerFile())) return;

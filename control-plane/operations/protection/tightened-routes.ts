@@ -83,7 +83,7 @@ const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteR
     isSubset(removedBy(request), removedBy(deployed)) && writtenBy(request).join() === writtenBy(deployed).join(),
   response: ({ response = {} }, { response: deployed = {} }) =>
     isSubset(
-      [...removedBy(response), ...writtenBy(response)].filter((line) => !CACHING_FIELD.test(line)),
+      [...removedBy(response), ...writtenBy(response)].filter((line) => !CACHING_HEADER.test(line)),
       [...removedBy(deployed), ...writtenBy(deployed)],
     ),
   errorPages: () => true,
@@ -98,13 +98,13 @@ const isSubset = (some: readonly string[] = [], all: readonly string[] = []): bo
 
 const inLowerCase = (names: readonly string[] = []): string[] => names.map((name) => name.toLowerCase());
 
-type FieldChanges = NonNullable<Actions["request"]>;
+type HeaderChanges = NonNullable<Actions["request"]>;
 
-const CACHING_FIELD = /^(?:(?:\S+-)?cache-control|surrogate-control|expires|pragma|age|vary)(?: |$)/;
+const CACHING_HEADER = /^(?:(?:\S+-)?cache-control|surrogate-control|expires|pragma|age|vary)(?: |$)/;
 
-const removedBy = ({ remove }: FieldChanges): string[] => inLowerCase(remove);
+const removedBy = ({ remove }: HeaderChanges): string[] => inLowerCase(remove);
 
-const writtenBy = (changes: FieldChanges): string[] =>
+const writtenBy = (changes: HeaderChanges): string[] =>
   (["set", "add"] as const)
     .flatMap((how) =>
       Object.entries(changes[how] ?? {}).map(

@@ -25,8 +25,8 @@ export function edgeResponse(before: Before): Explanation["edgeAnswer"] {
       return { status, reason: code, text: detail };
     }
     case "responded": {
-      const { what: reason, status, fields } = before;
-      const text = reason === "redirect" ? `Redirects to ${fields.get("location")}` : "Answers the preflight.";
+      const { what: reason, status, headers } = before;
+      const text = reason === "redirect" ? `Redirects to ${headers.get("location")}` : "Answers the preflight.";
       return { status, reason, text };
     }
   }

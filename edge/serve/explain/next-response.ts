@@ -68,7 +68,7 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
     case "purged":
       return fetched(`${purgeOf(own, "hard")} has invalidated the stored one`);
     case "other-variant":
-      return fetched(`those stored here are for other values of ${selectingFields(report.stored)}`);
+      return fetched(`those stored here are for other values of ${selectingHeaders(report.stored)}`);
     case "unshared":
       return {
         outcome: "fetched",
@@ -114,5 +114,5 @@ function purgeOf(variant: StoredVariant | undefined, severity: "soft" | "hard"):
   return purge === undefined ? "a purge" : `purge ${purge.id} (${purge.scope})`;
 }
 
-const selectingFields = (stored: readonly StoredVariant[]): string =>
+const selectingHeaders = (stored: readonly StoredVariant[]): string =>
   [...new Set(stored.flatMap(({ selectedBy }) => Object.keys(selectedBy)))].join(", ");

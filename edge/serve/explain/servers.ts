@@ -5,7 +5,7 @@ import type { ReplicaChoice } from "../../../config/runtime/explain/explanation.
 import type { Coordinates } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { PrimaryReason } from "../../http/cache-status.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { keyOfAdmitted } from "../../request/cache-key.ts";
 import { contextOf } from "../../request/context.ts";
@@ -31,14 +31,14 @@ export async function chooseServers(
   serving: AdmittedRequest,
   shard: { readonly place: Coordinates; readonly doubt: Doubt | undefined } | undefined,
 ): Promise<{ readonly names: readonly string[]; readonly choice: ReplicaChoice }> {
-  const { admitted, method, fields, arrivedAt } = serving;
+  const { admitted, method, headers, arrivedAt } = serving;
   const context = contextOf(serving, "", millis(0));
   const isOwn = admitted.handling !== "lookup";
   const request: UpstreamRequest = {
     method,
-    fields,
+    headers,
     context,
-    keyed: keyOfAdmitted(admitted, fields),
+    keyed: keyOfAdmitted(admitted, headers),
     vector: context.vector,
     isOwn,
   };
@@ -56,7 +56,7 @@ export async function chooseServers(
         kind: "response",
         status: 200,
         // A shard is taken to get a cacheable response, and an edge a private one.
-        fields: Fields.from(shard ? [["cache-control", "max-age=60"]] : []),
+        headers: HeadersList.from(shard ? [["cache-control", "max-age=60"]] : []),
         body: { kind: "none" },
         origin: servers[0],
         ...times,

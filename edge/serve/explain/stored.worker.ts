@@ -77,8 +77,8 @@ async function inspect(
     ...baseContext,
     client: { ...baseContext.client, address: baseContext.client.address ?? SOME_ADDRESS },
   };
-  const { method, fields, content } = serving;
-  const init = toNodeInit({ method, fields, context, content });
+  const { method, headers, content } = serving;
+  const init = toNodeInit({ method, headers, context, content });
   try {
     return await within(after, timeout, async (signal) => {
       const response = await nodesOf(env)

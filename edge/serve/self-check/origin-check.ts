@@ -2,12 +2,12 @@
 // without a purge, which nobody would notice otherwise until the response expires.
 
 import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import type { Fields } from "../../http/fields.ts";
+import type { HeadersList } from "../../http/headers-list.ts";
 import { isOriginError } from "../../http/store.ts";
 import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
-import { withoutCredentials } from "../../request/keyed-fields.ts";
+import { withoutCredentials } from "../../request/keyed-headers.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
 import { wholeStatus } from "../../sharing/outline.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
@@ -16,7 +16,7 @@ import type { Answered } from "../../tier/wire.ts";
 /** A response, as far as versions of it are compared. */
 export interface ComparedResponse {
   readonly status: number;
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly answered: Answered;
 }
 
@@ -55,13 +55,13 @@ export class OriginSample {
 /** Whether the origin can say if a response is its present one, without sending it again. */
 export const isComparable = (
   { method, content, admitted }: AdmittedRequest,
-  { answered, fields }: ComparedResponse,
+  { answered, headers }: ComparedResponse,
 ): boolean =>
   method === "GET" &&
   content === undefined &&
   admitted.route.clientCacheControl !== "ignore" &&
   answered.outcome === "hit" &&
-  versionOf(fields) !== undefined;
+  versionOf(headers) !== undefined;
 
 /**
  * The same request, but the origin must confirm the response. It has none of the client's credentials: with
@@ -69,10 +69,10 @@ export const isComparable = (
  */
 export function confirming(serving: AdmittedRequest): AdmittedRequest {
   const { admitted } = serving;
-  const shared = withoutCredentials(serving.fields, admitted.route, admitted.url);
-  const fields = shared.only((name) => name !== "range" && !name.startsWith("if-"));
-  fields.set("cache-control", "no-cache");
-  return { ...serving, fields, sharing: { fill: fillFor(visitorOf(serving.fields, admitted, admitted.route)) } };
+  const shared = withoutCredentials(serving.headers, admitted.route, admitted.url);
+  const headers = shared.only((name) => name !== "range" && !name.startsWith("if-"));
+  headers.set("cache-control", "no-cache");
+  return { ...serving, headers, sharing: { fill: fillFor(visitorOf(serving.headers, admitted, admitted.route)) } };
 }
 
 /** Compares a stored response with the one to the confirming request. "failed": the origin gave no usable one. */
@@ -82,6 +82,6 @@ export function compareVersions(stored: ComparedResponse, present: ComparedRespo
   if (isOriginError(present.status) || (outcome !== "miss" && outcome !== "collapsed")) return "failed";
   const isSame =
     wholeStatus(present.status) === wholeStatus(stored.status) &&
-    versionOf(present.fields) === versionOf(stored.fields);
+    versionOf(present.headers) === versionOf(stored.headers);
   return isSame ? "same" : "different";
 }

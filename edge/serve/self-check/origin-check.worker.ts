@@ -25,8 +25,8 @@ export function checkOrigin(
 ): void {
   const { sample } = edge.common;
   if (response.meta?.answered.outcome !== "hit" || !sample.isDue(response.responseAt)) return;
-  const { status, fields } = response;
-  const stored = { status, fields, answered: response.meta.answered };
+  const { status, headers } = response;
+  const stored = { status, headers, answered: response.meta.answered };
   // The origin has no rendition to compare.
   if (serving.image?.kind === "rendition" || !isComparable(serving, stored)) return;
   ports.waitUntil(compare(serving, stored, { region, responses: sample.take(response.responseAt) }, edge, ports));
@@ -44,9 +44,9 @@ async function compare(
   const present = await fetchAsMeridian(edge, ports, own, region);
   const counters = edgeCounters(region);
   if (present.kind === "refused") return counters.count("meridian_origin_checks_total", { compared: "failed" });
-  const { status, fields, meta, body } = present.response;
+  const { status, headers, meta, body } = present.response;
   discard(body);
-  const compared = meta ? compareVersions(stored, { status, fields, answered: meta.answered }) : "failed";
+  const compared = meta ? compareVersions(stored, { status, headers, answered: meta.answered }) : "failed";
   counters.count("meridian_origin_checks_total", { compared });
   if (compared !== "different") return;
   const counts = { requests: responses, causes: { "changed-at-origin": responses }, before: 0 };

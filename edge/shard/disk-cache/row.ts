@@ -8,11 +8,11 @@ import { hash32, shortHash } from "../../../config/runtime/hash.ts";
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { isImmutable } from "../../http/immutable.ts";
 import type { Freshness, Policy, StoredResponse } from "../../http/stored-response.ts";
 import { tagsOf } from "../../http/tags.ts";
-import { DROPPED_AT_FIELD } from "../../http/validate.ts";
+import { DROPPED_AT_HEADER } from "../../http/validate.ts";
 import type { ItemKey } from "../../store/entries.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import type { CacheKey } from "../../tier/tier.ts";
@@ -107,9 +107,9 @@ function versionOf(policy: Policy): string {
 /** An entry as a row, under the policy by which it was stored. */
 export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy: Policy): DiskCacheRow {
   const { response, body, seen, storedAt, segments, objectBytes } = entry;
-  const { status, fields, freshness } = response;
+  const { status, headers, freshness } = response;
   const form = { segments, objectBytes };
-  const stored = { status, fields: [...fields], terms: freshness, seen, storedAt, ...form, policy: versionOf(policy) };
+  const stored = { status, fields: [...headers], terms: freshness, seen, storedAt, ...form, policy: versionOf(policy) };
   const head: RowHead = { v: 2, key, url, vary, variant, otherAddresses: policy.otherAddresses, response: stored };
   return { id: rowId({ key, url }, variant), head: JSON.stringify(head), body };
 }
@@ -127,10 +127,10 @@ export function parseHead(json: string): RowHead | undefined {
 
 /** Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. Its old age is safe. */
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
-  rulesOf(before) === rulesOf(after) && before.fields.has(DROPPED_AT_FIELD) === after.fields.has(DROPPED_AT_FIELD);
+  rulesOf(before) === rulesOf(after) && before.headers.has(DROPPED_AT_HEADER) === after.headers.has(DROPPED_AT_HEADER);
 
-const rulesOf = ({ status, fields, freshness }: StoredResponse): string =>
-  JSON.stringify([{ ...freshness, bornAt: 0 }, fields.get("vary"), tagsOf(fields), isImmutable({ status, fields })]);
+const rulesOf = ({ status, headers, freshness }: StoredResponse): string =>
+  JSON.stringify([{ ...freshness, bornAt: 0 }, headers.get("vary"), tagsOf(headers), isImmutable({ status, headers })]);
 
 /** Whether a row's entry was stored under the route's present policy, and none of its origins has moved since. */
 export const isUsable = (head: RowHead, policy: Policy): boolean =>
@@ -152,15 +152,15 @@ export function entryOf(
   target: PurgeTarget | undefined,
 ): Entry {
   const { status, terms: freshness, seen, storedAt, segments, objectBytes } = response;
-  const fields = Fields.from(response.fields);
+  const headers = HeadersList.from(response.fields);
   return {
     kind: "entry",
-    response: { status, fields, freshness },
+    response: { status, headers, freshness },
     body,
     segments,
     objectBytes,
     seen,
-    target: target ?? purgeTargetOf(url, { status, fields }),
+    target: target ?? purgeTargetOf(url, { status, headers }),
     storedAt,
     checkedVersion: -1,
     uses: 1,

@@ -11,7 +11,7 @@ import { addMillis, type EpochMillis, millis } from "../../../config/runtime/uni
 import { lengthOf } from "../../body/body-parts.ts";
 import { type ByteSource, unsized } from "../../body/source.ts";
 import { plainMeta } from "../../http/compression.ts";
-import type { Fields } from "../../http/fields.ts";
+import type { HeadersList } from "../../http/headers-list.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
 import type { UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
@@ -41,9 +41,9 @@ export class OversizedResponses {
 
   /** Records whether a response is too large. If its length is unknown, `wasTooLarge` reports on the previous one. */
   watch(request: UpstreamRequest, response: UpstreamResponse, requestedAs: "plain" | "as-given"): UpstreamResponse {
-    const { status, fields, body, madeOf } = response;
+    const { status, headers, body, madeOf } = response;
     if (request.method !== "GET" || status !== 200 || madeOf === "stored") return response;
-    const mayHavePlainFile = requestedAs === "as-given" && isCodedFile(fields);
+    const mayHavePlainFile = requestedAs === "as-given" && isCodedFile(headers);
     // A client's own response may differ from the shared one. So it can cause a fill with `identity`, but nothing else.
     if (request.isOwn && !mayHavePlainFile) return response;
     const id = hash32(request.keyed.key);
@@ -51,7 +51,7 @@ export class OversizedResponses {
     const length = lengthOf(body);
     if (length !== undefined && length <= EDGE_LIMITS.entryBytes) forget();
     else if (length !== undefined) {
-      if (!hasSegments(fields, length)) this.#note(id, mayHavePlainFile);
+      if (!hasSegments(headers, length)) this.#note(id, mayHavePlainFile);
     } else if (body.kind === "stream") {
       const measured = measuring(body.open(), { fits: forget, exceeds: () => this.#note(id, mayHavePlainFile) });
       return { ...response, body: unsized(measured), ...(this.#sightings.has(id) && { wasTooLarge: true }) };
@@ -69,11 +69,11 @@ export class OversizedResponses {
 }
 
 /** Whether a response has an entity tag, and an encoding that is not Meridian's own. */
-const isCodedFile = (fields: Fields): boolean =>
-  fields.has("etag") && fields.has("content-encoding") && plainMeta(fields) === undefined;
+const isCodedFile = (headers: HeadersList): boolean =>
+  headers.has("etag") && headers.has("content-encoding") && plainMeta(headers) === undefined;
 
-const hasSegments = (fields: Fields, length: number): boolean =>
-  segmentSetOf(fields, length, EDGE_LIMITS.entryBytes, { variant: "", tags: [] }) !== undefined;
+const hasSegments = (headers: HeadersList, length: number): boolean =>
+  segmentSetOf(headers, length, EDGE_LIMITS.entryBytes, { variant: "", tags: [] }) !== undefined;
 
 /** The same source. It reports once whether the body fits an entry, unless the reading ends before that is known. */
 function measuring(source: ByteSource, report: Readonly<Record<"fits" | "exceeds", () => void>>): ByteSource {

@@ -7,11 +7,11 @@ import type { Route } from "../../../config/schema/schema.ts";
 import { once } from "../../body/body-parts.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 import { ACCEPTED_FORMS, type AcceptedForm, type Encoding } from "../../http/accept-encoding.ts";
-import { decodedFields, fieldsInEncoding, plainMeta } from "../../http/compression.ts";
-import { Fields } from "../../http/fields.ts";
+import { decodedHeaders, headersInEncoding, plainMeta } from "../../http/compression.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { decideReuse } from "../../http/reuse.ts";
 import type { Policy } from "../../http/stored-response.ts";
-import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
+import { evaluateConditions, notModifiedHeaders } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import { mayServe } from "../../sharing/recipient.ts";
 import type { VisitorInfo } from "../../sharing/visitor.ts";
@@ -49,60 +49,60 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   const sibling = validFor > 0 ? siblingOf(ports, wanted) : undefined;
   if (sibling === undefined) return undefined;
   // The sibling was made without a field that this fill sends.
-  const { selecting = [], fields: sent } = wanted.request;
+  const { selecting = [], headers: sent } = wanted.request;
   const names = ports.store.varyOf(wanted.key) ?? [];
   if (selecting.some((name) => sent.has(name) && !names.includes(name))) return undefined;
   const { response, seen, body } = sibling;
-  const { fields, freshness } = response;
+  const { headers, freshness } = response;
   const now = ports.now();
   const answered = { outcome: "hit", by: wanted.request.context.tier } as const;
   const meta = { v: 1, answered, cacheStatus: [], seen, bornAt: freshness.bornAt, validFor, timings: {} } as const;
   const synthetic = { kind: "response", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
-  if (evaluateConditions(wanted.request.fields, response) === "not-modified") {
-    const confirming = notModifiedFields(fields);
+  if (evaluateConditions(wanted.request.headers, response) === "not-modified") {
+    const confirming = notModifiedHeaders(headers);
     // Support for ranges in one encoding says nothing about another.
     confirming.delete("accept-ranges");
-    return { ...synthetic, status: 304, fields: confirming, body: { kind: "none" } };
+    return { ...synthetic, status: 304, headers: confirming, body: { kind: "none" } };
   }
   const bytes = body ?? new Uint8Array();
-  const from = plainMeta(fields)?.encoding;
-  if (from === wanted.encoding) return { ...synthetic, status: 200, fields, body: { kind: "bytes", bytes } };
+  const from = plainMeta(headers)?.encoding;
+  if (from === wanted.encoding) return { ...synthetic, status: 200, headers, body: { kind: "bytes", bytes } };
   if (from === undefined) {
     return {
       ...synthetic,
       status: 200,
-      ...inEncoding(ports, { fields, body: { kind: "bytes", bytes } }, wanted.encoding),
+      ...inEncoding(ports, { headers, body: { kind: "bytes", bytes } }, wanted.encoding),
     };
   }
   const plain = ports.decode(once(bytes), from);
   if (plain === undefined) return undefined;
-  const identity = decodedFields(fields);
+  const identity = decodedHeaders(headers);
   // Only a body with a length can answer a range.
   const length = identity.has("content-length") ? Number(identity.get("content-length")) : undefined;
   const decoded: Body = { kind: "stream", length, open: () => plain };
-  return { ...synthetic, status: 200, ...inEncoding(ports, { fields: identity, body: decoded }, wanted.encoding) };
+  return { ...synthetic, status: 200, ...inEncoding(ports, { headers: identity, body: decoded }, wanted.encoding) };
 }
 
 interface PlainBody {
-  readonly fields: Fields;
+  readonly headers: HeadersList;
   readonly body: Body;
 }
 
 /** A plain body and its fields in an encoding. Unchanged if no encoding is wanted or every encoder is active. */
 export function inEncoding(
   { encode }: Pick<SiblingPorts, "encode">,
-  { fields, body }: PlainBody,
+  { headers, body }: PlainBody,
   encoding: Encoding | undefined,
 ): PlainBody {
   const encoded = encoding === undefined ? undefined : encode(body, encoding);
-  return encoded === undefined ? { fields, body } : { fields: fieldsInEncoding(fields, encoding), body: encoded };
+  return encoded === undefined ? { headers, body } : { headers: headersInEncoding(headers, encoding), body: encoded };
 }
 
 /** The request with this form of Accept-Encoding. */
-export function inForm<Sent extends Pick<UpstreamRequest, "fields">>(request: Sent, form: AcceptedForm): Sent {
-  const fields = Fields.from(request.fields);
-  fields.set("accept-encoding", form);
-  return { ...request, fields };
+export function inForm<Sent extends Pick<UpstreamRequest, "headers">>(request: Sent, form: AcceptedForm): Sent {
+  const headers = HeadersList.from(request.headers);
+  headers.set("accept-encoding", form);
+  return { ...request, headers };
 }
 
 /** The stored response that is cheapest to serve in this encoding: in the same encoding, else plain, else one to decode. */
@@ -115,7 +115,7 @@ export function siblingOf(
     readonly purgeState: Pick<PurgeState, "purges">;
   },
   wanted: Pick<EncodingRequest, "policy" | "key" | "encoding" | "visitor"> & {
-    readonly request: Pick<UpstreamRequest, "method" | "fields">;
+    readonly request: Pick<UpstreamRequest, "method" | "headers">;
   },
 ): Entry | undefined {
   const { request, policy, key, encoding, visitor } = wanted;
@@ -123,15 +123,15 @@ export function siblingOf(
   if (names === undefined || !names.includes("accept-encoding")) return undefined;
   const usable: Entry[] = [];
   for (const form of ACCEPTED_FORMS) {
-    const item = store.inMemory(key, variantKey(names, inForm(request, form).fields));
+    const item = store.inMemory(key, variantKey(names, inForm(request, form).headers));
     if (item?.kind !== "entry" || isManifest(item) || item.part !== undefined) continue;
-    if (!plainMeta(item.response.fields)?.shared) continue;
+    if (!plainMeta(item.response.headers)?.shared) continue;
     if (mayServe(item.response, visitor, "same-variant") !== "yes") continue;
     const verdict = purgeState.purges.verdict(item.target, item.seen);
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });
     if (reuse.kind === "fresh") usable.push(item);
   }
   const inEncodingOf = (wantedEncoding: Encoding | undefined) =>
-    usable.find((entry) => plainMeta(entry.response.fields)?.encoding === wantedEncoding);
+    usable.find((entry) => plainMeta(entry.response.headers)?.encoding === wantedEncoding);
   return inEncodingOf(encoding) ?? inEncodingOf(undefined) ?? usable[0];
 }

@@ -38,23 +38,23 @@ const GATHERED_BYTES = 2 * MiB;
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
   if (result.kind !== "unstored" || result.reason !== "scout" || result.response.madeOf === "header") return result;
   const { response } = result;
-  const { status, fields, body } = response;
+  const { status, headers, body } = response;
   const { visitor } = fetch;
   const isWanted =
     visitor.cookies.length > 0 ||
-    isStrong(fields.get("etag")) ||
+    isStrong(headers.get("etag")) ||
     doubtedTraits(response, visitor).length > 0 ||
     mayBeOneOff(response, fetch);
   const max = isTaggedFile(response) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
   if (!isWanted || status === 206 || status === 304 || (lengthOf(body) ?? 0) > max) return result;
   if (body.kind !== "stream") {
-    const digest = digestOf(ports.digester, fields, body.kind === "bytes" ? body.bytes : new Uint8Array());
+    const digest = digestOf(ports.digester, headers, body.kind === "bytes" ? body.bytes : new Uint8Array());
     return { ...result, content: Promise.resolve(digest) };
   }
   // The buffer reads ahead of a slow client, because others may be waiting for the digest.
   const buffer = new BodyBuffer("unread", ports.hold);
   const passedOn = bodyFrom(buffer, response);
-  const digester = ports.digester(fields.get("content-encoding"));
+  const digester = ports.digester(headers.get("content-encoding"));
   const content = pump(ports.after, digesting(sourceOf(ports, fetch, body), digester), buffer, body.length).then(() =>
     buffer.isComplete ? digester.end() : void digester.cancel(),
   );
@@ -94,7 +94,7 @@ function verdictOn(
   { expects, policy, url }: Fetch & { readonly expects: Expectation },
   response: UpstreamResponse,
 ): ContentVerdict {
-  const { status, fields, body, meta, madeOf } = response;
+  const { status, headers, body, meta, madeOf } = response;
   if (meta?.differs) return "different";
   // The next tier has already compared what it stores. Of an image, the original was compared.
   const isFromCache = madeOf === "stored" || ((meta?.cacheStatus.length ?? 0) > 0 && meta?.personal !== true);
@@ -103,11 +103,11 @@ function verdictOn(
   const fill = outlineOf(response);
   // An origin that never expected a cache chooses the language without saying so in `Vary`.
   const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
-  const page = { status: wholeStatus(status), fields, bornAt: response.responseAt };
+  const page = { status: wholeStatus(status), headers, bornAt: response.responseAt };
   if (isTranslated && hasPageLifetime(page, policy, url)) return "different";
   const isUnproven = expects.follows === "scout" || expects.follows === "doubt";
   const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(response, { policy, url }) };
   const byHeader = evaluateFill(withContent(fill, response, undefined), outlines, doubts);
   if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
-  return evaluateFill(withContent(fill, response, digestOf(digester, fields, body.bytes)), outlines, doubts);
+  return evaluateFill(withContent(fill, response, digestOf(digester, headers, body.bytes)), outlines, doubts);
 }

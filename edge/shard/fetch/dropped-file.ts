@@ -11,14 +11,14 @@ import { join } from "../../../control-plane/purge/vector.ts";
 import { once } from "../../body/body-parts.ts";
 import { discard, NO_BODY } from "../../body/source.ts";
 import { acceptedForm, ENCODINGS } from "../../http/accept-encoding.ts";
-import { decodedFields, plainMeta } from "../../http/compression.ts";
+import { decodedHeaders, plainMeta } from "../../http/compression.ts";
 import { isWeak } from "../../http/entity-tag.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { hasFile } from "../../http/immutable.ts";
 import { isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/stored-response.ts";
-import { DROPPED_AT_FIELD } from "../../http/validate.ts";
-import { fieldsOfVariant, ownNames, variantKey } from "../../http/vary.ts";
+import { DROPPED_AT_HEADER } from "../../http/validate.ts";
+import { headersOfVariant, ownNames, variantKey } from "../../http/vary.ts";
 import { compiled, hostOf } from "../../route/match-route.ts";
 import { suits } from "../../sharing/suitability.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
@@ -38,8 +38,8 @@ const lacksFile = (response: UpstreamResponse): boolean =>
 const SCRIPT_OR_STYLE = /^\w+\/(?:(?:x-)?javascript|css)\b/i;
 
 /** How a server, a single-page application and a bucket say that they lack a file. Any other refusal is obeyed. */
-const isNotFound = ({ status, fields }: UpstreamResponse): boolean =>
-  status === 404 || status === 200 || (status === 403 && fields.has("x-amz-request-id"));
+const isNotFound = ({ status, headers }: UpstreamResponse): boolean =>
+  status === 404 || status === 200 || (status === 403 && headers.has("x-amz-request-id"));
 
 /** Whether the next tier has answered without a file, although this shard keeps one for the key. */
 export function isDropped(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean {
@@ -63,12 +63,12 @@ export async function fromDroppedFile(
   if (purgeState.leaseLeftFor(route) === 0) await purgeState.ensure({}, route);
   const files = survivingFiles(ports, fetch, missing);
   const fitting = files.filter((file) => fits(ports, fetch, file));
-  const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
+  const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.headers) === variant;
   const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fetch, entry)) ?? fitting[0];
   // Load a variant even if none fits. After a restart, that is how the shard learns what the key varies by.
   const variant = (chosen ?? files[0])?.variant;
   if (variant === undefined) return undefined;
-  const found = store.lookUp({ key, url, policy, request: { fields: fieldsOfVariant(variant) } });
+  const found = store.lookUp({ key, url, policy, request: { headers: headersOfVariant(variant) } });
   if (chosen === undefined || found.kind === "miss") return undefined;
   discard(missing.body);
   const validFor = purgeState.leaseLeftFor(route);
@@ -95,9 +95,9 @@ export async function fromDroppedFile(
   const encoding = encodingOf(entry);
   const source = encoding && ports.decode?.(once(body ?? new Uint8Array()), encoding);
   if (source === undefined) return { kind: "failed", failure: FAILURES.overloaded };
-  const fields = fieldsWithoutEncoding(response.fields);
-  const decoded = { ...synthetic, fields, body: { kind: "stream", length: undefined, open: () => source } } as const;
-  return keep(ports, plain, { response: decoded, seen }, { ...response, fields });
+  const headers = headersWithoutEncoding(response.headers);
+  const decoded = { ...synthetic, headers, body: { kind: "stream", length: undefined, open: () => source } } as const;
+  return keep(ports, plain, { response: decoded, seen }, { ...response, headers });
 }
 
 /** The stored variants that outlast `missing`. */
@@ -107,9 +107,9 @@ function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamRespon
     const { response } = entry;
     if (!hasFile(response) || entry.part !== undefined || store.verdictOf(entry) !== "alive") return false;
     if (isFreshImmutable(entry, now())) return true;
-    if (!isNotFound(missing) || !SCRIPT_OR_STYLE.test(response.fields.get("content-type") ?? "")) return false;
+    if (!isNotFound(missing) || !SCRIPT_OR_STYLE.test(response.headers.get("content-type") ?? "")) return false;
     const at = now();
-    return at - Number(response.fields.get(DROPPED_AT_FIELD) ?? at) < pagesServedFor(ports, fetch);
+    return at - Number(response.headers.get(DROPPED_AT_HEADER) ?? at) < pagesServedFor(ports, fetch);
   });
 }
 
@@ -130,39 +130,39 @@ function pagesServedFor({ config }: FetchPorts, { url }: Fetch): Millis {
 /** An entry with the time of the first 404. That is a field, so that it reaches the disk and the tier below. */
 function asDropped(entry: Entry, now: EpochMillis): Entry {
   const { response } = entry;
-  if (isFreshImmutable(entry, now) || response.fields.has(DROPPED_AT_FIELD)) return entry;
-  const fields = Fields.from([...response.fields, [DROPPED_AT_FIELD, `${now}`]]);
-  return { ...entry, response: { ...response, fields }, isOnDisk: false };
+  if (isFreshImmutable(entry, now) || response.headers.has(DROPPED_AT_HEADER)) return entry;
+  const headers = HeadersList.from([...response.headers, [DROPPED_AT_HEADER, `${now}`]]);
+  return { ...entry, response: { ...response, headers }, isOnDisk: false };
 }
 
 /** Whether a stored variant can answer a fill. Only Accept-Encoding may differ, and Origin if CORS allows this one. */
 function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: HeldVariant): boolean {
   const { request, route, visitor, policy } = fetch;
   if (!suits(entry.response, visitor, policy)) return false;
-  if (variantKey(vary, request.fields) === variant) return true;
+  if (variantKey(vary, request.headers) === variant) return true;
   // The segments of a large object are stored under its variant.
   if (isManifest(entry) || !(isAccepted(fetch, entry) || (decode && encodingOf(entry)))) return false;
-  const allowed = entry.response.fields.get("access-control-allow-origin");
-  const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.fields.get("origin");
+  const allowed = entry.response.headers.get("access-control-allow-origin");
+  const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.headers.get("origin");
   const isFree = (name: string): boolean => name === "accept-encoding" || (name === "origin" && isAllowed);
   const selecting = vary.filter((name) => !isFree(name) || ownNames(route).includes(name));
-  return variantKey(selecting, request.fields) === variantKey(selecting, fieldsOfVariant(variant));
+  return variantKey(selecting, request.headers) === variantKey(selecting, headersOfVariant(variant));
 }
 
 /** The encoding of an entry's body, if this runtime can decode it. */
 const encodingOf = ({ response }: Entry) =>
-  ENCODINGS.find((encoding) => encoding === response.fields.get("content-encoding"));
+  ENCODINGS.find((encoding) => encoding === response.headers.get("content-encoding"));
 
 function isAccepted({ request }: Fetch, { response }: Entry): boolean {
-  const encoding = response.fields.get("content-encoding");
-  const accepted = acceptedForm(request.fields.get("accept-encoding") ?? "").split(", ");
+  const encoding = response.headers.get("content-encoding");
+  const accepted = acceptedForm(request.headers.get("accept-encoding") ?? "").split(", ");
   return encoding === undefined || accepted.includes(encoding);
 }
 
-function fieldsWithoutEncoding(encoded: Fields): Fields {
-  const fields = decodedFields(encoded);
-  const tag = fields.get("etag");
+function headersWithoutEncoding(encoded: HeadersList): HeadersList {
+  const headers = decodedHeaders(encoded);
+  const tag = headers.get("etag");
   // The origin's strong tag names the encoded bytes.
-  if (plainMeta(encoded) === undefined && tag !== undefined && !isWeak(tag)) fields.set("etag", `W/${tag}`);
-  return fields;
+  if (plainMeta(encoded) === undefined && tag !== undefined && !isWeak(tag)) headers.set("etag", `W/${tag}`);
+  return headers;
 }

@@ -8,8 +8,8 @@ import { MiB, millis, toMillis } from "../../../config/runtime/units.ts";
 import { hasFormToken } from "../../advice/form-token.ts";
 import { type Body, discard } from "../../body/source.ts";
 import { type Gathered, gathered } from "../../body/whole-body.ts";
-import { Fields } from "../../http/fields.ts";
 import type { DatedResponse } from "../../http/freshness.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { hasNonceInMeta } from "../../http/nonce.ts";
 import { FORM_TOKEN_MARK, lacksReading, READ_MARK } from "../../http/page-marks.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
@@ -34,21 +34,23 @@ export function onceRead(
   response: UpstreamResponse,
 ): Promise<UpstreamResult> | undefined {
   const { policy, url, request } = fetch;
-  const { status, fields, body, madeOf, responseAt: bornAt } = response;
+  const { status, headers, body, madeOf, responseAt: bornAt } = response;
   const isWhole = status === 200 && request.method === "GET" && madeOf !== "header";
-  if (fields.has(FORM_TOKEN_MARK) || (body.kind === "none" && !isWhole)) return undefined;
+  if (headers.has(FORM_TOKEN_MARK) || (body.kind === "none" && !isWhole)) return undefined;
   // mutant: troubled-refresh-deletes
   const isRefresh = (): boolean => isWhole && fetch.own === undefined && hasUsablePage(ports, fetch);
   // A program that dies before its first byte may not even name a type.
   const typed =
-    !fields.has("content-type") && isRefresh() ? Fields.from([...fields, ["content-type", "text/html"]]) : fields;
-  if (!lacksReading({ status: wholeStatus(status), fields: typed, bornAt }, policy, url)) return undefined;
+    !headers.has("content-type") && isRefresh()
+      ? HeadersList.from([...headers, ["content-type", "text/html"]])
+      : headers;
+  if (!lacksReading({ status: wholeStatus(status), headers: typed, bornAt }, policy, url)) return undefined;
   // Only the long timeout shows a stall. Another fetch may store the page while the short one runs.
   const hasLongTimeout = isRefresh();
   const timeout = millis(hasLongTimeout ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
   return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, timeout, ports.after) : body).then((body) => {
-    const text = textOf(ports, body, fields);
+    const text = textOf(ports, body, headers);
     const isPage = text !== undefined && TAG.test(text);
     const isMeant = (): boolean =>
       text !== undefined && !hasUsablePage(ports, fetch, toMillis(policy.staleIfErrorSeconds));
@@ -57,9 +59,9 @@ export function onceRead(
       discard(body);
       return ORIGIN_FAILURES.pageBroken;
     }
-    if (!isShareable(text, fetch)) return { ...response, body, fields: marked(fields, FORM_TOKEN_MARK) };
+    if (!isShareable(text, fetch)) return { ...response, body, headers: marked(headers, FORM_TOKEN_MARK) };
     // A range without a token says nothing about the rest of its page.
-    return { ...response, body, fields: isWhole ? marked(fields, READ_MARK) : fields };
+    return { ...response, body, headers: isWhole ? marked(headers, READ_MARK) : headers };
   });
 }
 
@@ -72,27 +74,27 @@ export function readForRenewal(
   fetch: Fetch,
   stored: Entry,
   renewed: DatedResponse,
-): Fields | undefined {
+): HeadersList | undefined {
   const { body, part, response } = stored;
-  if (!lacksReading(renewed, fetch.policy, fetch.url)) return renewed.fields;
+  if (!lacksReading(renewed, fetch.policy, fetch.url)) return renewed.headers;
   if (body === undefined || part !== undefined || body.length > READ_BYTES) return undefined;
-  const text = textOf(ports, { kind: "bytes", bytes: body }, response.fields);
-  return isShareable(text, fetch) ? marked(renewed.fields, READ_MARK) : undefined;
+  const text = textOf(ports, { kind: "bytes", bytes: body }, response.headers);
+  return isShareable(text, fetch) ? marked(renewed.headers, READ_MARK) : undefined;
 }
 
 /** Whether a fetch has joined one in another encoding, and would give that fetch's token to a second visitor. */
-export const hasBorrowedToken = (fetch: Fetch, { madeOf, fields }: UpstreamResponse): boolean =>
-  madeOf === "under-way" && fields.has(FORM_TOKEN_MARK) && !discardsPrivate(fetch);
+export const hasBorrowedToken = (fetch: Fetch, { madeOf, headers }: UpstreamResponse): boolean =>
+  madeOf === "under-way" && headers.has(FORM_TOKEN_MARK) && !discardsPrivate(fetch);
 
 const isShareable = (text: string | undefined, { route }: Fetch): boolean =>
   text !== undefined && TAG.test(text) && !hasFormToken(text, route) && !hasNonceInMeta(text);
 
-const marked = (headers: Fields, mark: string): Fields => Fields.from([...headers, [mark, "?1"]]);
+const marked = (headers: HeadersList, mark: string): HeadersList => HeadersList.from([...headers, [mark, "?1"]]);
 
 /** Undefined if the body is not all there, or cannot be decoded. */
-function textOf(ports: FetchPorts, body: Body, fields: Fields): string | undefined {
+function textOf(ports: FetchPorts, body: Body, headers: HeadersList): string | undefined {
   if (body.kind === "stream") return undefined;
   return body.kind === "none" || body.bytes.length === 0
     ? ""
-    : ports.textOf?.(body.bytes, fields.get("content-encoding"));
+    : ports.textOf?.(body.bytes, headers.get("content-encoding"));
 }

@@ -27,7 +27,7 @@ export function applyHead(
   const names = store.varyOf(shardRequest.key);
   // An answer for this client alone says nothing about what others get.
   if (names === undefined || shardRequest.personal || vary !== undefined) return;
-  const variant = variantKey(names, shardRequest.request.fields);
+  const variant = variantKey(names, shardRequest.request.headers);
   const entry = store.inMemory(shardRequest.key, variant);
   if (entry?.kind !== "entry" || purgeState.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfResponse(headResponse);
@@ -43,20 +43,20 @@ export function applyHead(
     case "same": {
       // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
       if (!coversAll(purgeState.vector, seen)) return;
-      if (isSettling(purgeState, entry.target, headResponse.fields, headResponse)) return;
-      const fields = mergeNotModified(response, headResponse);
-      const renewed = { status: response.status, fields, bornAt, receivedAt: headResponse.responseAt };
+      if (isSettling(purgeState, entry.target, headResponse.headers, headResponse)) return;
+      const headers = mergeNotModified(response, headResponse);
+      const renewed = { status: response.status, headers, bornAt, receivedAt: headResponse.responseAt };
       const decision = decideStore(
-        { method: "GET", url: shardRequest.url, fields: shardRequest.request.fields, personal: false },
+        { method: "GET", url: shardRequest.url, headers: shardRequest.request.headers, personal: false },
         renewed,
         shardRequest.policy,
       );
       // The new fields may forbid storing it, or move it to another variant.
-      if (decision.kind === "refuse" || !isAmong(varyOf(fields), names)) {
+      if (decision.kind === "refuse" || !isAmong(varyOf(headers), names)) {
         store.delete(rowKey);
       } else if (!lacksReading(renewed, shardRequest.policy, shardRequest.url)) {
-        const target = purgeTargetOf(shardRequest.url, { ...response, fields });
-        put({ response: { ...response, fields, freshness: decision.freshness }, seen, target, storedAt: now() });
+        const target = purgeTargetOf(shardRequest.url, { ...response, headers });
+        put({ response: { ...response, headers, freshness: decision.freshness }, seen, target, storedAt: now() });
       }
       return;
     }
@@ -70,4 +70,4 @@ export function applyHead(
 }
 
 const isAmong = (vary: ReturnType<typeof varyOf>, names: readonly string[]): boolean =>
-  vary.kind === "fields" && vary.names.every((name) => names.includes(name));
+  vary.kind === "headers" && vary.names.every((name) => names.includes(name));

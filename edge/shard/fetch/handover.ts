@@ -25,7 +25,7 @@ import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { LentSlot, Urgency } from "../../../origin/ports.ts";
 import { NO_BODY } from "../../body/source.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { NO_FREE_CONNECTION } from "../../tier/failures.ts";
 import type { UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
@@ -112,8 +112,8 @@ const isVisitorsFile = (request: UpstreamRequest): boolean =>
 
 /** The urgency for a connection to the shield. A lone visitor's file does not wait, if the region can fill it later. */
 export function urgencyToShield(request: UpstreamRequest): UpstreamRequest["urgency"] {
-  const { urgency, context, method, fields } = request;
-  const isWholeSharedFill = context.fill !== undefined && method === "GET" && !fields.has("range");
+  const { urgency, context, method, headers } = request;
+  const isWholeSharedFill = context.fill !== undefined && method === "GET" && !headers.has("range");
   if (urgency === undefined || !isWholeSharedFill || !isVisitorsFile(request)) return urgency;
   return () => {
     const own = urgency();
@@ -164,7 +164,7 @@ export async function responseUnder(slot: LentSlot, region: RegionId, now: () =>
     kind: "response",
     madeOf: "header",
     status: header.status,
-    fields: Fields.from(header.fields),
+    headers: HeadersList.from(header.fields),
     body: NO_BODY,
     ...times,
   };

@@ -23,7 +23,7 @@ const isSmall = ({ status, type, length }: ResponseOutline): boolean =>
 
 /** Some servers send `Content-Length: 0` in response to every HEAD. */
 export function isSmallByHeader(response: UpstreamResponse): boolean {
-  const length = response.fields.get("content-length");
+  const length = response.headers.get("content-length");
   const outline = outlineOf(response);
   return isSmall(outline) && isSmall({ ...outline, length: length === "0" ? undefined : length });
 }
@@ -36,7 +36,7 @@ export function fillsAsGet(ports: ReusePorts, shardRequest: ShardRequest, found:
   // mutant: head-as-head
   if (shardRequest.request.method !== "HEAD") return false;
   // Only a transformation shows the length of a rendition, and its result must not be thrown away.
-  if (renditionIn(shardRequest.request.fields, shardRequest.route) !== undefined) return true;
+  if (renditionIn(shardRequest.request.headers, shardRequest.route) !== undefined) return true;
   if (found.kind === "entry") return isSmallEntry(found.entry);
   const present = presentOf(ports);
   return (

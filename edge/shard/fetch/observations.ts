@@ -78,7 +78,7 @@ export function ofOwnResponse(
   const isBlamed = (shareability.unless ?? []).every(isDeletion) && (upstream.status < 400 || known.page !== undefined);
   const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(hashedTrait) : [];
   const response = privateResponse(shareability, upstream, request.arrivedAt);
-  return { kind: "private", visitor, response, isHtml: isHtml(upstream.fields.get("content-type")), blamed, sentAt };
+  return { kind: "private", visitor, response, isHtml: isHtml(upstream.headers.get("content-type")), blamed, sentAt };
 }
 
 /** The observation for a shared fill whose response was not stored. */
@@ -96,15 +96,15 @@ export function ofUnstoredFill(request: ShardRequest, { response, reason }: Unst
     kind: "private",
     visitor,
     response: privateResponse(shareability, response, request.arrivedAt),
-    isHtml: isHtml(response.fields.get("content-type")),
+    isHtml: isHtml(response.headers.get("content-type")),
     blamed: [],
     sentAt: response.requestAt,
   };
 }
 
-function limitEndOf({ status, fields, responseAt }: UpstreamResponse): EpochMillis | undefined {
+function limitEndOf({ status, headers, responseAt }: UpstreamResponse): EpochMillis | undefined {
   if (status !== 429) return undefined;
-  return epochMillis(responseAt + (retryAfterOf(fields.get("retry-after") ?? null, responseAt) || 0));
+  return epochMillis(responseAt + (retryAfterOf(headers.get("retry-after") ?? null, responseAt) || 0));
 }
 
 /** An error of a shield itself says nothing about a URL. */
@@ -118,9 +118,9 @@ export const wasHeldBack = (result: FetchResult): boolean =>
 /** Whether no other tier has handled an answer. Only tiers add members to Cache-Status. */
 export const isFromOrigin = ({ meta }: UpstreamResponse): boolean => (meta?.cacheStatus.length ?? 0) === 0;
 
-export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamResponse, "status" | "fields">): Evidence {
+export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamResponse, "status" | "headers">): Evidence {
   const vary = isOriginError(response.status) ? undefined : outlineOf(response).vary;
-  return { seen, tags: tagsOf(response.fields), vary };
+  return { seen, tags: tagsOf(response.headers), vary };
 }
 
 function privateResponse(

@@ -14,7 +14,7 @@ import { BodyBuffer, bodyFrom } from "../../body/body-buffer.ts";
 import { pump } from "../../body/pump.ts";
 import { discard } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import {
   type ByteRange,
   isSatisfiable,
@@ -71,7 +71,7 @@ export async function concludePart(
 ): Promise<FetchResult | Refetch> {
   const { part, request } = fetch;
   const { response: upstream, seen, bornAt } = fetched;
-  const where = upstream.status === 206 ? readContentRange(upstream.fields.get("content-range")) : undefined;
+  const where = upstream.status === 206 ? readContentRange(upstream.headers.get("content-range")) : undefined;
   if (upstream.status === 416 && part.kind !== "rest") return concludeRefusal(ports, fetch, fetched);
   const isWhole = where?.first === 0 && where.last === where.total - 1;
   if (!isWhole && leavesStored(ports, fetch, upstream)) {
@@ -79,21 +79,21 @@ export async function concludePart(
     return { kind: "unstored", response: upstream, seen, shared: false, reason: "part" };
   }
   // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
-  const isAsRequested = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
+  const isAsRequested = part.range === request.headers.get("range") && part.ifRange === request.headers.get("if-range");
   const passedOn = (reason: string): Promise<FetchResult> | Refetch =>
     isAsRequested || isDropped(fetch, upstream)
       ? passOn(ports, fetch, fetched, { reason, isShareable: false })
       : fetchAgain(fetch, upstream, "verbatim");
   if (where === undefined || upstream.body.kind !== "stream" || fetch.unsegmented) return passedOn("status");
-  const fields = fieldsOfWhole(upstream.fields, where.total);
-  const decision = decideWhole(fetch, fields, upstream, bornAt);
+  const headers = headersOfWhole(upstream.headers, where.total);
+  const decision = decideWhole(fetch, headers, upstream, bornAt);
   if (decision.kind === "refuse" || upstream.meta?.personal === true) {
     return passedOn(decision.kind === "refuse" ? decision.reason : "personal");
   }
-  const response = { status: 200, fields, freshness: decision.freshness };
+  const response = { status: 200, headers, freshness: decision.freshness };
   if (isWhole) {
     const body = { ...upstream.body, length: where.total };
-    const whole = { ...upstream, status: 200, fields, body };
+    const whole = { ...upstream, status: 200, headers, body };
     return keep(ports, { ...fetch, part: undefined }, { response: whole, seen }, response);
   }
   const listed = listing(ports, fetch, fetched, response, { total: where.total });
@@ -122,14 +122,14 @@ function concludeRefusal(
   { response, seen }: Fetched,
 ): FetchResult | Refetch {
   const isFinal = refusesOwnRange(fetch, response);
-  if (!isFinal && (!fetch.flight.shared || isResumption(fetch.request.fields)))
+  if (!isFinal && (!fetch.flight.shared || isResumption(fetch.request.headers)))
     return fetchAgain(fetch, response, "verbatim");
   ports.finished(fetch.flight);
   return { kind: "unstored", response, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
 }
 
 /** Whether a request has `If-Range` and one range with a first byte, which every server of ranges understands. */
-function isResumption(headers: Fields): boolean {
+function isResumption(headers: HeadersList): boolean {
   const specs = rangeSpecs(headers.get("range") ?? "");
   return headers.has("if-range") && specs?.length === 1 && specs[0]?.kind === "from";
 }
@@ -137,14 +137,14 @@ function isResumption(headers: Fields): boolean {
 /** Whether a 416 also holds for the range as the client wrote it. */
 function refusesOwnRange(
   { part, request }: Fetch & { readonly part: PartWanted },
-  { fields }: UpstreamResponse,
+  { headers }: UpstreamResponse,
 ): boolean {
   if (part.kind === "verbatim") return true;
   // The fill has omitted `If-Range`, with which the client may get the whole file.
-  if (request.fields.has("if-range")) return false;
-  const range = request.fields.get("range") ?? "";
+  if (request.headers.has("if-range")) return false;
+  const range = request.headers.get("range") ?? "";
   if (range === part.range) return true;
-  const length = readUnsatisfiedLength(fields.get("content-range"));
+  const length = readUnsatisfiedLength(headers.get("content-range"));
   return length !== undefined && !isSatisfiable(range, length);
 }
 
@@ -177,10 +177,10 @@ function fetchAgain(
 }
 
 /** Whether the whole representation, of which this is a part, may be stored. */
-const decideWhole = (fetch: Fetch, fields: Fields, response: UpstreamResponse, bornAt: EpochMillis) =>
+const decideWhole = (fetch: Fetch, headers: HeadersList, response: UpstreamResponse, bornAt: EpochMillis) =>
   decideStore(
-    { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
-    { status: 200, fields, bornAt, receivedAt: response.responseAt },
+    { method: "GET", url: fetch.url, headers: fetch.request.headers, personal: fetch.personal },
+    { status: 200, headers, bornAt, receivedAt: response.responseAt },
     fetch.policy,
   );
 
@@ -212,7 +212,7 @@ async function combine(
   { where, held }: { readonly where: Where; readonly held: Entry },
 ): Promise<FetchResult | Refetch> {
   const { part, body: own, response: stored } = held;
-  const isSame = equalsStrongly(stored.fields.get("etag") ?? "", response.fields.get("etag") ?? "");
+  const isSame = equalsStrongly(stored.headers.get("etag") ?? "", response.headers.get("etag") ?? "");
   const isPurged = ports.purgeState.purges.verdict(held.target, held.seen) === "hard";
   // The joined body gets the stored part's stamp. That is safe only if the new part has seen all of those purges.
   const isYounger = coversAll(seen, held.seen);
@@ -227,28 +227,28 @@ async function combine(
   await pump(ports.after, sourceOf(ports, fetch, response.body), buffer, lengthOf(where));
   const received = buffer.whole ? buffer.bytes() : undefined;
   buffer.release();
-  const fields = fieldsOfWhole(mergeNotModified(stored, response), part.total);
-  const decision = decideWhole(fetch, fields, response, epochMillis(Math.min(bornAt, stored.freshness.bornAt)));
+  const headers = headersOfWhole(mergeNotModified(stored, response), part.total);
+  const decision = decideWhole(fetch, headers, response, epochMillis(Math.min(bornAt, stored.freshness.bornAt)));
   if (received === undefined || decision.kind === "refuse") return { kind: "again", part: undefined };
   const bytes = new Uint8Array(part.total);
   bytes.set(own, part.first);
   bytes.set(received, where.first);
-  const whole = { ...response, status: 200, fields, body: { kind: "bytes", bytes } as const };
+  const whole = { ...response, status: 200, headers, body: { kind: "bytes", bytes } as const };
   return keep(
     ports,
     fetch,
     { response: whole, seen: held.seen },
-    { status: 200, fields, freshness: decision.freshness },
+    { status: 200, headers, freshness: decision.freshness },
   );
 }
 
 const lengthOf = ({ first, last }: ByteRange): number => last - first + 1;
 
 /** The fields of the whole representation, from the fields of a part. */
-function fieldsOfWhole(part: Fields, total: number): Fields {
-  const fields = Fields.from(part);
-  fields.delete("content-range");
-  fields.set("content-length", `${total}`);
-  if (!fields.has("accept-ranges")) fields.set("accept-ranges", "bytes");
-  return fields;
+function headersOfWhole(part: HeadersList, total: number): HeadersList {
+  const headers = HeadersList.from(part);
+  headers.delete("content-range");
+  headers.set("content-length", `${total}`);
+  if (!headers.has("accept-ranges")) headers.set("accept-ranges", "bytes");
+  return headers;
 }

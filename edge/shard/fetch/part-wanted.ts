@@ -30,7 +30,7 @@ const PLAIN_RANGE = /^bytes=\d{0,15}-\d{0,15}(, ?\d{0,15}-\d{0,15})*$/;
 
 /** Whether a request is for a range of a file whose other bytes would be fetched in vain (sharing/ranges.ts). */
 export function wantsOnlyItsRange({ request, visitor }: ShardRequest, found: Found, known: () => Known): boolean {
-  if (visitor.isFill || request.method !== "GET" || !request.fields.has("range")) return false;
+  if (visitor.isFill || request.method !== "GET" || !request.headers.has("range")) return false;
   if (found.kind === "entry") return !isReusable(found.entry.response);
   const expected = expectedOf(known());
   return expected !== undefined && isTooLarge(expected);
@@ -53,11 +53,11 @@ export function howToFetch(
 }
 
 /** The range for an unstored object: a segment, or with "all" the client's own. Undefined for the whole object. */
-export function partToFetch({ method, fields }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
-  const range = fields.get("range");
+export function partToFetch({ method, headers }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
+  const range = headers.get("range");
   // mutant: whole-files-for-ranges
   if (method !== "GET" || range === undefined) return undefined;
-  if (forward === "all") return { kind: "verbatim", range, ifRange: fields.get("if-range") };
+  if (forward === "all") return { kind: "verbatim", range, ifRange: headers.get("if-range") };
   const aligned = alignedRange(range);
   return aligned === undefined ? undefined : { kind: "aligned", range: aligned, ifRange: undefined };
 }
@@ -79,7 +79,7 @@ function restToFetch(held: Entry): PartWanted | undefined {
   if (held.part === undefined || held.body === undefined) return undefined;
   const { first, total } = held.part;
   const end = first + held.body.byteLength;
-  const etag = held.response.fields.get("etag");
+  const etag = held.response.headers.get("etag");
   const ifRange = etag !== undefined && equalsStrongly(etag, etag) ? etag : undefined;
   // Without a strong tag the rest cannot be joined, and the whole file would follow it.
   if (ifRange === undefined && total > SEGMENT_BYTES) return undefined;
@@ -92,8 +92,8 @@ export function canServeFromPart(request: TierRequest, entry: Entry): boolean {
   if (entry.part === undefined || request.method === "HEAD") return true;
   const { first, total } = entry.part;
   const end = first + (entry.body?.byteLength ?? 0);
-  const { fields } = request;
-  const range = selectRange(fields.get("range"), fields.get("if-range"), entry.response, total);
+  const { headers } = request;
+  const range = selectRange(headers.get("range"), headers.get("if-range"), entry.response, total);
   const lies = (part: ByteRange): boolean => part.first >= first && part.last < end;
   switch (range.kind) {
     case "whole":

@@ -8,8 +8,8 @@ import { discard } from "../../body/source.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";
 import { decideStore, isListedError } from "../../http/store.ts";
 import { conditionsForOrigin } from "../../http/unstored-conditions.ts";
-import { appliesToStored, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
-import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { appliesToStored, conditionsOf, mergeNotModified, withoutConditionsAndRange } from "../../http/validate.ts";
+import { GUEST_COOKIES_HEADER, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { isUnvetted } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamResponse } from "../../tier/tier.ts";
@@ -36,20 +36,20 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   // mutant: whole-without-parameters
   const keyed = isOwn && !fetch.visitor.isFill ? { ...fetch, forwardPath: wholeTarget(request) } : fetch;
   const confirm = isOwn ? undefined : fetch.confirm;
-  const fields = withoutOwnFields(request.fields);
+  const headers = withoutConditionsAndRange(request.headers);
   // A fill's conditions are those of the tier below, and not a client's.
   if (fetch.own === "whole" && !fetch.visitor.isFill)
-    for (const [name, value] of conditionsForOrigin(request.fields)) fields.set(name, value);
-  if (fetch.part !== undefined) fields.set("range", fetch.part.range);
-  if (fetch.part?.ifRange !== undefined) fields.set("if-range", fetch.part.ifRange);
-  if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
-  const stored = confirm?.response.fields;
+    for (const [name, value] of conditionsForOrigin(request.headers)) headers.set(name, value);
+  if (fetch.part !== undefined) headers.set("range", fetch.part.range);
+  if (fetch.part?.ifRange !== undefined) headers.set("if-range", fetch.part.ifRange);
+  if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) headers.set(name, value);
+  const stored = confirm?.response.headers;
   const context = request.context.tier === "shard" ? { ...request.context, ...TAKES_OVERTAKEN } : request.context;
   const upstreamRequest = {
     ...request,
     context,
     keyed,
-    fields,
+    headers,
     vector,
     selecting,
     isOwn,
@@ -135,8 +135,8 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
     );
   }
   const decision = decideStore(
-    { method: request.method, url: fetch.url, fields: request.fields, personal: fetch.personal },
-    { status: response.status, fields: response.fields, bornAt, receivedAt: response.responseAt },
+    { method: request.method, url: fetch.url, headers: request.headers, personal: fetch.personal },
+    { status: response.status, headers: response.headers, bornAt, receivedAt: response.responseAt },
     fetch.policy,
   );
   if (decision.kind === "refuse" || response.meta?.personal === true || request.method !== "GET") {
@@ -152,7 +152,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
   return keep(ports, fetch, fetched, {
     status: response.status,
-    fields: response.fields,
+    headers: response.headers,
     freshness: decision.freshness,
   });
 }
@@ -166,10 +166,10 @@ function isOneClientsError(
   { route, policy, key, request }: Fetch,
   response: UpstreamResponse,
 ): boolean {
-  const { status, fields, meta, responseAt: bornAt } = response;
+  const { status, headers, meta, responseAt: bornAt } = response;
   if (status === 429 && !isListedError(status, policy)) return true;
   if (route.forward !== "all" || !isListedError(status, policy) || meta?.answered.outcome === "hit") return false;
-  if (hasExplicitLifetime({ fields, bornAt }, policy)) return false;
+  if (hasExplicitLifetime({ headers, bornAt }, policy)) return false;
   return ports.failedClients.add(key, senderOf(request), ports.now()) === "only-client";
 }
 
@@ -198,7 +198,7 @@ async function mergeConfirmation(
   const knowsAllPurges = coversAll(purgeState.vector, seen) || (await purgeState.consult(seen)).kind !== "behind";
   // mutant: no-check-after-304
   const isPurged = !knowsAllPurges || purgeState.purges.verdict(confirm.target, confirm.seen) === "hard";
-  const applies = appliesToStored(confirm.response, notModified.fields, fetch.policy.notModified);
+  const applies = appliesToStored(confirm.response, notModified.headers, fetch.policy.notModified);
   if (isPurged || notModified.meta?.overtaken !== undefined) {
     const vector = purgeState.joined(fetch.vector);
     if (ports.mayRepeat?.(vector) === false) return SUPERSEDED;
@@ -206,17 +206,17 @@ async function mergeConfirmation(
   }
   if (!applies) return runFetch(ports, { ...fetch, confirm: undefined });
   const merged = mergeNotModified(confirm.response, notModified);
-  const guestCookies = notModified.fields.get(GUEST_COOKIES_FIELD);
-  if (guestCookies !== undefined) merged.set(GUEST_COOKIES_FIELD, guestCookies);
-  const renewed = { status: confirm.response.status, fields: merged, bornAt: bornAtOfResponse(notModified) };
-  const fields = readForRenewal(ports, fetch, confirm, renewed);
-  if (fields === undefined) return runFetch(ports, { ...fetch, confirm: undefined });
+  const guestCookies = notModified.headers.get(GUEST_COOKIES_HEADER);
+  if (guestCookies !== undefined) merged.set(GUEST_COOKIES_HEADER, guestCookies);
+  const renewed = { status: confirm.response.status, headers: merged, bornAt: bornAtOfResponse(notModified) };
+  const headers = readForRenewal(ports, fetch, confirm, renewed);
+  if (headers === undefined) return runFetch(ports, { ...fetch, confirm: undefined });
   const decision = decideStore(
-    { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
-    { ...renewed, fields, receivedAt: notModified.responseAt },
+    { method: "GET", url: fetch.url, headers: fetch.request.headers, personal: fetch.personal },
+    { ...renewed, headers, receivedAt: notModified.responseAt },
     fetch.policy,
   );
-  const whole = { ...notModified, status: confirm.response.status, fields };
+  const whole = { ...notModified, status: confirm.response.status, headers };
   if (decision.kind === "refuse" && (confirm.segments ?? confirm.part) !== undefined) {
     return runFetch(ports, { ...fetch, confirm: undefined });
   }
@@ -231,7 +231,7 @@ async function mergeConfirmation(
       { reason: decision.reason, isShareable: false },
     );
   }
-  const response = { status: confirm.response.status, fields, freshness: decision.freshness };
+  const response = { status: confirm.response.status, headers, freshness: decision.freshness };
   // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.
   const isOnDisk = confirm.isOnDisk && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
   const { entry, store, ...listed } = listing(ports, fetch, { response: notModified, seen }, response, {

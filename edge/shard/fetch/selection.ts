@@ -5,7 +5,7 @@
 import type { Route } from "../../../config/schema/schema.ts";
 import { isOriginError, isOutage } from "../../http/store.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
-import { CONTENT_FIELDS } from "../../request/content.ts";
+import { CONTENT_HEADERS } from "../../request/content.ts";
 import {
   isNeverSent,
   isSentByRoute,
@@ -46,7 +46,7 @@ interface FetchQuestion extends SentFor {
 
 /** The fields sent to the origin for a request whose URL varies by `vary`. */
 export function sentFor({ route, request }: ShardRequest, vary: readonly string[]): SentFor {
-  if (unlistedIn(route, vary, request.fields).length > 0) return { own: "vary" };
+  if (unlistedIn(route, vary, request.headers).length > 0) return { own: "vary" };
   return { selecting: learnable(route, vary) };
 }
 
@@ -54,11 +54,11 @@ export function sentFor({ route, request }: ShardRequest, vary: readonly string[
 export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">>(shardRequest: Of): Of {
   const { request, route } = shardRequest;
   const keyed: string[] = [
-    ...(request.content ? CONTENT_FIELDS : []),
+    ...(request.content ? CONTENT_HEADERS : []),
     ...(route.key.device ? ["sec-ch-ua-mobile"] : []),
   ];
-  const fields = request.fields.only((name) => keyed.includes(name) || !isNeverSent(route, name));
-  return { ...shardRequest, request: { ...request, fields } };
+  const headers = request.headers.only((name) => keyed.includes(name) || !isNeverSent(route, name));
+  return { ...shardRequest, request: { ...request, headers } };
 }
 
 /**
@@ -81,8 +81,8 @@ export function withheldOf(
   // A shield has already sent what its origin needs. Only tiers add members to Cache-Status.
   if (own !== undefined || isOriginError(response.status) || (response.meta?.cacheStatus.length ?? 0) > 0)
     return NOTHING;
-  const vary = varyOf(response.fields);
-  return vary.kind === "any" ? NOTHING : withheldFrom(route, vary.names, request.fields, selecting);
+  const vary = varyOf(response.headers);
+  return vary.kind === "any" ? NOTHING : withheldFrom(route, vary.names, request.headers, selecting);
 }
 
 /**
@@ -101,12 +101,12 @@ export function withWithheld<
 /** The fields that a response varies by and that shared fills do not send, if its request had any of them. */
 export function withheldToReport(
   { own, route, request }: FetchQuestion,
-  { fields, meta }: UpstreamResponse,
+  { headers, meta }: UpstreamResponse,
   ofFill: Withheld,
 ): readonly string[] | undefined {
-  const vary = varyOf(fields);
-  const isWhole = own !== undefined && vary.kind === "fields";
-  const { unlisted, constant } = isWhole ? withheldFrom(route, vary.names, request.fields, []) : ofFill;
+  const vary = varyOf(headers);
+  const isWhole = own !== undefined && vary.kind === "headers";
+  const { unlisted, constant } = isWhole ? withheldFrom(route, vary.names, request.headers, []) : ofFill;
   const withheld = unlisted.length > 0 ? unlisted : (meta?.withheld ?? constant);
   return withheld.length === 0 ? undefined : withheld;
 }
@@ -118,7 +118,7 @@ export function ownByVary(
 ): "vary-withheld" | "vary" | undefined {
   if (own === "vary") return "vary-withheld";
   // `decideStore` refuses `Vary: *`, unless it has a better reason.
-  if (varyOf(response.fields).kind === "any" || mayServeOthers(response, visitor)) return undefined;
+  if (varyOf(response.headers).kind === "any" || mayServeOthers(response, visitor)) return undefined;
   if (route.forward === "all") return "vary";
   return own === undefined ? "vary-withheld" : undefined;
 }
@@ -130,18 +130,18 @@ export function ownByVary(
 export function selection(
   { store }: { readonly store: ShardStore },
   { route, key, request, selecting = [], own, personal }: FetchQuestion,
-  { fields, meta }: Pick<UpstreamResponse, "fields" | "meta">,
+  { headers, meta }: Pick<UpstreamResponse, "headers" | "meta">,
 ): { readonly vary: readonly string[]; readonly variant: string; readonly hasUnlisted: boolean } {
-  const vary = varyOf(fields);
+  const vary = varyOf(headers);
   const names = selectingNames(route, {
     known: store.varyOf(key) ?? [],
-    named: [...(vary.kind === "fields" ? vary.names : []), ...(meta?.selectedBy ?? [])],
+    named: [...(vary.kind === "headers" ? vary.names : []), ...(meta?.selectedBy ?? [])],
     sent: selecting,
-    isCoded: fields.has("content-encoding"),
+    isCoded: headers.has("content-encoding"),
   });
   const isOwn = own !== undefined || (meta?.personal === true && !personal);
-  const hasUnlisted = isOwn && unlistedIn(route, names, request.fields).length > 0;
-  return { vary: names, variant: variantKey(names, request.fields), hasUnlisted };
+  const hasUnlisted = isOwn && unlistedIn(route, names, request.headers).length > 0;
+  return { vary: names, variant: variantKey(names, request.headers), hasUnlisted };
 }
 
 /** Which requests may share an error. For an outage, only the headers that the origin has seen must match. */
@@ -154,7 +154,7 @@ export function errorMadeFor(
   const sent = [...selecting, ...learnable(route, meta?.selectedBy ?? [])];
   const names = isOfAll ? vary.filter((name) => isSentByRoute(route, name) || sent.includes(name)) : vary;
   const sender = route.forward === "all" && !isOfAll ? senderOf(request) : undefined;
-  return { vary: names, variant: variantKey(names, request.fields), sender };
+  return { vary: names, variant: variantKey(names, request.headers), sender };
 }
 
 /** The address by which an origin tells anonymous clients apart. */

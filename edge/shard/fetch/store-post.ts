@@ -27,24 +27,24 @@ export function freshnessOfPost(
   if (!mayServeOthers(upstream, shardRequest.visitor)) return undefined;
   const response = {
     status: upstream.status,
-    fields: upstream.fields,
+    headers: upstream.headers,
     bornAt: bornAt(upstream),
     receivedAt: upstream.responseAt,
   };
   if (!hasExplicitLifetime(response, policy)) return undefined;
   // With `max-age=0`, a page has only the TTL of `pageSeconds`. Its path does not matter: `/cart` has none at all.
   if (hasPageLifetime(response, policy, "")) return undefined;
-  const decision = decideStore({ method: "GET", fields: request.fields, personal }, response, policy);
+  const decision = decideStore({ method: "GET", headers: request.headers, personal }, response, policy);
   return decision.kind === "store" ? decision.freshness : undefined;
 }
 
 /** Whether Content-Location names the POSTed URL, by cache key, and GETs of that URL use the same route. */
 function isOfItsUrl(
   { request, route, key }: ShardRequest,
-  { fields }: UpstreamResponse,
+  { headers }: UpstreamResponse,
   routes: readonly Route[],
 ): boolean {
-  const reference = fields.get("content-location");
+  const reference = headers.get("content-location");
   const posted = withTarget(request.context.url, request.context.written);
   if (reference === undefined || !URL.canParse(reference, posted)) return false;
   const [named = ""] = new URL(reference, posted).href.split("#", 1);
@@ -55,6 +55,6 @@ function isOfItsUrl(
   if (matchRoute(routes, { host, path, method: "GET", meets }) !== route) return false;
   const { country } = request.context.client;
   return (
-    cacheKey({ url: normal.url, written: writtenTarget(named), fields: request.fields, country }, route).key === key
+    cacheKey({ url: normal.url, written: writtenTarget(named), headers: request.headers, country }, route).key === key
   );
 }

@@ -5,11 +5,11 @@
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import type { Fields } from "../../http/fields.ts";
 import { isHtml } from "../../http/freshness.ts";
+import type { HeadersList } from "../../http/headers-list.ts";
 import { isListedError, isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/stored-response.ts";
-import { fieldsOfVariant, variantKey } from "../../http/vary.ts";
+import { headersOfVariant, variantKey } from "../../http/vary.ts";
 import { expectedOf, type Known } from "../../sharing/known.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
@@ -44,20 +44,20 @@ export function hasUsablePage(
   query: StoreQuery & Pick<ShardRequest, "request">,
   staleFor = millis(Infinity),
 ): boolean {
-  const variants = ports.store.variantsOf(query).filter((held) => hasSameContent(held, query.request.fields));
+  const variants = ports.store.variantsOf(query).filter((held) => hasSameContent(held, query.request.headers));
   return goodEntries(ports, query, variants).some(
     (entry) =>
       entry.response.status === 200 &&
-      isHtml(entry.response.fields.get("content-type")) &&
+      isHtml(entry.response.headers.get("content-type")) &&
       ttlOf(entry.response.freshness, ports.now()) + staleFor > 0 &&
       canServe(entry, ports.now()),
   );
 }
 
 /** Whether a stored variant is the one that a request selects, apart from its encoding. */
-function hasSameContent({ vary, variant }: HeldVariant, request: Fields): boolean {
+function hasSameContent({ vary, variant }: HeldVariant, request: HeadersList): boolean {
   const names = vary.filter((name) => name !== "accept-encoding");
-  return variantKey(names, fieldsOfVariant(variant)) === variantKey(names, request);
+  return variantKey(names, headersOfVariant(variant)) === variantKey(names, request);
 }
 
 /** The entries of `variants` and the one being revalidated, unless they are errors or purged. */

@@ -5,7 +5,7 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import type { Fields } from "../../http/fields.ts";
+import type { HeadersList } from "../../http/headers-list.ts";
 import { isStrong } from "../../sharing/outline.ts";
 import type { Tier } from "../../tier/wire.ts";
 import type { LeaseState } from "./purge-state.ts";
@@ -28,4 +28,4 @@ export function trustOf(leaseState: LeaseState, route: Pick<Route, "whenCutOff">
  * Whether a 304 proves that a stored response is what the origin has now. Only a strong tag does: two versions can
  * share a date or a weak tag, and without a lease a purge between them may be unknown.
  */
-export const isProvenByConfirmation = (fields: Fields): boolean => isStrong(fields.get("etag"));
+export const isProvenByConfirmation = (headers: HeadersList): boolean => isStrong(headers.get("etag"));

@@ -12,7 +12,7 @@ export interface MissInfo {
   /** The kind of flight that an earlier result calls for. */
   readonly needs: FlightKind | undefined;
   /** Its URL varies by a header that the request has, and that fills never send. */
-  readonly hasUnlistedField: boolean;
+  readonly hasUnlistedHeader: boolean;
   /** A fill would fetch much more than its range, and nobody could use that. */
   readonly wantsOnlyItsRange: boolean;
 }
@@ -26,8 +26,8 @@ export interface MissPlan {
 
 /** The plan for a request that no stored response answers. */
 export function planMiss(shardRequest: ShardRequest, info: MissInfo): MissPlan {
-  const { sharing, needs, hasUnlistedField } = info;
-  if (sharing.kind === "private" || needs === "own-request" || hasUnlistedField)
+  const { sharing, needs, hasUnlistedHeader } = info;
+  if (sharing.kind === "private" || needs === "own-request" || hasUnlistedHeader)
     return { flightKind: "own-request", awaitsOthers: false };
   const needsFill = sharing.kind === "compare" || (sharing.kind === "scout" && sharing.awaitsFill === true);
   const awaitsOthers = needsFill && !wantsOnlyStored(shardRequest) && !hasLooped(shardRequest);
@@ -48,7 +48,7 @@ function flightKindOf(
 
 /** Whether the request wants only a stored response. */
 export const wantsOnlyStored = ({ request, policy }: ShardRequest): boolean =>
-  request.context.askedAs === "earlier-owner" || onlyIfCached(request.fields, policy);
+  request.context.askedAs === "earlier-owner" || onlyIfCached(request.headers, policy);
 
 /** Whether a request has passed through Meridian before (RFC 8586), so that a flight under way may be waiting for it. */
-export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
+export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.headers.get("cdn-loop")) > 0;

@@ -31,7 +31,7 @@ export type ReloadOf = "fresh" | "stale";
 
 /** What a request reloads; undefined if it is no reload, or if no shared response is stored for it. */
 export function reloadOf(reuseCheck: ReuseCheck, shardRequest: ShardRequest): ReloadOf | undefined {
-  const insistence = insistenceOf(shardRequest.request.fields, shardRequest.policy);
+  const insistence = insistenceOf(shardRequest.request.headers, shardRequest.policy);
   if (insistence === "none") return undefined;
   const { found } = reuseCheck.plan(shardRequest);
   if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;

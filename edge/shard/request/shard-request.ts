@@ -2,12 +2,12 @@
 
 import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { insistenceOf } from "../../http/reuse.ts";
 import { type Policy, policyOf } from "../../http/stored-response.ts";
 import { candidateNames, variantKey } from "../../http/vary.ts";
 import { keyOf } from "../../request/cache-key.ts";
-import { isPersonal, withoutCredentials } from "../../request/keyed-fields.ts";
+import { isPersonal, withoutCredentials } from "../../request/keyed-headers.ts";
 import type { Wait } from "../../sharing/decide.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
 import { asFill, type VisitorInfo, visitorOf } from "../../sharing/visitor.ts";
@@ -52,13 +52,13 @@ export function shardRequestOf(
     arrivedAt,
   }: Pick<ShardRequest, "request" | "route" | "leaseState" | "arrivedAt">,
 ): ShardRequest {
-  const { fields, context } = whole;
+  const { headers, context } = whole;
   const { key, url, forwardPath } = keyOf(whole, route);
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const visitor = visitorOf(fields, context, route);
+  const visitor = visitorOf(headers, context, route);
   const staysWhole = context.passes || visitor.isTrusted;
   const request = staysWhole ? whole : reduced({ request: whole, route, visitor });
-  const personal = staysWhole && isPersonal(fields, route);
+  const personal = staysWhole && isPersonal(headers, route);
   return { key, url, forwardPath, request, whole, visitor, route, policy, personal, leaseState, arrivedAt, waits: [] };
 }
 
@@ -66,7 +66,11 @@ export function shardRequestOf(
 function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">): TierRequest {
   const { logins: _ofClient, ...context } = request.context;
   const fill = { cookies: [], ...fillFor(visitor), isSpare: context.fill?.isSpare };
-  return { ...request, fields: withoutCredentials(request.fields, route, context.url), context: { ...context, fill } };
+  return {
+    ...request,
+    headers: withoutCredentials(request.headers, route, context.url),
+    context: { ...context, fill },
+  };
 }
 
 /** What requests must have in common to share a fill: key, method, directives and all headers that may select a variant. */
@@ -74,23 +78,23 @@ export function flightKeyOf(
   { key, request, route, policy }: Pick<ShardRequest, "key" | "request" | "route" | "policy">,
   names: readonly string[],
 ): string {
-  const { fields, method } = request;
-  const selecting = variantKey([...new Set([...names, ...candidateNames(route)])].sort(), fields);
-  return [key, method, insistenceOf(fields, policy), selecting].join("\n");
+  const { headers, method } = request;
+  const selecting = variantKey([...new Set([...names, ...candidateNames(route)])].sort(), headers);
+  return [key, method, insistenceOf(headers, policy), selecting].join("\n");
 }
 
 /** The request for the whole object instead of a range. */
 export function withoutRange(request: TierRequest): TierRequest {
-  const fields = Fields.from(request.fields);
-  for (const name of ["range", "if-range"]) fields.delete(name);
-  return { ...request, fields };
+  const headers = HeadersList.from(request.headers);
+  for (const name of ["range", "if-range"]) headers.delete(name);
+  return { ...request, headers };
 }
 
 /** A request as a GET without directives for caches. */
 export const plainGet = (request: TierRequest): TierRequest => ({
   ...request,
   method: "GET",
-  fields: request.fields.only((name) => name !== "cache-control" && name !== "pragma"),
+  headers: request.headers.only((name) => name !== "cache-control" && name !== "pragma"),
 });
 
 /** The request as a background refresh sends it: without credentials, directives and cookies outside the key. */

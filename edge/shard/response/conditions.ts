@@ -3,9 +3,9 @@
 // that shard's own, and it needs the body to learn from it.
 
 import { type Body, discard, NO_BODY } from "../../body/source.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { conditionsForOrigin, evaluateUnstored } from "../../http/unstored-conditions.ts";
-import { notModifiedFields } from "../../http/validate.ts";
+import { notModifiedHeaders } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { UnstoredResult } from "../fetch/flight.ts";
@@ -18,14 +18,14 @@ export function underConditions(
   { content }: UnstoredResult,
   sent: "whole" | "fill",
 ): TierResponse {
-  const conditions = whole.context.tier === "shard" ? whole.fields : conditionsForOrigin(whole.fields);
+  const conditions = whole.context.tier === "shard" ? whole.headers : conditionsForOrigin(whole.headers);
   const verdict = evaluateUnstored(conditions, response, sent);
   if (verdict === "proceed") return response;
   if (content === undefined) discard(response.body);
   else void drain(response.body);
   const bodiless = { body: NO_BODY, meta: { ...response.meta, personal: true } } as const;
-  if (verdict === "precondition-failed") return { ...bodiless, status: 412, fields: new Fields() };
-  return { ...bodiless, status: 304, fields: notModifiedFields(response.fields) };
+  if (verdict === "precondition-failed") return { ...bodiless, status: 412, headers: new HeadersList() };
+  return { ...bodiless, status: 304, headers: notModifiedHeaders(response.headers) };
 }
 
 /** Reads a body for the sake of its digest, which a comparison needs. Never rejects. */

@@ -7,7 +7,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { NO_BODY } from "../../body/source.ts";
 import type { CopyList } from "../../changes/copy-list.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { isOriginError } from "../../http/store.ts";
 import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
@@ -54,18 +54,18 @@ export function grantCopy(
 export function recallIfReplaced(
   { copyList, now }: Pick<CopyPorts, "copyList" | "now">,
   { response, target }: Entry,
-  present: Pick<TierResponse, "status" | "fields">,
+  present: Pick<TierResponse, "status" | "headers">,
 ): void {
   if (isOriginError(present.status)) return;
   const isSame =
-    wholeStatus(present.status) === response.status && versionOf(present.fields) === versionOf(response.fields);
+    wholeStatus(present.status) === response.status && versionOf(present.headers) === versionOf(response.headers);
   if (!isSame) copyList.change({ urls: [target.url], groups: [] }, now());
 }
 
 /** Replaces a response by a 204, which confirms that the edge's copy is current. */
 export const confirmation = ({ meta }: TierResponse): TierResponse => ({
   status: 204,
-  fields: new Fields(),
+  headers: new HeadersList(),
   body: NO_BODY,
   meta: { ...meta, confirmed: true },
 });
@@ -77,9 +77,9 @@ function idOf(entry: Entry): string {
   const known = ids.get(entry);
   if (known !== undefined) return known;
   const { response, seen, storedAt, body, segments } = entry;
-  const { status, fields, freshness } = response;
+  const { status, headers, freshness } = response;
   const id = shortHash(
-    JSON.stringify([status, [...fields], freshness, seen, storedAt, segments?.total ?? body?.byteLength]),
+    JSON.stringify([status, [...headers], freshness, seen, storedAt, segments?.total ?? body?.byteLength]),
   );
   ids.set(entry, id);
   return id;

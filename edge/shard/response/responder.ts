@@ -8,7 +8,7 @@ import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { announcingEncodings } from "../../http/compression.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { ttlOf } from "../../http/stored-response.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { isDisagreement } from "../../sharing/reasons.ts";
@@ -99,15 +99,15 @@ export class Responder {
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
     const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
-    const fields = isEncodedLater ? announcingEncodings(response) : response.fields;
-    return { status: response.status, fields, body, meta: { ...meta, ...marks } };
+    const headers = isEncodedLater ? announcingEncodings(response) : response.headers;
+    return { status: response.status, headers, body, meta: { ...meta, ...marks } };
   }
 
   /** Tells the edge to forward the request itself, because it is private or the shard has no free connection. */
   referral(arrival: ShardArrival, reason: string, handover?: Handover): TierResponse {
     const outcome = { kind: "forwarded", reason: "bypass", stored: false, detail: reason } as const;
     const meta = metaOf(arrival.request.context.tier, this.releasing(arrival, outcome));
-    return { status: 204, fields: new Fields(), body: NO_BODY, meta: { ...meta, referred: reason, handover } };
+    return { status: 204, headers: new HeadersList(), body: NO_BODY, meta: { ...meta, referred: reason, handover } };
   }
 
   /** An error of this shard or of the next tier. */
@@ -147,9 +147,9 @@ export class Responder {
     const released = releaseEntry(request, stamped, unread, { ...releasing, chosen });
     // HEAD, conditions and ranges beyond the end need no segments.
     if (released.body.kind === "none") return released;
-    const { status, fields } = entry.response;
+    const { status, headers } = entry.response;
     const meta = { ...released.meta, head: this.#large.metaOf(shardRequest, entry, ttl) };
-    return { status, fields: fields.only((name) => name !== "content-length"), body: NO_BODY, meta };
+    return { status, headers: headers.only((name) => name !== "content-length"), body: NO_BODY, meta };
   }
 }
 

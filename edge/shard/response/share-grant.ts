@@ -28,7 +28,7 @@ export function withShare(
 ): TierResponse {
   if (request.context.referable !== true || request.context.tier !== "shard" || personal) return outgoing;
   if (response !== undefined && !suits(response, visitor, policy)) return outgoing;
-  const cookies = response === undefined ? [] : guestCookiesOf(response.fields);
+  const cookies = response === undefined ? [] : guestCookiesOf(response.headers);
   const joinableFor = millis(Math.max(0, between(arrivedAt, roundBeganAt ?? joinableAt)));
   const share = { vary, joinableFor, cookies: cookies.length === 0 ? undefined : cookies, cleared };
   return { ...outgoing, meta: { ...outgoing.meta, share } };

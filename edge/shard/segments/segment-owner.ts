@@ -10,7 +10,7 @@ import { pump } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
 import { discard } from "../../body/source.ts";
 import { changeTo } from "../../changes/invalidation.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { isOriginError } from "../../http/store.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { isSegment, mismatchOf, rangeOf, SEGMENT_ABSENT } from "../../segments/segments.ts";
@@ -138,14 +138,14 @@ export class SegmentOwner {
     const arriving = await this.#fetchFromManifestShard(wanted, vector, "arriving");
     if (arriving !== undefined) return arriving;
     const { first, last } = rangeOf(segment, segment.index);
-    const fields = Fields.from(request.fields);
-    fields.set("range", `bytes=${first}-${last}`);
+    const headers = HeadersList.from(request.headers);
+    headers.set("range", `bytes=${first}-${last}`);
     // With this condition, the origin would answer for a replaced file with all of the new one, which nobody reads.
-    fields.delete("if-range");
+    headers.delete("if-range");
     const { selecting = [] } = segment;
     // A download that has begun must not wait behind slow pages.
     const urgency = (): Urgency => ({ priority: "high" });
-    const result = await this.#ports.upstream({ ...request, keyed: wanted, fields, vector, selecting, urgency });
+    const result = await this.#ports.upstream({ ...request, keyed: wanted, headers, vector, selecting, urgency });
     if (result.kind === "failure" || isSegment(result, segment)) return result;
     if (!mayBeStored(wanted, result) || mismatchOf(result, segment) === "replaced") return result;
     discard(result.body);

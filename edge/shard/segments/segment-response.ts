@@ -6,7 +6,7 @@ import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Body } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { rangeOf, SEGMENT_ABSENT, SEGMENT_REPLACED } from "../../segments/segments.ts";
 import type { Entry } from "../../store/entry.ts";
 import { metaOf, type ReleaseMeta, releaseFailure } from "../../store/release.ts";
@@ -45,7 +45,7 @@ export function segmentEntry(
   storedAt: EpochMillis,
 ): Entry {
   const { first, last } = rangeOf(segment, segment.index);
-  const fields = Fields.from([
+  const headers = HeadersList.from([
     ["content-range", `bytes ${first}-${last}/${segment.total}`],
     ["content-length", `${last - first + 1}`],
     ["etag", segment.etag],
@@ -54,7 +54,7 @@ export function segmentEntry(
   const windows = { freshFor: none, staleWhileRevalidateFor: none, staleIfErrorFor: none };
   // A segment needs no lifetime, because it is served only while its manifest may be.
   const freshness = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
-  const response = { status: 206, fields, freshness };
+  const response = { status: 206, headers, freshness };
   const common = { kind: "entry", checkedVersion: -1, uses: 0 } as const;
   return { ...common, response, body: undefined, objectBytes: segment.total, seen, target, storedAt };
 }
@@ -75,7 +75,7 @@ export function segmentResponse(
       const meta = metaOf(tier, releasing({ kind: "failed", detail: result.kind }));
       return {
         status: result.kind === "replaced" ? SEGMENT_REPLACED : SEGMENT_ABSENT,
-        fields: new Fields(),
+        headers: new HeadersList(),
         body: { kind: "none" },
         meta: { ...meta, personal: true },
       };
@@ -87,7 +87,7 @@ export function segmentResponse(
         seen,
         bornAt: response.freshness.bornAt,
       });
-      return { status: 206, fields: response.fields, body: result.body, meta };
+      return { status: 206, headers: response.headers, body: result.body, meta };
     }
   }
 }

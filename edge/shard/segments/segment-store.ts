@@ -43,7 +43,7 @@ export class SegmentStore {
 
   #lookupOf({ id: key, url, target, request, route }: WantedSegment): SegmentLookup {
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
-    return { key, url, target, fields: request.fields, policy, isTooOld: (entry) => this.#isTooOld(entry) };
+    return { key, url, target, headers: request.headers, policy, isTooOld: (entry) => this.#isTooOld(entry) };
   }
 
   #isTooOld({ response }: Entry): boolean {

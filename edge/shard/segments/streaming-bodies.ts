@@ -13,7 +13,7 @@ import type { Hold } from "../../body/flight-memory.ts";
 import { roomIn } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
 import { type ByteSource, discard } from "../../body/source.ts";
-import { Fields } from "../../http/fields.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { isOriginError } from "../../http/store.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
@@ -188,13 +188,13 @@ export class StreamingBodies {
   #wholeRequest(wanted: WantedSegment, from: number | undefined): UpstreamRequest {
     const { etag, isEncoded, selecting = [] } = wanted.segment;
     const { segment: _one, askedAs: _here, ...context } = wanted.request.context;
-    const fields = Fields.from(wanted.request.fields);
+    const headers = HeadersList.from(wanted.request.headers);
     if (from !== undefined) {
-      fields.set("range", `bytes=${from}-`);
-      fields.set("if-range", etag);
-    } else if (!isEncoded) fields.delete("accept-encoding");
+      headers.set("range", `bytes=${from}-`);
+      headers.set("if-range", etag);
+    } else if (!isEncoded) headers.delete("accept-encoding");
     const vector = this.#ports.purgeState.joined(context.vector);
-    return { method: "GET", fields, context, keyed: wanted, vector, selecting };
+    return { method: "GET", headers, context, keyed: wanted, vector, selecting };
   }
 }
 

@@ -8,7 +8,7 @@ import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purg
 import type { Hold } from "../../body/flight-memory.ts";
 import { targetsOf } from "../../http/stored-response.ts";
 import { selectDirectives } from "../../http/targeted.ts";
-import { withoutOwnFields } from "../../http/validate.ts";
+import { withoutConditionsAndRange } from "../../http/validate.ts";
 import { segmentKey } from "../../segments/segments.ts";
 import { mayServeOthers } from "../../sharing/recipient.ts";
 import type { VisitorInfo } from "../../sharing/visitor.ts";
@@ -48,12 +48,12 @@ export interface WantedSegment extends CacheKey {
 export function wantedOf(object: ObjectRequest, segment: SegmentRequest): WantedSegment {
   const { key, url, forwardPath, route } = object;
   const { request, visitor } = impersonal(object);
-  const { fields, context } = request;
+  const { headers, context } = request;
   return {
     key,
     url,
     forwardPath,
-    request: { method: "GET", fields: withoutOwnFields(fields), context: { ...context, segment } },
+    request: { method: "GET", headers: withoutConditionsAndRange(headers), context: { ...context, segment } },
     route,
     visitor,
     segment,
@@ -71,6 +71,6 @@ export function withIndex(wanted: WantedSegment, index: number): WantedSegment {
 
 /** Whether a response's bytes may be stored as a segment. The variant needs no check: it is in the segment's key. */
 export function mayBeStored({ route, visitor }: WantedSegment, response: UpstreamResponse): boolean {
-  const { directives } = selectDirectives(response.fields, targetsOf(route));
+  const { directives } = selectDirectives(response.headers, targetsOf(route));
   return !directives.noStore && !directives.private && mayServeOthers(response, visitor);
 }

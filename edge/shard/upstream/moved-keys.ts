@@ -37,16 +37,16 @@ async function fetchFromEarlierOwner(
   { ring, fetchFrom }: OtherShards,
   request: UpstreamRequest,
 ): Promise<UpstreamResponse | undefined> {
-  const { method, fields, content, keyed, vector } = request;
+  const { method, headers, content, keyed, vector } = request;
   const { lease: _lease, has: _has, ...context } = request.context;
-  const isConfirmation = fields.has("if-none-match") || fields.has("if-modified-since");
+  const isConfirmation = headers.has("if-none-match") || headers.has("if-modified-since");
   if (context.passes || method !== "GET" || isConfirmation) return undefined;
   const key = ownedKey(keyed.key, context.segment);
   // mutant: earlier-owners-skipped
   const owner = context.askedAs === "replica" ? ring.otherOwner(key) : ring.earlierOwner(key);
   if (owner === undefined) return undefined;
   const role = { askedAs: "earlier-owner", takesHead: "earlier-owner" } as const;
-  const ownerRequest = { method, fields, content, context: { ...context, vector, ...role } };
+  const ownerRequest = { method, headers, content, context: { ...context, vector, ...role } };
   const reply = await fetchFrom(owner, ownerRequest, request.signal);
   if (reply.kind !== "response") return undefined;
   const { response } = reply;

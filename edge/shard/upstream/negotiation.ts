@@ -20,21 +20,21 @@ import { type Body, watched } from "../../body/source.ts";
 import { gathered } from "../../body/whole-body.ts";
 import { acceptedForm, chosenEncoding } from "../../http/accept-encoding.ts";
 import {
-  confirmedFields,
-  fieldsInEncoding,
-  identityFields,
+  confirmedHeaders,
+  headersInEncoding,
+  identityHeaders,
   isForAllEncodings,
   mayEncode,
   originTag,
   plainMeta,
 } from "../../http/compression.ts";
-import { Fields } from "../../http/fields.ts";
 import { loopOf } from "../../http/forwardable.ts";
+import { HeadersList } from "../../http/headers-list.ts";
 import { decideStore } from "../../http/store.ts";
 import { bornAt, policyOf } from "../../http/stored-response.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
-import { isPersonal } from "../../request/keyed-fields.ts";
+import { isPersonal } from "../../request/keyed-headers.ts";
 import { purgeTagsOf } from "../../request/purge-tags.ts";
 import { selectingNames } from "../../request/withheld.ts";
 import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
@@ -117,7 +117,7 @@ export class Negotiation {
     if (request.context.passes) return this.#ports.origin(request, route);
     const needsPlain = this.#oversized.needsPlain(request);
     const result = await this.#negotiate(
-      needsPlain ? withField(request, "accept-encoding", "identity") : request,
+      needsPlain ? withHeader(request, "accept-encoding", "identity") : request,
       route,
     );
     return result.kind === "failure"
@@ -130,9 +130,9 @@ export class Negotiation {
     // A private response is never compressed: its length could reveal a secret next to an attacker's text (BREACH).
     if (route.compress === "off" || route.mode !== "cache" || request.isOwn) return origin(request, route);
     // A part cannot be encoded, and only the origin knows which representation it belongs to.
-    if (request.fields.has("range")) return origin(request, route);
+    if (request.headers.has("range")) return origin(request, route);
     const wanted = this.#wanted(request, route);
-    const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
+    const hasPassed = loopOf(request.headers.get("cdn-loop")) > 0;
     const mayShare =
       request.method === "GET" && !wanted.personal && !request.isAlone && isReported(request.context.url);
     // mutant: a-fill-for-each-encoding
@@ -147,10 +147,10 @@ export class Negotiation {
   }
 
   #wanted(request: UpstreamRequest, route: Route): EncodingRequest {
-    const { fields, keyed, context } = request;
+    const { headers, keyed, context } = request;
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
-    const encoding = chosenEncoding(acceptedForm(fields.get("accept-encoding") ?? ""));
-    const personal = context.fill === undefined && isPersonal(fields, route);
+    const encoding = chosenEncoding(acceptedForm(headers.get("accept-encoding") ?? ""));
+    const personal = context.fill === undefined && isPersonal(headers, route);
     const { key, url, forwardPath } = keyed;
     return {
       key,
@@ -161,7 +161,7 @@ export class Negotiation {
       policy,
       encoding,
       personal,
-      visitor: visitorOf(fields, context, route),
+      visitor: visitorOf(headers, context, route),
     };
   }
 
@@ -199,7 +199,7 @@ export class Negotiation {
     const isJoined = inFlight.followers.length > 0;
     if (
       result.kind !== "plain" ||
-      !isForAllEncodings(result.response.fields) ||
+      !isForAllEncodings(result.response.headers) ||
       !(result.encodable || isJoined) ||
       mayBeOneOff(result.response, wanted)
     ) {
@@ -235,7 +235,7 @@ export class Negotiation {
     const { request, key, visitor } = wanted;
     const expected = [...(request.selecting ?? []), ...(this.#ports.store.varyOf(key) ?? []), ...learned];
     // A header that this request lacks cannot distinguish it from others.
-    const selecting = expected.filter((name) => request.fields.has(name));
+    const selecting = expected.filter((name) => request.headers.has(name));
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     const known = this.#inFlight.find(id);
     if (known === undefined || this.#isTooOld(known)) return this.#lead(wanted, id);
@@ -251,7 +251,7 @@ export class Negotiation {
       return responseFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
     // mutant: encodings-share-any-variant
-    const verdict = mayServe(shared.response, visitor, { requestHeaders: request.fields, madeFor: shared.madeFor });
+    const verdict = mayServe(shared.response, visitor, { requestHeaders: request.headers, madeFor: shared.madeFor });
     if (verdict !== "yes") {
       const more = shared.madeFor.vary.filter((name) => !learned.includes(name));
       return more.length > 0 ? this.#share(wanted, [...learned, ...more]) : this.#alone(wanted);
@@ -288,12 +288,12 @@ export class Negotiation {
   async #plainOf(
     wanted: EncodingRequest,
     given: UpstreamResponse,
-    confirm?: Fields,
+    confirm?: HeadersList,
   ): Promise<UpstreamResponse | Plain> {
     const { request, encoding } = wanted;
     const response = withoutGuestCookies(given, request, wanted.policy);
     if (response.status === 304) {
-      return confirm === undefined ? response : { ...response, fields: confirmedFields(response.fields, confirm) };
+      return confirm === undefined ? response : { ...response, headers: confirmedHeaders(response.headers, confirm) };
     }
     // The fill will be repeated with the fields that the response varies by.
     if (isWithheld(wanted, response)) return response;
@@ -303,7 +303,7 @@ export class Negotiation {
     const encodable = mayEncode(response);
     if (request.method === "HEAD") {
       return encodable
-        ? { ...response, fields: fieldsInEncoding(identityFields(response.fields), encoding) }
+        ? { ...response, headers: headersInEncoding(identityHeaders(response.headers), encoding) }
         : response;
     }
     const length = lengthOf(body);
@@ -319,16 +319,16 @@ export class Negotiation {
 
   #inEncoding({ encoding }: EncodingRequest, { response, encodable, body }: Plain): UpstreamResponse {
     if (!encodable) return { ...response, body };
-    return { ...response, ...inEncoding(this.#ports, { fields: identityFields(response.fields), body }, encoding) };
+    return { ...response, ...inEncoding(this.#ports, { headers: identityHeaders(response.headers), body }, encoding) };
   }
 
   /** The headers of the stored response that this request revalidates, if the origin sent that response uncompressed. */
-  #confirmedBy({ request, key }: EncodingRequest): Fields | undefined {
+  #confirmedBy({ request, key }: EncodingRequest): HeadersList | undefined {
     const { store } = this.#ports;
-    const tag = request.fields.get("if-none-match");
-    const item = store.inMemory(key, variantKey(store.varyOf(key) ?? [], request.fields));
-    if (item?.kind !== "entry" || plainMeta(item.response.fields) === undefined) return undefined;
-    return tag === item.response.fields.get("etag") ? item.response.fields : undefined;
+    const tag = request.headers.get("if-none-match");
+    const item = store.inMemory(key, variantKey(store.varyOf(key) ?? [], request.headers));
+    if (item?.kind !== "entry" || plainMeta(item.response.headers) === undefined) return undefined;
+    return tag === item.response.headers.get("etag") ? item.response.headers : undefined;
   }
 }
 
@@ -339,15 +339,15 @@ function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
 }
 
 /** The variant of a plain response, which is the same for all encodings. */
-function madeFor({ request, route }: EncodingRequest, { fields }: UpstreamResponse): MadeFor {
-  const named = varyOf(fields);
+function madeFor({ request, route }: EncodingRequest, { headers }: UpstreamResponse): MadeFor {
+  const named = varyOf(headers);
   const vary = selectingNames(route, {
     known: [],
-    named: named.kind === "fields" ? named.names : [],
+    named: named.kind === "headers" ? named.names : [],
     sent: request.selecting ?? [],
     isCoded: false,
   }).filter((name) => name !== "accept-encoding");
-  return { vary, variant: variantKey(vary, request.fields) };
+  return { vary, variant: variantKey(vary, request.headers) };
 }
 
 function isWithheld({ request, route, key, personal }: EncodingRequest, response: UpstreamResponse): boolean {
@@ -361,18 +361,18 @@ function willBeStored(
   upstream: UpstreamResponse,
 ): boolean {
   if (!mayServeOthers(upstream, visitor)) return false;
-  const { status, fields, responseAt } = upstream;
-  const response = { status, fields, bornAt: bornAt(upstream), receivedAt: responseAt };
-  return decideStore({ method: "GET", url, fields: request.fields, personal }, response, policy).kind === "store";
+  const { status, headers, responseAt } = upstream;
+  const response = { status, headers, bornAt: bornAt(upstream), receivedAt: responseAt };
+  return decideStore({ method: "GET", url, headers: request.headers, personal }, response, policy).kind === "store";
 }
 
-function withOriginTag(request: UpstreamRequest, confirm: Fields): UpstreamRequest {
+function withOriginTag(request: UpstreamRequest, confirm: HeadersList): UpstreamRequest {
   const tag = originTag(confirm);
-  return tag === undefined ? request : withField(request, "if-none-match", tag);
+  return tag === undefined ? request : withHeader(request, "if-none-match", tag);
 }
 
-function withField(request: UpstreamRequest, name: string, value: string): UpstreamRequest {
-  const fields = Fields.from(request.fields);
-  fields.set(name, value);
-  return { ...request, fields };
+function withHeader(request: UpstreamRequest, name: string, value: string): UpstreamRequest {
+  const headers = HeadersList.from(request.headers);
+  headers.set(name, value);
+  return { ...request, headers };
 }

@@ -2,12 +2,12 @@
 // The model is one server with `proxy_cache_lock`, `proxy_cache_revalidate`, room for everything and the URL as its
 // key.
 
-import { fieldsOf, isRead, Load, type LoggedSite } from "./logged-site.ts";
+import { headersOf, isRead, Load, type LoggedSite } from "./logged-site.ts";
 
 /** Every request reaches the origin as it is. */
 export function withoutCdn(site: LoggedSite): Load {
   const load = new Load();
-  for (const request of site.requests) load.count(site.respond(request, fieldsOf(request)));
+  for (const request of site.requests) load.count(site.respond(request, headersOf(request)));
   return load;
 }
 

@@ -5,7 +5,7 @@
 import { KiB } from "../../../config/runtime/units.ts";
 import { CAMPAIGN_PARAMETERS } from "../../../edge/request/cache-key.ts";
 import { anyOf } from "../../../edge/route/match-route.ts";
-import { type BrowserFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import type { Logged } from "./access-log.node.ts";
 
 /** Bodies are cut here, because the replay holds all caches in one process. */
@@ -45,10 +45,10 @@ export const isBrowser = (request: Logged): boolean =>
   request.agent === undefined || (request.agent.startsWith("Mozilla/") && !isRobot(request));
 
 /** The headers of a logged request. A 304 had a condition, and a 206 a range, of which only the length is known. */
-export function fieldsOf(request: Logged): BrowserFields {
+export function headersOf(request: Logged): BrowserHeaders {
   const { target, agent, status, bytes } = request;
   const kind = kindOf(target);
-  const ofBrowser = kind === "page" || kind === "download" ? navigationFields() : subresourceFields(kind);
+  const ofBrowser = kind === "page" || kind === "download" ? navigationHeaders() : subresourceHeaders(kind);
   return {
     ...(isBrowser(request) ? ofBrowser : { accept: "*/*", ...(isRobot(request) && { "accept-encoding": "gzip" }) }),
     ...(agent && agent !== "-" && { "user-agent": agent }),
@@ -136,7 +136,7 @@ export class LoggedSite {
   }
 
   /** The origin's response. Its body repeats its URL, so that a response for another one is noticed. */
-  respond(request: RequestLine, fields: BrowserFields): SiteResponse {
+  respond(request: RequestLine, requestHeaders: BrowserHeaders): SiteResponse {
     const name = resourceOf(request);
     const { status, bytes, hasValidators } = this.#resources.get(name) ?? MISSING;
     const kind = status === 200 ? kindOf(request.target) : "page";
@@ -148,9 +148,11 @@ export class LoggedSite {
       ...(request.target === PRIVATE_PAGE && { "cache-control": "private, no-store" }),
       ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
     };
-    if (hasValidators && fields["if-none-match"]?.includes(VALIDATORS.etag)) return { status: 304, headers, body: "" };
+    if (hasValidators && requestHeaders["if-none-match"]?.includes(VALIDATORS.etag))
+      return { status: 304, headers, body: "" };
     const whole = "".padEnd(Math.min(bytes, MAX_BODY_BYTES), kind === "page" ? `<p>${name}` : name);
-    const range = request.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(fields.range ?? "") : null;
+    const range =
+      request.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(requestHeaders.range ?? "") : null;
     const part = range && whole.slice(Number(range[1]), range[2] ? Number(range[2]) + 1 : undefined);
     const body = part || whole;
     headers["content-length"] = `${body.length}`;
@@ -162,7 +164,7 @@ export class LoggedSite {
    * Whether a visitor got what the origin sends. A cache may send the whole response to a conditional or range request.
    */
   isRight(request: Logged, { status, body }: Omit<SiteResponse, "headers">): boolean {
-    const allowed = [fieldsOf(request), {}].map((fields) => this.respond(request, fields));
+    const allowed = [headersOf(request), {}].map((headers) => this.respond(request, headers));
     return allowed.some((one) => one.status === status && one.body === body);
   }
 }

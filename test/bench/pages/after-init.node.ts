@@ -9,13 +9,13 @@ import type { Config, ConfigInput, Route } from "../../../config/schema/schema.t
 import { validate } from "../../../config/schema/validate.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import { routeOf } from "../../../edge/advice/evidence.ts";
-import { Fields } from "../../../edge/http/fields.ts";
 import { type Lifetime, lifetimeOf } from "../../../edge/http/freshness.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { policyOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { START } from "../../cost/isolate.node.ts";
-import type { BrowserFields } from "../../fixtures/browser-fields.ts";
+import type { BrowserHeaders } from "../../fixtures/browser-headers.ts";
 import { LoggedSite, type RequestLine, type SiteResponse } from "../log/logged-site.ts";
 import { responseOf, type SiteKind } from "./site-kinds.ts";
 
@@ -70,8 +70,8 @@ class ConfiguredSite extends LoggedSite {
     this.#config = config;
   }
 
-  override respond(request: RequestLine, fields: BrowserFields): SiteResponse {
-    return responseOf(this.#kind, request, fields["if-none-match"]);
+  override respond(request: RequestLine, requestHeaders: BrowserHeaders): SiteResponse {
+    return responseOf(this.#kind, request, requestHeaders["if-none-match"]);
   }
 
   override lifetimeOf(request: RequestLine): number | undefined {
@@ -86,8 +86,8 @@ class ConfiguredSite extends LoggedSite {
     const url = `https://site.test${request.target}`;
     const policy = policyOf(routeOf(this.#config.routes, url) as Route, this.#config.maxRetentionSeconds);
     const { status, headers } = this.respond(request, {});
-    const fields = Fields.from(Object.entries(headers));
-    const head = { status, fields, bornAt: epochMillis(START) };
-    return lifetimeOf(head, selectDirectives(fields, policy.targets), policy, url);
+    const list = HeadersList.from(Object.entries(headers));
+    const head = { status, headers: list, bornAt: epochMillis(START) };
+    return lifetimeOf(head, selectDirectives(list, policy.targets), policy, url);
   }
 }

@@ -11,7 +11,7 @@ import { extname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { KiB } from "../../../config/runtime/units.ts";
-import { type BrowserFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { Chances } from "../../sim/chance.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -29,15 +29,15 @@ interface Kind {
   readonly medianBytes: number;
   readonly source: Buffer;
   /** What a browser sends with its request. */
-  readonly fields: BrowserFields;
+  readonly headers: BrowserHeaders;
 }
 
-const PAGE: Kind = { type: "text/html", medianBytes: 40 * KiB, source: PROSE, fields: navigationFields() };
+const PAGE: Kind = { type: "text/html", medianBytes: 40 * KiB, source: PROSE, headers: navigationHeaders() };
 const FILES: Readonly<Record<string, Kind>> = {
-  ".css": { type: "text/css", medianBytes: 16 * KiB, source: CODE, fields: subresourceFields("style") },
-  ".js": { type: "text/javascript", medianBytes: 20 * KiB, source: CODE, fields: subresourceFields("script") },
-  ".png": { type: "image/png", medianBytes: 6 * KiB, source: NOISE, fields: subresourceFields("image") },
-  ".jpg": { type: "image/jpeg", medianBytes: 30 * KiB, source: NOISE, fields: subresourceFields("image") },
+  ".css": { type: "text/css", medianBytes: 16 * KiB, source: CODE, headers: subresourceHeaders("style") },
+  ".js": { type: "text/javascript", medianBytes: 20 * KiB, source: CODE, headers: subresourceHeaders("script") },
+  ".png": { type: "image/png", medianBytes: 6 * KiB, source: NOISE, headers: subresourceHeaders("image") },
+  ".jpg": { type: "image/jpeg", medianBytes: 30 * KiB, source: NOISE, headers: subresourceHeaders("image") },
 };
 
 export const kindOf = (target: string): Kind => FILES[extname(target)] ?? PAGE;

@@ -23,7 +23,7 @@ interface Changes {
   readonly url?: string;
   readonly method?: string;
   readonly sent?: string;
-  readonly fields?: Record<string, string>;
+  readonly headers?: Record<string, string>;
   readonly drop?: string;
   readonly to?: RegionId;
   readonly signedBody?: unknown;
@@ -43,7 +43,7 @@ async function message(changes: Changes = {}, body = '{"v":1}'): Promise<Request
     { to: changes.to ?? "weur", method: "POST", url, headers, body: changes.signedBody ?? body },
     NOW,
   );
-  for (const [name, value] of Object.entries(changes.fields ?? {})) headers.set(name, value);
+  for (const [name, value] of Object.entries(changes.headers ?? {})) headers.set(name, value);
   if (changes.drop !== undefined) headers.delete(changes.drop);
   return new Request(changes.url ?? url, { method: changes.method ?? "POST", headers, body: changes.sent ?? body });
 }
@@ -64,17 +64,17 @@ describe("a message", () => {
 
   test.each([
     ["without a signature", { drop: SIGNATURE }, "unsigned"],
-    ["with half a signature", { fields: { [SIGNATURE]: "v2;1;2" } }, "malformed"],
-    ["with a signature of one character", { fields: { [SIGNATURE]: `v2;${NOW};n;d;A` } }, "malformed"],
+    ["with half a signature", { headers: { [SIGNATURE]: "v2;1;2" } }, "malformed"],
+    ["with a signature of one character", { headers: { [SIGNATURE]: `v2;${NOW};n;d;A` } }, "malformed"],
     [
       "with a signature that is a character too long",
-      { fields: { [SIGNATURE]: `v2;${NOW};n;d;${"A".repeat(45)}` } },
+      { headers: { [SIGNATURE]: `v2;${NOW};n;d;${"A".repeat(45)}` } },
       "malformed",
     ],
-    ["with a signature of other characters", { fields: { [SIGNATURE]: `v2;${NOW};n;d;=%00` } }, "malformed"],
-    ["with an instant that is none", { fields: { [SIGNATURE]: "v2;-1e3;n;d;AAAA" } }, "malformed"],
-    ["with a part more", { fields: { [SIGNATURE]: `v2;${NOW};n;d;AAAA;x` } }, "malformed"],
-    ["of the version before", { fields: { [SIGNATURE]: `v1;${NOW};n;d;AAAA` } }, "malformed"],
+    ["with a signature of other characters", { headers: { [SIGNATURE]: `v2;${NOW};n;d;=%00` } }, "malformed"],
+    ["with an instant that is none", { headers: { [SIGNATURE]: "v2;-1e3;n;d;AAAA" } }, "malformed"],
+    ["with a part more", { headers: { [SIGNATURE]: `v2;${NOW};n;d;AAAA;x` } }, "malformed"],
+    ["of the version before", { headers: { [SIGNATURE]: `v1;${NOW};n;d;AAAA` } }, "malformed"],
     ["for another region", { to: "apac" }, "forged"],
     ["whose body its signer did not look at", { signedBody: new ReadableStream() }, "undigested"],
     ["with a body where none was signed", { signedBody: "" }, "forged"],
@@ -82,9 +82,9 @@ describe("a message", () => {
     ["to another path", { url: "http://node.internal/apply?a=1" }, "forged"],
     ["with another query", { url: "http://node.internal/sync?a=2" }, "forged"],
     ["by another method", { method: "PUT" }, "forged"],
-    ["to another node", { fields: { "meridian-internal-node": "shard/1" } }, "forged"],
-    ["with a field more", { fields: { "meridian-internal-context": "{}" } }, "forged"],
-    ["with a field of the platform more", { fields: { "cf-connecting-ip": "203.0.113.1" } }, "forged"],
+    ["to another node", { headers: { "meridian-internal-node": "shard/1" } }, "forged"],
+    ["with a field more", { headers: { "meridian-internal-context": "{}" } }, "forged"],
+    ["with a field of the platform more", { headers: { "cf-connecting-ip": "203.0.113.1" } }, "forged"],
     ["with another body", { sent: '{"v":2}' }, "forged"],
   ] as const)("%s is refused", async (_, changes: Changes, reason) => {
     expect(await verdict(await message(changes))).toBe(reason);
@@ -118,12 +118,12 @@ describe("a message", () => {
   });
 
   test("with a signed body needs a length, and is refused beyond the limit", async () => {
-    expect(await verdict(await message({ fields: { "content-length": `${INTERNAL_BODY_BYTES}` } }))).toBe("peer");
-    expect(await verdict(await message({ fields: { "content-length": `${INTERNAL_BODY_BYTES + 1}` } }))).toBe(
+    expect(await verdict(await message({ headers: { "content-length": `${INTERNAL_BODY_BYTES}` } }))).toBe("peer");
+    expect(await verdict(await message({ headers: { "content-length": `${INTERNAL_BODY_BYTES + 1}` } }))).toBe(
       "too-large",
     );
     expect(await verdict(await message({ drop: "content-length" }))).toBe("too-large");
-    expect(await verdict(await message({ fields: { "content-length": "many" } }))).toBe("too-large");
+    expect(await verdict(await message({ headers: { "content-length": "many" } }))).toBe("too-large");
   });
 });
 

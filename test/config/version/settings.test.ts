@@ -12,7 +12,7 @@ import {
   withAddresses,
   withSettings,
 } from "../../../config/version/settings.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 
 type Settings = Pick<ConfigInput, "origins" | "routes">;
@@ -54,7 +54,7 @@ const pages = (changes: object): Settings => ({
 function keyIn({ routes }: Config, name = "pages"): string {
   const route = routes.find((one) => one.name === name);
   if (route === undefined) throw new Error(`no route ${name}`);
-  return cacheKey({ url: "https://h.example/a?b=1", fields: new Fields() }, route).key;
+  return cacheKey({ url: "https://h.example/a?b=1", headers: new HeadersList() }, route).key;
 }
 
 describe("a version", () => {

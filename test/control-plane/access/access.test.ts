@@ -70,8 +70,8 @@ describe("finding a token", () => {
     ["Bearer a b", undefined],
     ["", undefined],
     [null, undefined],
-  ])("the header %j carries the token %j", (field, token) => {
-    expect(bearerToken(field)).toBe(token);
+  ])("the header %j carries the token %j", (header, token) => {
+    expect(bearerToken(header)).toBe(token);
   });
 });
 

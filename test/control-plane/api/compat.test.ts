@@ -20,12 +20,16 @@ interface Envelope {
 async function cloudflare(
   world: Deployment,
   body: unknown,
-  { as = "purge", fields = {}, call = "purge_cache" }: { as?: As; fields?: Record<string, string>; call?: string } = {},
+  {
+    as = "purge",
+    headers = {},
+    call = "purge_cache",
+  }: { as?: As; headers?: Record<string, string>; call?: string } = {},
 ): Promise<{ readonly status: number; readonly payload: Envelope; readonly response: Response }> {
   const response = await world.request(`/client/v4/zones/023e105f4ecef8ad9ca31a8372d0c353/${call}`, {
     as,
     method: "POST",
-    headers: { "content-type": "application/json", ...fields },
+    headers: { "content-type": "application/json", ...headers },
     body: typeof body === "string" ? body : JSON.stringify(body),
   });
   return { status: response.status, payload: (await response.json()) as Envelope, response };
@@ -36,16 +40,16 @@ async function fastly(
   path: string,
   {
     token = TOKENS.purge,
-    fields = {},
+    headers = {},
     method = "POST",
     body,
   }: Partial<Record<"token" | "method" | "body", string>> & {
-    fields?: Record<string, string>;
+    headers?: Record<string, string>;
   } = {},
 ): Promise<{ readonly status: number; readonly payload: Record<string, string>; readonly response: Response }> {
   const response = await world.request(path, {
     method,
-    headers: { ...(token === "" ? {} : { "fastly-key": token }), ...fields },
+    headers: { ...(token === "" ? {} : { "fastly-key": token }), ...headers },
     ...(body === undefined ? {} : { body }),
   });
   return { status: response.status, payload: (await response.json()) as Record<string, string>, response };
@@ -156,12 +160,12 @@ describe("Cloudflare's purge_cache", () => {
     ["a token of other hosts", "shop", {}, 403, 9109, /limited to/],
     ["an unknown state to wait for", "purge", { "meridian-wait": "done" }, 400, 6003, /Meridian-Wait/],
     ["a form", "purge", { "content-type": "application/x-www-form-urlencoded" }, 415, 415, /Content-Type/],
-  ])("refuses %s", async (_what, as, fields, status, code, message) => {
+  ])("refuses %s", async (_what, as, headers, status, code, message) => {
     const world = await Deployment.start();
     const response = await world.request("/client/v4/zones/z/purge_cache", {
       ...(as === undefined ? {} : { as }),
       method: "POST",
-      headers: { "content-type": "application/json", ...fields },
+      headers: { "content-type": "application/json", ...headers },
       body: JSON.stringify({ files: ["https://other.example/"] }),
     });
     const payload = (await response.json()) as Envelope;
@@ -192,13 +196,13 @@ describe("Cloudflare's purge_cache", () => {
 
   test("waits only on request, and reports if the state is not reached", async () => {
     const world = await Deployment.start();
-    const waiting = await cloudflare(world, { tags: ["a"] }, { fields: { "meridian-wait": "applied" } });
+    const waiting = await cloudflare(world, { tags: ["a"] }, { headers: { "meridian-wait": "applied" } });
     expect(world.hub("weur").commands[0]?.wait).toBe("applied");
     expect([waiting.status, waiting.payload.result?.state]).toEqual([202, "accepted"]);
     expect(waiting.payload.messages[0]?.message).toContain("/v1/purges/weur.abcd12.1");
     world.hub("weur").state = "applied";
     world.meter("weur").ledger.noteTags();
-    const reached = await cloudflare(world, { tags: ["a"] }, { fields: { "meridian-wait": "Applied" } });
+    const reached = await cloudflare(world, { tags: ["a"] }, { headers: { "meridian-wait": "Applied" } });
     expect([reached.status, reached.payload.result?.state, reached.payload.messages]).toEqual([200, "applied", []]);
   });
 
@@ -226,20 +230,20 @@ describe("Fastly's calls", () => {
     ["/service/SU1Z/purge/a/b:c", {}, [tag("a/b:c")], { status: "ok", id: "weur.abcd12.1" }],
     [
       "/service/SU1Z/purge",
-      { fields: json, body: '{"surrogate_keys":["a","b","a"]}' },
+      { headers: json, body: '{"surrogate_keys":["a","b","a"]}' },
       [tag("a"), tag("b")],
       { a: "weur.abcd12.1", b: "weur.abcd12.1" },
     ],
     [
       "/service/SU1Z/purge",
-      { fields: { "surrogate-key": "a  b" } },
+      { headers: { "surrogate-key": "a  b" } },
       [tag("a"), tag("b")],
       { a: "weur.abcd12.1", b: "weur.abcd12.1" },
     ],
     // A POST without a body arrives like this: with zero bytes and no type.
     [
       "/service/SU1Z/purge",
-      { fields: { "surrogate-key": "a b" }, body: "" },
+      { headers: { "surrogate-key": "a b" }, body: "" },
       [tag("a"), tag("b")],
       { a: "weur.abcd12.1", b: "weur.abcd12.1" },
     ],
@@ -271,7 +275,7 @@ describe("Fastly's calls", () => {
       ["/service/s/purge_all", "hard"],
     ] as const) {
       const world = await Deployment.start();
-      await fastly(world, path, { fields: { "fastly-soft-purge": "1" } });
+      await fastly(world, path, { headers: { "fastly-soft-purge": "1" } });
       expect([path, sentPurge(world)?.severity]).toEqual([path, severity]);
     }
   });
@@ -281,11 +285,11 @@ describe("Fastly's calls", () => {
     ["with an unknown token", "/service/s/purge_all", { token: "x" }, 401, "token-unknown", /token/],
     ["without the scope", "/service/s/purge_all", { token: TOKENS.read }, 403, "scope-missing", /purge/],
     ["beyond the token's hosts", "/purge/other.example/", { token: TOKENS.shop }, 403, "host-not-allowed", /limited/],
-    ["with a body that is no JSON", "/service/s/purge", { fields: json, body: "{" }, 400, "malformed-body", /JSON/],
+    ["with a body that is no JSON", "/service/s/purge", { headers: json, body: "{" }, 400, "malformed-body", /JSON/],
     [
       "with another body",
       "/service/s/purge",
-      { fields: json, body: '{"keys":[]}' },
+      { headers: json, body: '{"keys":[]}' },
       400,
       "invalid-body",
       /surrogate_keys/,
@@ -294,7 +298,7 @@ describe("Fastly's calls", () => {
     [
       "with a body of another type",
       "/service/s/purge",
-      { fields: { "surrogate-key": "a" }, body: '{"surrogate_keys":["b"]}' },
+      { headers: { "surrogate-key": "a" }, body: '{"surrogate_keys":["b"]}' },
       415,
       "unsupported-media-type",
       /Content-Type/,
@@ -302,7 +306,7 @@ describe("Fastly's calls", () => {
     [
       "with a key that cannot be",
       "/service/s/purge",
-      { fields: json, body: '{"surrogate_keys":["a","b c"]}' },
+      { headers: json, body: '{"surrogate_keys":["a","b c"]}' },
       400,
       "invalid-body",
       /^surrogate key 1: /,
@@ -311,7 +315,7 @@ describe("Fastly's calls", () => {
     [
       "with an unknown wait",
       "/service/s/purge_all",
-      { fields: { "meridian-wait": "x" } },
+      { headers: { "meridian-wait": "x" } },
       400,
       "malformed-field",
       /Wait/,
@@ -329,11 +333,11 @@ describe("Fastly's calls", () => {
 
   test("wait on request, and are not ok before", async () => {
     const world = await Deployment.start();
-    const fields = { "meridian-wait": "applied" };
-    const waiting = await fastly(world, "/service/s/purge_all", { fields });
+    const headers = { "meridian-wait": "applied" };
+    const waiting = await fastly(world, "/service/s/purge_all", { headers });
     expect([waiting.status, waiting.payload.status]).toEqual([202, "accepted"]);
     world.hub("weur").state = "applied";
-    const reached = await fastly(world, "/service/s/purge_all", { fields });
+    const reached = await fastly(world, "/service/s/purge_all", { headers });
     expect([reached.status, reached.payload.status]).toEqual([200, "ok"]);
   });
 
@@ -350,12 +354,12 @@ describe("the calls of a WordPress plugin, in its order:", () => {
     const world = await Deployment.start();
     const service = await fastly(world, "/service/s1", { method: "GET" });
     expect([service.status, service.payload]).toEqual([200, { id: "s1", name: "Meridian" }]);
-    const fields = {
+    const headers = {
       "surrogate-key": "p-1",
       "fastly-soft-purge": "1",
       "content-type": "application/x-www-form-urlencoded",
     };
-    expect((await fastly(world, "/service/s1/purge", { fields, body: "" })).status).toBe(200);
+    expect((await fastly(world, "/service/s1/purge", { headers, body: "" })).status).toBe(200);
     expect(sentPurge(world)).toEqual({ scopes: [{ kind: "tag", tag: "p-1" }], severity: "soft" });
   });
 

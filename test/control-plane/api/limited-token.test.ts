@@ -144,7 +144,7 @@ test("a token limited to hosts learns only of those what is stored for a URL", a
       url: "https://shop.example/a",
       method: "GET",
       live: true,
-      fields: [
+      headers: [
         ["Accept-Encoding", "br"],
         ["Cookie", "a=b"],
       ],

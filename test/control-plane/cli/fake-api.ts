@@ -27,7 +27,7 @@ export interface ApiRequest {
 export interface Reply {
   readonly status: number;
   readonly body: unknown;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 /** The response. `hang up` closes the connection without one. */
 export type Responder = (request: ApiRequest, count: number) => Reply | "hang up";
@@ -45,7 +45,7 @@ export class FakeApi {
     this.#server = createServer((request, response) => {
       void this.#handle(request).then((reply) => {
         if (reply === "hang up") return request.socket.destroy();
-        response.writeHead(reply.status, { "content-type": "application/json", ...reply.fields });
+        response.writeHead(reply.status, { "content-type": "application/json", ...reply.headers });
         response.end(typeof reply.body === "string" ? reply.body : JSON.stringify(reply.body));
       });
     });

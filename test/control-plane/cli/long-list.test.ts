@@ -63,7 +63,7 @@ test("long URLs are divided so that each request fits the API's body", async () 
 });
 
 test("a batch beyond the API's rate is repeated after the time that the API names", async () => {
-  const tooMany = { ...problemReply("too-many-requests", "later"), fields: { "retry-after": "0.01" } };
+  const tooMany = { ...problemReply("too-many-requests", "later"), headers: { "retry-after": "0.01" } };
   const run = await purge(
     (request, count) => (count === 2 ? tooMany : receipt(request)),
     URLS.join("\n"),

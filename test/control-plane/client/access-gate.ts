@@ -7,8 +7,8 @@ import type { Reply, Responder } from "../cli/fake-api.ts";
 export const SERVICE_TOKEN = { clientId: "ci.access", clientSecret: "cfast_secret" } as const;
 
 /** The login page is on the same server, where a client that follows the redirect is seen. */
-export const LOGIN: Reply = { status: 302, body: "", fields: { location: "/cdn-cgi/access/login/control?meta=jwt" } };
-export const FORBIDDEN: Reply = { status: 403, body: "<html>", fields: { "cf-access-domain": "control.example" } };
+export const LOGIN: Reply = { status: 302, body: "", headers: { location: "/cdn-cgi/access/login/control?meta=jwt" } };
+export const FORBIDDEN: Reply = { status: 403, body: "<html>", headers: { "cf-access-domain": "control.example" } };
 
 /** Lets requests with `SERVICE_TOKEN` through to `api`, and gives all others the `refusal`. */
 export const behindAccess =

@@ -89,7 +89,7 @@ describe.each<[string, Caller, string]>([
   test.each([301, 302, 307])("takes no secret along a redirect with the status %d", async (status) => {
     const elsewhere = new FakeApi();
     const location = await elsewhere.start(() => ({ status: 200, body: RECEIPT }));
-    const outcome = await call(await api.start(() => ({ status, body: "", fields: { location } })), SERVICE_TOKEN);
+    const outcome = await call(await api.start(() => ({ status, body: "", headers: { location } })), SERVICE_TOKEN);
     elsewhere.stop();
     expect(outcome).toEqual({ code: "not-the-api", said: expect.stringContaining(`redirects to ${location}`) });
     expect(elsewhere.requests).toEqual([]);
@@ -117,7 +117,7 @@ test.each([
   ["https://notcloudflareaccess.com/?cloudflareaccess.com", "not-the-api"],
   ["http://[", undefined],
 ])("a redirect to %s is %s", (location, code) => {
-  const response = { api: "https://control.example", status: 302, field: () => location, body: "" };
+  const response = { api: "https://control.example", status: 302, header: () => location, body: "" };
   expect(diversionOf(response, undefined, { clientId: "id", clientSecret: "secret" })?.code).toBe(code);
 });
 
@@ -126,7 +126,7 @@ test.each<[string, Caller]>([
   ["the client", byClient],
 ])("%s names a challenge and Bot Fight Mode, and advises no service token", async (_, call) => {
   const { code, said } = await call(
-    await start({ status: 403, fields: { "cf-mitigated": "challenge" }, body: "Just a moment..." }),
+    await start({ status: 403, headers: { "cf-mitigated": "challenge" }, body: "Just a moment..." }),
   );
   expect([code, said]).toEqual(["not-the-api", expect.stringMatching(/challenge.*Bot Fight Mode cannot be skipped/s)]);
   expect(said).not.toContain("service token");

@@ -40,7 +40,7 @@ test.each<[string, Parameters<typeof purgeForNext>, ReturnType<typeof purgeForNe
   expect(purgeForNext(...given)).toEqual(purge);
 });
 
-const fieldFor = (tags: readonly string[]): string[] =>
+const headerFor = (tags: readonly string[]): string[] =>
   String(withTags({ "x-next-cache-tags": tags.join() })["edge-cache-tag"]).split(",");
 
 test("no tag or path makes the control API refuse the other tags of its purge", () => {
@@ -60,17 +60,17 @@ test("no tag or path makes the control API refuse the other tags of its purge", 
 });
 
 test("a page and a purge spell a tag alike", () => {
-  expect(fieldFor(["New York", "_N_T_/a"])).toEqual(["New%20York", "_N_T_/a"]);
+  expect(headerFor(["New York", "_N_T_/a"])).toEqual(["New%20York", "_N_T_/a"]);
   expect(purgeOfTags(SITE, ["New York", "_N_T_/a"]).tags).toEqual(["New%20York", "_N_T_/a", "next-any"]);
 });
 
 test("a page with too many tags gets the one that every revalidation purges", () => {
-  expect(fieldFor(Array.from({ length: 2000 }, (_, index) => `post-${index}`))).toEqual(["next-any"]);
+  expect(headerFor(Array.from({ length: 2000 }, (_, index) => `post-${index}`))).toEqual(["next-any"]);
 });
 
 test("a response keeps its own tags, however often it is read", () => {
-  const fields = withTags(withTags({ "x-next-cache-tags": "posts", "edge-cache-tag": "own" }));
-  expect(fields["edge-cache-tag"]).toBe("own,posts");
+  const headers = withTags(withTags({ "x-next-cache-tags": "posts", "edge-cache-tag": "own" }));
+  expect(headers["edge-cache-tag"]).toBe("own,posts");
 });
 
 test("paths lie below the site's base path, and its root is no prefix", () => {

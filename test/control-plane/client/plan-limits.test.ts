@@ -47,7 +47,7 @@ test.each([
 ] as const)("the first hit and latency explain exceeded %s", async (limit, words, tries) => {
   const { url, requests } = await serve(limit);
   const lines = await reportHit(url, {
-    visit: (_, fields) => fetchResponse({ server: url, path: "/", fields }),
+    visit: (_, headers) => fetchResponse({ server: url, path: "/", headers }),
     pause: async () => undefined,
   });
   expect([lines, requests()]).toEqual([[expect.stringMatching(words)], tries]);
@@ -58,7 +58,7 @@ test.each([
 test.each([
   ["a page about the error", { status: 200, body: "<h1>Error 1102</h1>" }],
   ["a rate limit of the zone", { status: 429, body: "error code: 1015" }],
-  ["an origin's own limit", { status: 429, body: "error code: 1027", fields: { "meridian-request-id": "1" } }],
+  ["an origin's own limit", { status: 429, body: "error code: 1027", headers: { "meridian-request-id": "1" } }],
 ])("%s is no limit of this account", (_, response) => expect(limitOfResponse(response)).toBeUndefined());
 
 test.each([

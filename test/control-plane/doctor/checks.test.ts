@@ -95,8 +95,8 @@ describe("the checks of a configuration", () => {
 });
 
 describe("the check of an origin", () => {
-  const check = (...fields: Readonly<Record<string, string>>[]) =>
-    checkOrigin({ name: "shop", url: "https://o.example", responses: { fields } });
+  const check = (...headers: Readonly<Record<string, string>>[]) =>
+    checkOrigin({ name: "shop", url: "https://o.example", responses: { headers } });
 
   test("passes one that responds by itself", () => {
     const own = { "cf-cache-status": "DYNAMIC", "x-cache": "MISS from a", age: "0", "cache-status": "a; fwd=miss" };

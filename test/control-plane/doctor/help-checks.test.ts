@@ -25,13 +25,13 @@ test.each([
 ])("a site with %s is pointed to the recipe only if it needs it", (_, names, status, isPointed) => {
   const visit: SeenVisit = {
     ...{ status: 200, setCookies: [], body: "<p>", isWhole: true, sent: {} },
-    fields: { "content-type": "text/html", "cache-status": `meridian-shard;${status}` },
+    headers: { "content-type": "text/html", "cache-status": `meridian-shard;${status}` },
     cookies: new Map(names.map((name) => [name, "1"])),
   };
   const route = routeSchema.parse({ name: "all", origin: "site" });
   const page: ObservedUrl = {
     ...{ url: new URL("https://shop.test/"), destination: "document", errors: {}, varied: [] },
-    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originFields: {} },
+    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originHeaders: {} },
     direct: [[visit], [visit]],
     through: [[visit], [visit]],
   };

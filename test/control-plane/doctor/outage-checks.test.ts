@@ -9,16 +9,16 @@ import { credentialsOf } from "../../../control-plane/doctor/site/origin-credent
 import { checkOutage } from "../../../control-plane/doctor/site/outage-checks.ts";
 import { checkSite, type SiteInfo } from "../../../control-plane/doctor/site/site-checks.ts";
 
-function siteWith(fields: SeenVisit["fields"], settings: object = {}, status = 200): SiteInfo {
+function siteWith(headers: SeenVisit["headers"], settings: object = {}, status = 200): SiteInfo {
   const visit: SeenVisit = {
     ...{ status, setCookies: [], body: "<p>", isWhole: true, sent: {}, cookies: new Map() },
-    fields: { "content-type": "text/html", "meridian-request-id": "1", ...fields },
+    headers: { "content-type": "text/html", "meridian-request-id": "1", ...headers },
   };
   const visits = [visit, visit, visit];
   const route = routeSchema.parse({ name: "all", origin: "site", ...settings });
   const page: ObservedUrl = {
     ...{ url: new URL("https://shop.test/"), destination: "document", errors: {}, varied: [] },
-    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originFields: {} },
+    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originHeaders: {} },
     direct: [visits, visits],
     through: [visits, visits],
   };
@@ -66,15 +66,15 @@ test("pageSeconds is not advised for a page that it leaves out", () => {
 });
 
 test("resetAge does not hide a long TTL that is nearly over", () => {
-  const fields = { "cache-control": "max-age=86400", "cache-status": "meridian-shard;hit;ttl=599", age: "0" };
-  expect(JSON.stringify(checkSite(siteWith(fields, { resetAge: true })))).toContain("unseen for up to 24 hours");
+  const headers = { "cache-control": "max-age=86400", "cache-status": "meridian-shard;hit;ttl=599", age: "0" };
+  expect(JSON.stringify(checkSite(siteWith(headers, { resetAge: true })))).toContain("unseen for up to 24 hours");
 });
 
 test("a login's host and realm are not hidden as credentials", () => {
   const route = routeSchema.parse({ name: "all", origin: "site" });
   const origin = originSchema.parse({ url: "https://origin.test" });
-  const originFields = { "x-auth-host": "origin.test", "x-keycloak-realm": "customers", "x-host-key": "12345678" };
-  expect(credentialsOf({ route, origin, originPath: "/", originFields })).toEqual(["x-host-key=12345678"]);
+  const originHeaders = { "x-auth-host": "origin.test", "x-keycloak-realm": "customers", "x-host-key": "12345678" };
+  expect(credentialsOf({ route, origin, originPath: "/", originHeaders })).toEqual(["x-host-key=12345678"]);
 });
 
 test("a bypassed page is not expected to survive an outage", () => {
@@ -88,9 +88,9 @@ test.each([
   ['Basic realm="a, NTLM b"', false],
   ["Bearer a=1, ntlm =2", false],
 ])("the challenge %s is one for a Windows login: %s", (challenge, isWindows) => {
-  const fields = { "www-authenticate": challenge };
-  const ofOrigin = checkOrigins([{ name: "site", url: "https://origin.test", responses: { fields: [fields] } }]);
-  for (const results of [ofOrigin, checkSite(siteWith(fields, {}, 401))]) {
+  const headers = { "www-authenticate": challenge };
+  const ofOrigin = checkOrigins([{ name: "site", url: "https://origin.test", responses: { headers: [headers] } }]);
+  for (const results of [ofOrigin, checkSite(siteWith(headers, {}, 401))]) {
     expect(JSON.stringify(results).includes("Kerberos")).toBe(isWindows);
     expect(JSON.stringify(results)).not.toContain("Check url and host");
   }

@@ -5,9 +5,9 @@ import { checkPlainHttp } from "../../../control-plane/doctor/plain-http-checks.
 import { connectionError } from "../../../control-plane/site/connection-errors.ts";
 import type { NoResponse, SeenResponse } from "../../../control-plane/site/response.ts";
 
-const responseWith = (status: number, fields: SeenResponse["fields"] = {}): SeenResponse => ({
+const responseWith = (status: number, headers: SeenResponse["headers"] = {}): SeenResponse => ({
   status,
-  fields: { "meridian-request-id": "1", ...fields },
+  headers: { "meridian-request-id": "1", ...headers },
   setCookies: [],
   body: "",
   isWhole: true,

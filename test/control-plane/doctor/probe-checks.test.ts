@@ -13,9 +13,12 @@ const TOO_DEEP = "Subrequest depth limit exceeded.";
 const UNREACHED = { fault: "only Meridian can reach the origin shop" };
 const settings = originSchema.parse({ url: "https://origin.shop.example", host: "shop.example" });
 
-const reply = (status: number, fields: ProbedResponse["fields"] = { etag: '"1"' }): ProbedReply => ({ status, fields });
-const all = (fields?: ProbedResponse["fields"]): ProbedReply[] =>
-  [200, 200, 200, 206, 200].map((status) => reply(status, fields));
+const reply = (status: number, headers: ProbedResponse["fields"] = { etag: '"1"' }): ProbedReply => ({
+  status,
+  fields: headers,
+});
+const all = (headers?: ProbedResponse["fields"]): ProbedReply[] =>
+  [200, 200, 200, 206, 200].map((status) => reply(status, headers));
 
 /** Measurements of a clock that a late timer holds: what it showed afterwards, and the time that had passed. */
 const trials = (...times: readonly (readonly [number, number])[]): Probes["clock"] =>

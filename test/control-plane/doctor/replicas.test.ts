@@ -10,7 +10,7 @@ import { replicaLines } from "../../../control-plane/operations/replicated-origi
 const url = "https://o.example";
 
 it("only a replica is warned of for another status than the primary's", () => {
-  const server = (name: string, status: number) => ({ name, url, responses: { status, fields: [] } });
+  const server = (name: string, status: number) => ({ name, url, responses: { status, headers: [] } });
   const results = checkOrigins([
     { ...server("us", 200), replicas: ["eu", "ap"] },
     server("eu", 200),

@@ -55,7 +55,7 @@ test.each([
   ["http://own.example", expect.stringContaining("unencrypted")],
 ])("a deployment's origin %s gets a login only if the file names it, and over TLS", (url, reason) => {
   const route = routeSchema.parse({ name: "all", origin: "site" });
-  const plan = { route, origin: originSchema.parse({ url }), originPath: "/", originFields: {} };
+  const plan = { route, origin: originSchema.parse({ url }), originPath: "/", originHeaders: {} };
   const refusal = whyNoCookie(new URL("https://a.example/"), plan, (origin) => origin.url.endsWith("own.example"));
   expect(refusal?.reason).toEqual(reason);
 });
@@ -75,7 +75,7 @@ test.each([
   ["meridian-shard;fwd=stale;fwd-status=304", "stale"],
   ["meridian-shield;fwd=miss;detail=origin-dns-error, meridian-shard;fwd=miss;detail=shield-error", "origin-dns-error"],
 ])("Cache-Status: %s has the cause %s", (value, cause) => {
-  const response = { status: 200, fields: { "cache-status": value }, setCookies: [], body: "", isWhole: true };
+  const response = { status: 200, headers: { "cache-status": value }, setCookies: [], body: "", isWhole: true };
   expect(missCauseOf(response)).toBe(cause);
 });
 
@@ -83,7 +83,7 @@ test("a wrong sameForAll is named, for two guests and for a login", () => {
   const visits = (body: string) =>
     Array(3).fill({
       status: 200,
-      fields: { "cache-status": "meridian-shard;hit" },
+      headers: { "cache-status": "meridian-shard;hit" },
       setCookies: [],
       body,
       isWhole: true,
@@ -94,7 +94,7 @@ test("a wrong sameForAll is named, for two guests and for a login", () => {
   const observed = {
     url: new URL("https://a.example/"),
     destination: "document",
-    plan: { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originFields: {} },
+    plan: { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originHeaders: {} },
     direct: [visits("Hello Ann"), visits("Hello guest")],
     through: [visits("Hello guest"), visits("Hello guest")],
     errors: {},
@@ -106,8 +106,8 @@ test("a wrong sameForAll is named, for two guests and for a login", () => {
 });
 
 test("an origin that fails only behind Meridian is not referred to the doctor, which has just run", () => {
-  const visits = (status: number, fields = {}) => {
-    const visit = { status, fields, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+  const visits = (status: number, headers = {}) => {
+    const visit = { status, headers, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
     return [
       [visit, visit],
       [visit, visit],
@@ -120,7 +120,7 @@ test("an origin that fails only behind Meridian is not referred to the doctor, w
   const found = differencesOf({
     url: new URL("https://a.example/"),
     destination: "document",
-    plan: { route, origin, originPath: "/", originFields: {} },
+    plan: { route, origin, originPath: "/", originHeaders: {} },
     direct: visits(200),
     through: visits(502, { "cache-status": "meridian-shard;fwd=miss;detail=origin-connection-terminated" }),
     errors: {},
@@ -135,12 +135,12 @@ test.each([
   ["all", "noindex", false],
 ])("X-Robots-Tag: %s from the origin and %s for visitors is named: %s", (direct, through, isNamed) => {
   const visits = (tag: string) => {
-    const fields = { "x-robots-tag": tag, "meridian-request-id": "1" };
-    const visit = { status: 200, fields, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+    const headers = { "x-robots-tag": tag, "meridian-request-id": "1" };
+    const visit = { status: 200, headers, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
     return Array(2).fill([visit, visit]);
   };
   const route = routeSchema.parse({ name: "all", origin: "site" });
-  const plan = { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originFields: {} };
+  const plan = { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originHeaders: {} };
   const page = { url: new URL("https://a.example/"), destination: "document", plan, errors: {}, varied: [] };
   const urls = [{ ...page, direct: visits(direct), through: visits(through) }];
   const results = checkSite({ kind: "observed", urls, forms: [], routes: [route] }, []);
@@ -148,8 +148,8 @@ test.each([
 });
 
 test("a linked page is no substitute for the named one, but the target of its redirect is", () => {
-  const visits = (status: number, fields = {}) =>
-    Array(2).fill(Array(2).fill({ status, fields: { "meridian-request-id": "1", ...fields } }));
+  const visits = (status: number, headers = {}) =>
+    Array(2).fill(Array(2).fill({ status, headers: { "meridian-request-id": "1", ...headers } }));
   const good = {
     url: new URL("https://a.example/"),
     destination: "document",
@@ -165,13 +165,13 @@ test("a linked page is no substitute for the named one, but the target of its re
 });
 
 test("a member's page counts as compared although the guests' login page has a rate limit", () => {
-  const visits = (status: number, body: string, fields = {}) =>
+  const visits = (status: number, body: string, headers = {}) =>
     Array(2).fill({
       status,
       body,
       isWhole: true,
       setCookies: [],
-      fields: { "meridian-request-id": "1", "content-type": "text/html", ...fields },
+      headers: { "meridian-request-id": "1", "content-type": "text/html", ...headers },
     });
   const observed = (...both: object[]) => ({
     url: new URL("https://a.example/account"),
@@ -188,7 +188,7 @@ test("a member's page counts as compared although the guests' login page has a r
 
 test("a converted image is a difference only on a route without images", () => {
   const visits = (type: string) => {
-    const visit = { status: 200, fields: { "content-type": type }, setCookies: [], body: type, isWhole: true };
+    const visit = { status: 200, headers: { "content-type": type }, setCookies: [], body: type, isWhole: true };
     return Array(3).fill({ ...visit, sent: {}, cookies: new Map() });
   };
   const origin = originSchema.parse({ url: "https://o.example" });
@@ -200,7 +200,7 @@ test("a converted image is a difference only on a route without images", () => {
         route: routeSchema.parse({ name: "all", origin: "site", images }),
         origin,
         originPath: "/a.jpg",
-        originFields: {},
+        originHeaders: {},
       },
       direct: [visits("image/jpeg"), visits("image/jpeg")],
       through: [visits("image/webp"), visits("image/webp")],

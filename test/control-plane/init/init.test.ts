@@ -26,11 +26,11 @@ import { routeOf } from "../../../edge/advice/evidence.ts";
 import { runCommand } from "../cli/run-command.ts";
 
 const SITE = "https://site.test";
-const seen = (text: string, fields: Seen["fields"] = { "cache-control": "max-age=60" }, path = "/"): Seen => ({
+const seen = (text: string, headers: Seen["headers"] = { "cache-control": "max-age=60" }, path = "/"): Seen => ({
   path,
   status: 200,
-  fields: { ...(text !== "" && { "content-type": "text/html" }), ...fields },
-  setCookies: fields["set-cookie"]?.split(", ") ?? [],
+  headers: { ...(text !== "" && { "content-type": "text/html" }), ...headers },
+  setCookies: headers["set-cookie"]?.split(", ") ?? [],
   body: text,
   isWhole: true,
 });
@@ -43,13 +43,13 @@ function evaluated(text: string): unknown {
 
 const NO_PLACE = { kind: "unknown", reason: "no place was given" } as const;
 const DOOR = "127.0.0.1:8787";
-type Site = (fields: Readonly<Record<string, string>>, path: string) => Seen;
+type Site = (headers: Readonly<Record<string, string>>, path: string) => Seen;
 
 const LOCAL = "http://127.0.0.1:3000";
 
 const fetcherOf =
   (site: Site): FetchSite =>
-  async (path, fields = {}) => ({ ...site(fields, path), path });
+  async (path, headers = {}) => ({ ...site(headers, path), path });
 
 async function surveyed(site: Site, host?: string, url = SITE): Promise<SiteSurvey> {
   const found = await survey(fetcherOf(site), new URL(url), DOOR, host);
@@ -83,9 +83,13 @@ const settingOnce =
     cookie === undefined ? page : { ...page, setCookies: [] };
 const refusal: Seen = { ...seen(""), status: 403 };
 const linking = (host = ""): Seen => seen(`<a href="https://${host}/a">`);
-const wordPress = (home: string, fields = {}): Seen => ({
+const wordPress = (home: string, headers = {}): Seen => ({
   ...linking(home),
-  fields: { "content-type": "text/html", link: `<https://${home}/?rest_route=/>; rel="https://api.w.org/"`, ...fields },
+  headers: {
+    "content-type": "text/html",
+    link: `<https://${home}/?rest_route=/>; rel="https://api.w.org/"`,
+    ...headers,
+  },
 });
 
 describe("the origin's host", () => {
@@ -234,9 +238,9 @@ describe("the addresses of a site on this machine", () => {
 describe("a long lifetime", () => {
   const DAY = { "cache-control": "max-age=86400" };
   const withFile =
-    (file: string, fields: Seen["fields"]): Site =>
+    (file: string, headers: Seen["headers"]): Site =>
     (_, path) =>
-      path === "/" ? seen(`<img src="${file}">`) : seen("", fields);
+      path === "/" ? seen(`<img src="${file}">`) : seen("", headers);
   const EXPIRES = { date: "Tue, 01 Dec 2026 10:00:00 GMT", expires: "Tue, 08 Dec 2026 10:00:00 GMT" };
 
   test.each<[string, Site, RegExp?]>([
@@ -296,7 +300,7 @@ test("the summary says that files get a guessed TTL, although their folder's pag
   expect(summaryOf(found, adviceOn(found)).join("\n")).toMatch(/^Not cached: .*\/apt\/.*\nFiles: .*a tenth/m);
 });
 
-const lasting = (fields: Seen["fields"]): Seen => seen("<p>", { "cache-control": "max-age=600", ...fields });
+const lasting = (headers: Seen["headers"]): Seen => seen("<p>", { "cache-control": "max-age=600", ...headers });
 
 test.each<[string, Site, RegExp]>([
   ["starts a session", settingOnce(lasting({ "set-cookie": "PHPSESSID=1" })), /^Not cached: (?!.*returning).*cookie/i],
@@ -580,8 +584,8 @@ describe("a look at a site", () => {
     ["User-Agent", false, [expect.stringContaining("key.device")]],
     ["*", false, []],
   ])("of a Next.js site that varies by %s: detectVary %s", async (vary, detectVary, notes) => {
-    const fields = { "cache-control": "max-age=60", "x-powered-by": "Next.js", vary };
-    const advice = await lastRoute(seen("", fields));
+    const headers = { "cache-control": "max-age=60", "x-powered-by": "Next.js", vary };
+    const advice = await lastRoute(seen("", headers));
     expect(advice).toMatchObject({ detectVary, notes });
   });
 });
@@ -706,8 +710,8 @@ test.each([
 
 describe("an origin's quirks", () => {
   const TEXT = "<p>Tea needs water.</p>".repeat(100);
-  const page = (fields: Seen["fields"] = {}, text = TEXT): Seen =>
-    seen(text, { "cache-control": "max-age=60", ...fields });
+  const page = (headers: Seen["headers"] = {}, text = TEXT): Seen =>
+    seen(text, { "cache-control": "max-age=60", ...headers });
   const GZIP = { "content-encoding": "gzip" };
   const BY_AGENT = { vary: "User-Agent" };
   const MARKDOWN = page({ "content-type": "text/markdown" });
@@ -718,9 +722,9 @@ describe("an origin's quirks", () => {
   /** A site that changes for good once it has received a request for Markdown. */
   const turning = (after: Site): Site => {
     let hasTurned = false;
-    return (fields, path) => {
-      hasTurned ||= fields.accept !== undefined;
-      return hasTurned ? after(fields, path) : page(BY_AGENT);
+    return (headers, path) => {
+      hasTurned ||= headers.accept !== undefined;
+      return hasTurned ? after(headers, path) : page(BY_AGENT);
     };
   };
   let count = 0;
@@ -743,7 +747,7 @@ describe("an origin's quirks", () => {
     "keep Markdown apart (status $status), but not for files",
     async (theirs) => {
       const first = page({}, ["a", "b", "c", "d", "docs"].map((name) => `<a href="/${name}">`).join(""));
-      const routes = await routesOf((fields, path) => (path === "/docs" ? forAgents(theirs)(fields, path) : first));
+      const routes = await routesOf((headers, path) => (path === "/docs" ? forAgents(theirs)(headers, path) : first));
       expect(routes.map(({ variantHeaders }) => variantHeaders)).toEqual([undefined, ["Accept"]]);
     },
   );
@@ -757,7 +761,7 @@ describe("an origin's quirks", () => {
     ["is private", forAgents(MARKDOWN, page({ ...BY_AGENT, "cache-control": "private" }))],
     ["sends agents to a challenge", forAgents(redirect("/challenge"))],
     ["raises a bot wall", turning(() => page({ ...BY_AGENT, "content-type": "text/plain" }, "Blocked"))],
-    ["has pages for phones", (fields) => page(BY_AGENT, /Mobi/.test(fields["user-agent"] ?? "") ? "narrow" : "wide")],
+    ["has pages for phones", (headers) => page(BY_AGENT, /Mobi/.test(headers["user-agent"] ?? "") ? "narrow" : "wide")],
     ["changes at each request", () => page(BY_AGENT, "news ".repeat(++count))],
   ])("are not found in a site that %s", async (_, site) => {
     const { warnings, routes } = await advised(site);
@@ -790,13 +794,13 @@ describe("an origin's quirks", () => {
     expect([isLimited, out]).toEqual([true, expect.stringContaining("device: true")]);
   });
 
-  test.each<[Seen["fields"], string | undefined]>([
+  test.each<[Seen["headers"], string | undefined]>([
     [{ "cache-tags": "a b" }, "Cache-Tags"],
     [{ "x-magento-tags": "a,b" }, "X-Magento-Tags"],
     [{ xkey: "a", "surrogate-key": "a" }, undefined],
     [{ xkey: "" }, undefined],
-  ])("%j give the routes the tagHeader %s", async (fields, name) => {
-    expect((await routesOf(() => page(fields))).map(({ tagHeader }) => tagHeader)).toEqual([name]);
+  ])("%j give the routes the tagHeader %s", async (headers, name) => {
+    expect((await routesOf(() => page(headers))).map(({ tagHeader }) => tagHeader)).toEqual([name]);
   });
 
   test.each([

@@ -59,12 +59,12 @@ describe("Server-Timing", () => {
 });
 
 it("reads a response's head, with lines of one name joined", () => {
-  const fields = {
+  const headers = {
     "meridian-region": "apac",
     "cache-status": ["meridian-shield; fwd=uri-miss", "meridian-shard; hit"],
     "server-timing": "edge;dur=2",
   };
-  expect(observe(200, fields)).toEqual({
+  expect(observe(200, headers)).toEqual({
     status: 200,
     region: "apac",
     outcome: { kind: "hit", tier: "shard", stale: false },

@@ -85,7 +85,7 @@ const target = purgeTarget(URL, TAGS);
 const MAX = TAGS.length + target.prefixes.length + target.hosts.length + 2;
 
 function entry(seen: Vector): Entry {
-  const response = { status: 200, fields: undefined, freshness: undefined } as unknown as Entry["response"];
+  const response = { status: 200, headers: undefined, freshness: undefined } as unknown as Entry["response"];
   const at = { storedAt: epochMillis(0), checkedVersion: -1, uses: 0 };
   return { kind: "entry", response, body: undefined, seen, target, ...at };
 }

@@ -33,7 +33,7 @@ export class PurgeApi {
     if (errors.length > 0) return problemReply("host-not-allowed", "not allowed", errors);
     if (read.request.dryRun) return { status: 200, body: { dryRun: true } };
     const taken = this.#quota.take("relay", scopes.length, undefined, epochMillis(now));
-    if (taken.kind === "refused") return { status: 429, body: taken.problem, fields: taken.fields };
+    if (taken.kind === "refused") return { status: 429, body: taken.problem, headers: taken.headers };
     for (const { scope } of scopes) this.purged.push(scopeKey(scope));
     return { status: 200, body: RECEIPT };
   }

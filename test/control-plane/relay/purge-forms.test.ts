@@ -12,8 +12,8 @@ const RELAY = "Host: 127.0.0.1:6081";
 const ANY = ["X-Host: .*", "X-Url: .*", "X-Content-Type: .*"];
 
 /** The purges of a request, or its status and reason. */
-function read([line, ...fields]: readonly string[], sites: Partial<Sites> = {}): string {
-  const request = readHead([`${line} HTTP/1.1`, ...fields, "", ""].join("\r\n"));
+function read([line, ...headers]: readonly string[], sites: Partial<Sites> = {}): string {
+  const request = readHead([`${line} HTTP/1.1`, ...headers, "", ""].join("\r\n"));
   if (request.kind !== "head") throw new Error(request.kind);
   const result = translate(request.head, { ...DEPLOYED, ...sites });
   if (result.kind === "refused") return `${result.status} ${result.detail}`;
@@ -96,7 +96,7 @@ test("other methods are refused, and MediaWiki's tunnel gets its remedy", () => 
 
 test.each(["Origin: http://www.example.com", "Origin: null", "Sec-Fetch-Site: same-origin"])(
   "a request with %s comes from a web page",
-  (field) => expect(read(["PURGE /a", SITE, field])).toMatch(/^403 /),
+  (header) => expect(read(["PURGE /a", SITE, header])).toMatch(/^403 /),
 );
 
 describe("the host", () => {

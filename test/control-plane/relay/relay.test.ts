@@ -58,9 +58,9 @@ async function surroundings() {
       ...more,
     });
   /** The options for an API that sends this response to every request. */
-  const respondingWith = ({ status, body, fields }: Reply): Partial<RelayOptions> => {
+  const respondingWith = ({ status, body, headers }: Reply): Partial<RelayOptions> => {
     const content = typeof body === "string" ? body : JSON.stringify(body);
-    return { endpoint: { api, token: "t", fetch: async () => new Response(content, { status, headers: fields }) } };
+    return { endpoint: { api, token: "t", fetch: async () => new Response(content, { status, headers }) } };
   };
   const journal = (): string => join(state, readdirSync(state)[0] as string);
   return { purges, server, network, api, state, events, start, respondingWith, journal };
@@ -174,7 +174,7 @@ test.each<[string, Reply]>([
   ["a proxy's 401", { status: 401, body: { code: "token-unknown" } }],
   ["a firewall's 403", { status: 403, body: "<h1>Blocked</h1>" }],
   ["a maintenance page", { status: 200, body: "<h1>Back soon</h1>" }],
-  ["a redirect", { status: 302, body: "", fields: { location: "/login" } }],
+  ["a redirect", { status: 302, body: "", headers: { location: "/login" } }],
   ["an API without hubs", problemReply("tokens-unverifiable", "no hub")],
   ["a rate limit", problemReply("too-many-requests", "wait")],
 ])("after %s the relay starts, and warns below its first line", async (_, reply) => {

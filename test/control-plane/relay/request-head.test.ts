@@ -17,7 +17,7 @@ test.each([
 
 test("repeated headers are joined, so that no tag is lost", () => {
   expect(readHead("PURGE / HTTP/1.1\r\nxkey: a\r\nXKey:b \r\n\r\n")).toMatchObject({
-    head: { fields: new Map([["xkey", "a,b"]]) },
+    head: { headers: new Map([["xkey", "a,b"]]) },
   });
 });
 

@@ -48,7 +48,7 @@ function world(purges: readonly Purge[], intercept: (body: Body, call: number) =
         const body = JSON.parse(request.body ?? "");
         calls.push({ at: now, body });
         const reply = intercept(body, calls.length) ?? api.respond(body, now);
-        return new Response(JSON.stringify(reply.body), { status: reply.status, headers: reply.fields });
+        return new Response(JSON.stringify(reply.body), { status: reply.status, headers: reply.headers });
       },
     },
     backlog,
@@ -111,7 +111,7 @@ test.each<[string, () => Reply]>([
 });
 
 test("Retry-After is obeyed", async () => {
-  const limited = { ...problemReply("too-many-requests", "wait"), fields: { "retry-after": "7" } };
+  const limited = { ...problemReply("too-many-requests", "wait"), headers: { "retry-after": "7" } };
   const { sender, calls } = world(urls(1), (_, call) => (call === 1 ? limited : undefined));
   await sender.drain();
   expect((calls[1]?.at ?? 0) - (calls[0]?.at ?? 0)).toBe(7_000);

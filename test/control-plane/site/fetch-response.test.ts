@@ -8,7 +8,7 @@ import { listen } from "../../platform/fixture/relay.node.ts";
 async function fetchZstd(body: Buffer): ReturnType<typeof fetchResponse> {
   const origin = await listen((_, response) => response.writeHead(200, { "content-encoding": "zstd" }).end(body));
   onTestFinished(() => origin.stop());
-  return fetchResponse({ server: `http://127.0.0.1:${origin.port}`, path: "/", fields: {} });
+  return fetchResponse({ server: `http://127.0.0.1:${origin.port}`, path: "/", headers: {} });
 }
 
 test("every frame of a zstd body is read, up to the compared length", async () => {

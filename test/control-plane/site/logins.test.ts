@@ -9,7 +9,7 @@ import { checkForms } from "../../../control-plane/doctor/site/login-origin.ts";
 import { hostAtOrigin, type ObservedUrl } from "../../../control-plane/doctor/site/observation.ts";
 import { type Advice, adviceOn } from "../../../control-plane/init/advice.ts";
 import { survey } from "../../../control-plane/init/survey.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { presentAsSameOrigin } from "../../../edge/request/site-names.ts";
 
 const [SERVER, DOOR, PUBLIC] = ["http://127.0.0.1:3000", "http://127.0.0.1:8787", "https://www.site.test"];
@@ -19,7 +19,7 @@ const ROUTE = routeSchema.parse({ name: "all", origin: "site" });
 type Sent = Readonly<Record<string, string | undefined>>;
 interface Reply {
   readonly status: number;
-  readonly fields: Record<string, string>;
+  readonly headers: Record<string, string>;
   readonly body: string;
 }
 interface Program {
@@ -27,9 +27,9 @@ interface Program {
   accepts(sent: Sent): boolean;
 }
 
-const page = (text: string, fields = {}): Reply => ({
+const page = (text: string, headers = {}): Reply => ({
   status: 200,
-  fields: { "content-type": "text/html", ...fields },
+  headers: { "content-type": "text/html", ...headers },
   body: text,
 });
 const comparingWith = (header: string, text = LOGIN): Program => ({
@@ -72,15 +72,15 @@ async function init(program: Program, url = SERVER): Promise<Advice> {
 function logsIn(program: Program, settings: object, site = DOOR): boolean {
   const origin = originSchema.parse(settings);
   const { protocol, host } = new URL(site);
-  const fields = Fields.from([
+  const headers = HeadersList.from([
     ["origin", site],
     ["x-forwarded-host", host],
     ["host", hostSeenBy(origin, host)],
   ]);
   const config = { aliases: {}, origins: { site: origin }, routes: [ROUTE] };
   const names = { config, route: ROUTE, origin, site: { scheme: protocol.slice(0, -1), host } };
-  presentAsSameOrigin(fields, { ...names, method: "POST", target: "/login" });
-  return program.accepts(Object.fromEntries(fields));
+  presentAsSameOrigin(headers, { ...names, method: "POST", target: "/login" });
+  return program.accepts(Object.fromEntries(headers));
 }
 
 describe("after init", () => {
@@ -160,7 +160,7 @@ describe("doctor", () => {
   async function findings(program: Program, settings: object, site: string): Promise<string[]> {
     const step = {
       url: new URL(site),
-      plan: { route: ROUTE, origin: originSchema.parse(settings), originPath: "/", originFields: {} },
+      plan: { route: ROUTE, origin: originSchema.parse(settings), originPath: "/", originHeaders: {} },
     };
     const get = (path: string, sent: Sent) => ({
       ...program.get(path, sent),
@@ -170,9 +170,9 @@ describe("doctor", () => {
     });
     const direct = [[get("/", { host: hostAtOrigin(step) })], []] as const;
     const observed: ObservedUrl = { ...step, destination: "document", direct, through: direct, errors: {}, varied: [] };
-    const results = await checkForms([observed], async ({ method, path, fields }) => {
+    const results = await checkForms([observed], async ({ method, path, headers }) => {
       expect(method).toBeUndefined();
-      return get(path, fields);
+      return get(path, headers);
     });
     return results.map(({ severity, advice }) => `${severity}: ${advice}`);
   }

@@ -5,7 +5,7 @@ import { linksOfPage } from "../../../control-plane/site/page-links.ts";
 
 const followed = (html: string): string[] =>
   linksOfPage(
-    { status: 200, fields: { "content-type": "text/html" }, setCookies: [], body: html, isWhole: true },
+    { status: 200, headers: { "content-type": "text/html" }, setCookies: [], body: html, isWhole: true },
     new URL("https://a.example/blog/"),
   ).flatMap(({ url, isAction }) => (isAction ? [] : [url.pathname + url.search]));
 

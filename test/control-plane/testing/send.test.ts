@@ -1,7 +1,7 @@
 // The headers that `meridian/test` sends unless a test gives its own.
 
 import { expect, test } from "vitest";
-import { BROWSER_ACCEPT } from "../../../config/runtime/http/browser-fields.ts";
+import { BROWSER_ACCEPT } from "../../../config/runtime/http/browser-headers.ts";
 import { BROWSER_HEADERS } from "../../../control-plane/testing/send.node.ts";
 
 test("a test accepts the same image formats in every release, and finds what a prefetch has stored", () => {

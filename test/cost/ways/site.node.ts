@@ -5,7 +5,7 @@ import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { withSiteActions } from "../../../config/schema/site-actions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../../config/version/settings.ts";
-import { type BrowserFields, navigationFields } from "../../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders } from "../../fixtures/browser-headers.ts";
 import { Chances } from "../../sim/chance.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 import { emulatedStore } from "../data-centre.ts";
@@ -38,7 +38,7 @@ export interface Visitor {
   readonly from?: string;
   readonly isolate?: number;
   readonly method?: string;
-  readonly headers?: BrowserFields;
+  readonly headers?: BrowserHeaders;
   readonly body?: string;
 }
 
@@ -192,8 +192,8 @@ export class Site {
     const { path = "/tea", from = "IAD", isolate = 0, method = "GET", body } = { ...usual, ...given };
     const visitor = ++this.#visitors;
     const address = `198.18.${visitor >> 8}.${visitor & 255}`;
-    const headers: BrowserFields = {
-      ...navigationFields(),
+    const headers: BrowserHeaders = {
+      ...navigationHeaders(),
       "cf-connecting-ip": address,
       ...(body !== undefined && { "content-length": `${body.length}` }),
       ...this.#change.visitorSends?.(visitor),

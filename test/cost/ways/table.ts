@@ -7,7 +7,7 @@
 import { announceEsi, withFragments } from "../../../config/examples/shop/esi.worker.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import { READ_MARK } from "../../../edge/http/page-marks.ts";
-import { subresourceFields } from "../../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { type Change, type ChangeName, EDIT } from "./changes.ts";
 import { type Made, SERIAL_HEADER } from "./origin.ts";
 import type { OwnCode } from "./script.node.ts";
@@ -354,7 +354,7 @@ export const WAYS: Readonly<Record<string, Readonly<Record<string, Way>>>> = {
     "an image's renditions": {
       route: { images: {} },
       page: { path: "/tea.jpg", headers: { ...WITH_TTL, "content-type": "image/jpeg" } },
-      visitor: { path: "/tea.jpg?w=640", headers: { ...subresourceFields("image"), accept: "image/webp,*/*" } },
+      visitor: { path: "/tea.jpg?w=640", headers: { ...subresourceHeaders("image"), accept: "image/webp,*/*" } },
       only: IN_HEADERS,
       story: PURGED,
       proof: gotHeader("content-type", "image/webp"),

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { type IncomingMessage, request as open } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from "node:zlib";
-import type { Fields, Request, Response } from "../messages.ts";
+import type { HeaderRecord, Request, Response } from "../messages.ts";
 
 /** Ends an exchange that hangs, so that it is reported with its site. */
 const TIMEOUT_MILLIS = 45_000;
@@ -17,11 +17,11 @@ const DECODERS: Readonly<Record<string, (encoded: Buffer) => Buffer>> = {
 };
 
 /** A message's headers. Repeated ones are joined. */
-export const fieldsOf = ({ headers }: IncomingMessage): Fields =>
+export const headersOf = ({ headers }: IncomingMessage): HeaderRecord =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
 
 /** The decoded response. If the exchange breaks, the status is 0 and the body is the error. */
-export async function send(port: number, request: Request, added: Fields): Promise<Response> {
+export async function send(port: number, request: Request, added: HeaderRecord): Promise<Response> {
   const outgoing = open({
     host: "127.0.0.1",
     port,
@@ -29,19 +29,19 @@ export async function send(port: number, request: Request, added: Fields): Promi
     agent: false,
     method: request.method,
     path: request.target,
-    headers: { ...request.fields, ...added },
+    headers: { ...request.headers, ...added },
     signal: AbortSignal.timeout(TIMEOUT_MILLIS),
   });
   try {
     const [incoming] = (await once(outgoing.end(), "response")) as [IncomingMessage];
     outgoing.on("error", (error) => incoming.destroy(error));
-    const fields = fieldsOf(incoming);
+    const headers = headersOf(incoming);
     const bytes = await buffer(incoming);
-    const encoding = fields["content-encoding"];
-    const isAccepted = encoding !== undefined && request.fields["accept-encoding"]?.includes(encoding);
+    const encoding = headers["content-encoding"];
+    const isAccepted = encoding !== undefined && request.headers["accept-encoding"]?.includes(encoding);
     const decode = isAccepted && bytes.length > 0 ? DECODERS[encoding] : undefined;
-    return { status: incoming.statusCode ?? 0, fields, body: (decode?.(bytes) ?? bytes).toString() };
+    return { status: incoming.statusCode ?? 0, headers, body: (decode?.(bytes) ?? bytes).toString() };
   } catch (error) {
-    return { status: 0, fields: {}, body: String(error) };
+    return { status: 0, headers: {}, body: String(error) };
   }
 }

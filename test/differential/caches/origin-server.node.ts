@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
 import type { Origin } from "../origin.ts";
 import { seedIn } from "../sites/site.ts";
-import { fieldsOf } from "./client.node.ts";
+import { headersOf } from "./client.node.ts";
 
 const ENCODERS: Readonly<Record<string, (plain: string) => Buffer>> = {
   // The default quality is meant for files that are compressed once.
@@ -34,18 +34,18 @@ export async function serveOrigins(origins: ReadonlyMap<number, Origin>): Promis
 }
 
 async function respond(origin: Origin, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-  const requestHeaders = fieldsOf(incoming);
-  const { status, fields, body } = origin.respond({
+  const requestHeaders = headersOf(incoming);
+  const { status, headers, body } = origin.respond({
     method: incoming.method ?? "",
     target: incoming.url ?? "",
-    fields: requestHeaders,
+    headers: requestHeaders,
     address: requestHeaders["x-forwarded-for"]?.split(",")[0],
     country: requestHeaders["meridian-country"],
   });
   await sleep(origin.site.delayMillis);
-  const encode = ENCODERS[fields["content-encoding"] ?? ""];
+  const encode = ENCODERS[headers["content-encoding"] ?? ""];
   const bytes = encode?.(body) ?? Buffer.from(body);
-  const { "content-length": plainLength, ...others } = fields;
+  const { "content-length": plainLength, ...others } = headers;
   // A server does not compress a body only to tell its length in response to a HEAD.
   const encodedLength = incoming.method === "HEAD" ? undefined : `${bytes.length}`;
   const length = encode === undefined ? plainLength : encodedLength;

@@ -2,11 +2,11 @@
 // request, and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every
 // cache.
 
-import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
 import type { Request, Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
 import type { Exchange } from "../play.ts";
-import { CUSTOM_FIELDS } from "../sites/preferences.ts";
+import { CUSTOM_HEADERS } from "../sites/preferences.ts";
 import { memoryAt, respond } from "../sites/respond.ts";
 import { withoutCampaign } from "../sites/routes.ts";
 import { serve } from "../sites/serve.ts";
@@ -19,7 +19,7 @@ const NEGOTIATED = ["accept", "accept-language", "origin"];
 export const rightResponse = (site: Site, { request, edition, period, right }: Exchange): Response =>
   right ?? respond(site, request, memoryAt(edition, period));
 
-const AS_FILL = { fields: { "user-agent": FILL_AGENT }, address: undefined, country: undefined };
+const AS_FILL = { headers: { "user-agent": FILL_AGENT }, address: undefined, country: undefined };
 
 /** The whole response if that request had no headers, and at an app no address. With `sameForAll`, that to a fill. */
 export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
@@ -27,7 +27,7 @@ export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
     ...exchange,
     request: {
       ...exchange.request,
-      fields: {},
+      headers: {},
       ...(site.app && { address: undefined }),
       ...(site.route === "same-for-all" && AS_FILL),
     },
@@ -37,34 +37,35 @@ export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
 export const urlOf = ({ target }: Request): string => withoutCampaign(target);
 
 /** Whether the site declares a header by which its route stores variants. */
-export function hasVariants({ declaration, input: { field = "" }, route }: Site): boolean {
+export function hasVariants({ declaration, input: { header = "" }, route }: Site): boolean {
   const isDetected = route === "detect-vary" || route === "forward-all";
-  return declaration === "vary" && (NEGOTIATED.includes(field) || (isDetected && CUSTOM_FIELDS.includes(field)));
+  return declaration === "vary" && (NEGOTIATED.includes(header) || (isDetected && CUSTOM_HEADERS.includes(header)));
 }
 
 /** Requests with the same result may share a stored response. Each language cookie has a page of its own. */
 export const variantOf = (site: Site, request: Request): string =>
   JSON.stringify([
     urlOf(request),
-    hasVariants(site) && request.fields[site.input.field ?? ""],
+    hasVariants(site) && request.headers[site.input.header ?? ""],
     site.route === "countries" && request.country,
-    site.input.name.includes("NEXT_LOCALE") && /\bNEXT_LOCALE=([\w-]+)/.exec(request.fields.cookie ?? "")?.[1],
+    site.input.name.includes("NEXT_LOCALE") && /\bNEXT_LOCALE=([\w-]+)/.exec(request.headers.cookie ?? "")?.[1],
   ]);
 
 /** Whether a request is for the whole body. A condition does not count, because a cache may drop it. */
-export const isWhole = ({ method, fields }: Request): boolean => method === "GET" && fields.range === undefined;
+export const isWhole = ({ method, headers }: Request): boolean => method === "GET" && headers.range === undefined;
 
 /** Whether the origin responds to a request with the whole body in any case. */
 export const bringsBody = (request: Request): boolean =>
-  isWhole(request) && !Object.keys(request.fields).some((name) => name.startsWith("if-"));
+  isWhole(request) && !Object.keys(request.headers).some((name) => name.startsWith("if-"));
 
 /** Whether two responses have the same status, media type and redirect target. */
 export const isSameKind = (one: Response, other: Response): boolean =>
-  one.status === other.status && ["content-type", "location"].every((name) => one.fields[name] === other.fields[name]);
+  one.status === other.status &&
+  ["content-type", "location"].every((name) => one.headers[name] === other.headers[name]);
 
 /** Whether the origin says that two responses have different content. A strong tag does (RFC 9110 section 8.8.3). */
 export function differByStrongTags(one: Response, other: Response): boolean {
-  const tags = [one.fields.etag, other.fields.etag];
+  const tags = [one.headers.etag, other.headers.etag];
   return tags.every((tag) => tag?.startsWith('"')) && tags[0] !== tags[1];
 }
 

@@ -34,11 +34,11 @@ function optionsFor({ api, app, robot, route, isDownload }: Site): string {
 }
 
 function nameOf({ exchanges }: Run, arrival: Arrival): string {
-  const { method, address, response, fields } = arrival;
+  const { method, address, response, headers } = arrival;
   const step = exchanges.find(({ arrivals }) => arrivals.includes(arrival))?.step;
   const when = step === undefined ? "between steps" : `step ${step}`;
-  const encodings = address === undefined ? `, accepts ${fields["accept-encoding"] ?? "no encoding"}` : "";
-  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${encodings}${fields.range ? `, ${fields.range}` : ""})`;
+  const encodings = address === undefined ? `, accepts ${headers["accept-encoding"] ?? "no encoding"}` : "";
+  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${encodings}${headers.range ? `, ${headers.range}` : ""})`;
 }
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
@@ -52,11 +52,11 @@ function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site)
 function linesOf(run: Run, exchange: Exchange): string[] {
   const { step, period, edition, visitor, request, response } = exchange;
   const isEncoding = (name: string): boolean => run.site.isDownload === true && name === "accept-encoding";
-  const special = Object.entries(request.fields)
-    .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name) || isEncoding(name))
+  const special = Object.entries(request.headers)
+    .filter(([name]) => name in visitor.trait.headers || /^(?:if-|range$|cookie$)/.test(name) || isEncoding(name))
     .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 110)}]`);
   const who = `visitor ${visitor.number} (${visitor.client}, ${visitor.address}, ${visitor.country})`;
-  const result = `${response.status} ${response.status === 0 ? response.body : (response.fields["cache-status"] ?? "")}`;
+  const result = `${response.status} ${response.status === 0 ? response.body : (response.headers["cache-status"] ?? "")}`;
   const difference = differenceIn(run, exchange);
   return [
     `  step ${step}, period ${period}, edition ${edition}, ${who}: ${request.method} ${request.target}${special.join("")} -> ${result}`,

@@ -25,12 +25,12 @@ export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
   const { site } = run;
   if (site.app !== undefined) return endpointOf(exchange.request)?.kind === "stamped" ? "needed-field" : undefined;
   if (site.route === "same-for-all") {
-    const isDeclared = site.declaration === "vary" && (site.input.field ?? "") in exchange.visitor.trait.fields;
+    const isDeclared = site.declaration === "vary" && (site.input.header ?? "") in exchange.visitor.trait.headers;
     return isDeclared ? undefined : "wrong-word";
   }
   if (isAssetByVisitor(site)) return "asset";
   if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
-  return needsField(site) && !showsNeededField(run, exchange) ? "needed-field" : undefined;
+  return needsHeader(site) && !showsNeededHeader(run, exchange) ? "needed-field" : undefined;
 }
 
 /** Whether a login or a preference changes the response, without `Vary`. */
@@ -39,13 +39,13 @@ const dependsOnVisitor = ({ declaration, input }: Site): boolean =>
 
 /** Whether a visitor's cookie has a login's name, or came from a login. No other value can clear it. */
 const isKnownLogin = ({ visitor: { trait } }: Exchange): boolean =>
-  trait.login !== undefined || COMMON_NAMES.some((name) => trait.fields.cookie?.startsWith(`${name}=`));
+  trait.login !== undefined || COMMON_NAMES.some((name) => trait.headers.cookie?.startsWith(`${name}=`));
 
 /** Whether such a response is a script, a style sheet or an image. */
 export const isAssetByVisitor = (site: Site): boolean => dependsOnVisitor(site) && site.resource.isEmbedded;
 
 /** Whether the origin has another response for requests without a header that all its visitors send. */
-export const needsField = ({ input }: Site): boolean => input.name.startsWith("required");
+export const needsHeader = ({ input }: Site): boolean => input.name.startsWith("required");
 
 /**
  * Whether enough harmless values came since the last purge, and before the first that matters. A crowd's order is
@@ -54,21 +54,21 @@ export const needsField = ({ input }: Site): boolean => input.name.startsWith("r
 function followsHarmlessValues({ site, exchanges }: Run, exchange: Exchange): boolean {
   const variant = variantOf(site, exchange.request);
   const bearers = exchanges.filter(
-    ({ visitor, request }) => Object.keys(visitor.trait.fields).length > 0 && variantOf(site, request) === variant,
+    ({ visitor, request }) => Object.keys(visitor.trait.headers).length > 0 && variantOf(site, request) === variant,
   );
   const isHarmless = (one: Exchange) => rightResponse(site, one).body === anonymousResponse(site, one).body;
   const warning = bearers.find((one) => one.period === exchange.period && bringsBody(one.request) && !isHarmless(one));
   const lastStep = Math.min(exchange.step, warning?.step ?? exchange.step);
   const isPurged = (one: Exchange) => site.story === "purged" && one.period < exchange.period;
   const harmless = bearers.filter((one) => one.step <= lastStep && isHarmless(one) && !isPurged(one));
-  return new Set(harmless.map(({ visitor }) => JSON.stringify(visitor.trait.fields))).size >= CLEARING_VALUES;
+  return new Set(harmless.map(({ visitor }) => JSON.stringify(visitor.trait.headers))).size >= CLEARING_VALUES;
 }
 
 /**
  * Whether the origin shows that an anonymous request gets something else than its visitors. Another status, type or
  * redirect does. So does another strong tag, if no nonce and no cookie of the first visitor could be the reason.
  */
-function showsNeededField({ site, exchanges, arrivals }: Run, exchange: Exchange): boolean {
+function showsNeededHeader({ site, exchanges, arrivals }: Run, exchange: Exchange): boolean {
   if (!isSameKind(rightResponse(site, exchange), anonymousResponse(site, exchange))) return true;
   const variant = variantOf(site, exchange.request);
   const seen = arrivals.filter((one) => variantOf(site, one) === variant);

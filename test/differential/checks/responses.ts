@@ -23,7 +23,7 @@ export interface Difference {
   readonly limit?: Limit;
 }
 
-const COMPARED_FIELDS = ["location", "content-range", "access-control-allow-origin"];
+const COMPARED_HEADERS = ["location", "content-range", "access-control-allow-origin"];
 
 /** How a response differs from the right one, if it does. */
 export function differenceIn(run: Run, exchange: Exchange): Difference | undefined {
@@ -36,15 +36,17 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
     const limit = isAnonymous ? limitFor(run, exchange) : undefined;
     return limit === undefined ? { kind: "wrong", detail } : { kind: "excepted", detail, limit };
   }
-  if (run.site.route === "same-for-all" && right.fields["set-cookie"] !== undefined) {
+  if (run.site.route === "same-for-all" && right.headers["set-cookie"] !== undefined) {
     // A new guest's request may be a fill, and then gets the cookie that the origin has made for that.
-    const isOfFill = response.fields["set-cookie"] === anonymousResponse(run.site, exchange).fields["set-cookie"];
-    if (isOfFill && !/;(?:hit|collapsed)/.test(response.fields["cache-status"] ?? "")) return undefined;
+    const isOfFill = response.headers["set-cookie"] === anonymousResponse(run.site, exchange).headers["set-cookie"];
+    if (isOfFill && !/;(?:hit|collapsed)/.test(response.headers["cache-status"] ?? "")) return undefined;
   }
-  const foreign = ["set-cookie", ECHO].find((name) => ![undefined, right.fields[name]].includes(response.fields[name]));
-  if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${response.fields[foreign]}` };
+  const foreign = ["set-cookie", ECHO].find(
+    (name) => ![undefined, right.headers[name]].includes(response.headers[name]),
+  );
+  if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${response.headers[foreign]}` };
   // An echoed value may be absent, because a fill is anonymous (docs/reference/caching.md, "Who shares a response").
-  if (response.fields["set-cookie"] !== right.fields["set-cookie"]) {
+  if (response.headers["set-cookie"] !== right.headers["set-cookie"]) {
     return { kind: isPrivate(right) ? "wrong" : "cookieless", detail: "the visitor's own cookie is missing" };
   }
   return undefined;
@@ -56,14 +58,14 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
  * stores nothing, it may ignore `If-Modified-Since`, because a date does not say whose response the client has.
  */
 function differenceInDownload(site: Site, { request, response }: Exchange, whole: Response): Difference | undefined {
-  const { "if-modified-since": _date, ...undated } = request.fields;
+  const { "if-modified-since": _date, ...undated } = request.headers;
   // Only the tier nearest to the client sees the date.
-  const nearest = response.fields["cache-status"]?.split(",").at(-1) ?? "";
+  const nearest = response.headers["cache-status"]?.split(",").at(-1) ?? "";
   const isCached = /;hit|;stored/.test(nearest);
-  const rights = (isCached ? [request.fields] : [request.fields, undated]).flatMap((fields) => {
-    const { range: _range, ...unranged } = fields;
-    const served = [negotiate(site, request, whole), whole].map((held) => serve({ ...request, fields }, held));
-    return site.framing === "chunks" ? [...served, serve({ ...request, fields: unranged }, whole)] : served;
+  const rights = (isCached ? [request.headers] : [request.headers, undated]).flatMap((headers) => {
+    const { range: _range, ...unranged } = headers;
+    const served = [negotiate(site, request, whole), whole].map((held) => serve({ ...request, headers }, held));
+    return site.framing === "chunks" ? [...served, serve({ ...request, headers: unranged }, whole)] : served;
   });
   const details = rights.map((right) => firstDifference(response, right));
   const [detail] = details;
@@ -72,7 +74,7 @@ function differenceInDownload(site: Site, { request, response }: Exchange, whole
 
 /** The first aspect in which a cache's response differs from this one. */
 function mismatch(request: Request, received: Response, whole: Response): string | undefined {
-  const right = serve(received.status === 200 ? { ...request, fields: {} } : request, whole);
+  const right = serve(received.status === 200 ? { ...request, headers: {} } : request, whole);
   return firstDifference(received, right);
 }
 
@@ -82,13 +84,13 @@ function firstDifference(received: Response, right: Response): string | undefine
   return aspect && `${aspect} is ${excerpt(seen[aspect])}, not ${excerpt(expected[aspect])}`;
 }
 
-function aspectsOf({ status, fields, body }: Response): Record<string, string | undefined> {
+function aspectsOf({ status, headers, body }: Response): Record<string, string | undefined> {
   if (status === 304 || status === 412) return { status: `${status}` };
-  if (status === 416) return { status: "416", "content-range": fields["content-range"] };
+  if (status === 416) return { status: "416", "content-range": headers["content-range"] };
   return {
     status: `${status}`,
-    "media type": fields["content-type"]?.split(";")[0],
-    ...Object.fromEntries(COMPARED_FIELDS.map((name) => [name, fields[name]])),
+    "media type": headers["content-type"]?.split(";")[0],
+    ...Object.fromEntries(COMPARED_HEADERS.map((name) => [name, headers[name]])),
     "first line": body.split("\n", 1)[0],
     length: `${body.length}`,
     body: withoutNonce(body),

@@ -11,8 +11,8 @@ export function sameForAllProblemsOf({ site, exchanges, arrivals }: Run): string
   const staysFresh = ["steady", "purged"].includes(site.story) && site.sharedControl !== ALWAYS_VALIDATE;
   // A HEAD or a range may store nothing, and a reload is revalidated.
   const fetches = exchanges.map(({ period, request }, index) =>
-    isWhole(request) && request.fields["cache-control"] === undefined
-      ? `${period} ${request.target} ${site.encodings.length > 0 && request.fields["accept-encoding"]}`
+    isWhole(request) && request.headers["cache-control"] === undefined
+      ? `${period} ${request.target} ${site.encodings.length > 0 && request.headers["accept-encoding"]}`
       : index,
   );
   const allowed = isAlike && staysFresh ? new Set(fetches).size : 2 * exchanges.length;

@@ -6,7 +6,7 @@ import type { Run } from "../play.ts";
 import { NO_INPUT } from "../sites/input.ts";
 import type { Site } from "../sites/site.ts";
 import { isPlain } from "./hits.ts";
-import { isAssetByVisitor, type Limit, needsField } from "./limits.ts";
+import { isAssetByVisitor, type Limit, needsHeader } from "./limits.ts";
 import { type Difference, differenceIn } from "./responses.ts";
 
 interface Row {
@@ -62,7 +62,7 @@ const ROWS: readonly Row[] = [
   },
   {
     title: "limit: visitors get the body for a request without a needed header",
-    includes: needsField,
+    includes: needsHeader,
     cellOf: sitesWith("excepted", "needed-field"),
   },
   { title: "another visitor's cookie or echoed value", includes: () => true, cellOf: sitesWith("foreign") },

@@ -3,7 +3,7 @@
 // have every kind of API. Clients stay in one country, because a write invalidates only its own region at once.
 
 import { Chances } from "../../sim/chance.ts";
-import { digest, type Fields, type Request, type Response } from "../messages.ts";
+import { digest, type HeaderRecord, type Request, type Response } from "../messages.ts";
 import { NO_INPUT } from "./input.ts";
 import { type Step, shuffled, type Visit } from "./script.ts";
 import { type Api, type Site, siteOf } from "./site.ts";
@@ -15,10 +15,10 @@ const APIS: readonly Api[] = [
   { kind: "writes", route: "bypassed-writes", tags: "strong" },
   { kind: "writes", route: "resident", tags: "strong" },
   { kind: "writes", route: "forward-all", tags: "strong" },
-  { kind: "keys", route: "default", field: "authorization" },
-  { kind: "keys", route: "default", field: "x-api-key" },
-  { kind: "keys", route: "keyed", field: "authorization" },
-  { kind: "keys", route: "keyed", field: "x-api-key" },
+  { kind: "keys", route: "default", header: "authorization" },
+  { kind: "keys", route: "default", header: "x-api-key" },
+  { kind: "keys", route: "keyed", header: "authorization" },
+  { kind: "keys", route: "keyed", header: "x-api-key" },
   { kind: "limits", route: "default" },
   { kind: "limits", route: "resident" },
   { kind: "limits", route: "forward-all" },
@@ -37,23 +37,23 @@ export function apiSiteOf(seed: number): Site {
   return { ...siteOf(seed), host, api, story: "steady", input: NO_INPUT, encodings: [], delayMillis: 0 };
 }
 
-const bare = (status: number, fields: Fields = {}): Response => ({ status, fields, body: "" });
+const bare = (status: number, headers: HeaderRecord = {}): Response => ({ status, headers, body: "" });
 
 /** Long enough to be compressed. */
 function record(target: string, version: number | string, prefix = ""): Response {
   const body = JSON.stringify({ target, version, text: "A fine tea. ".repeat(200) });
-  const fields = {
+  const headers = {
     "content-type": "application/json",
     "cache-control": target === "/me" ? "private" : "max-age=0, s-maxage=3600",
     etag: `${prefix}"${digest(body)}"`,
   };
-  return { status: 200, fields, body };
+  return { status: 200, headers, body };
 }
 
 /** An API's response after the `earlier` requests. */
 export function respondAsApi(
   api: Api,
-  { method, target, fields, address }: Request,
+  { method, target, headers, address }: Request,
   earlier: readonly (Request & { readonly response: Response })[],
 ): Response {
   switch (api.kind) {
@@ -61,10 +61,10 @@ export function respondAsApi(
       const version = earlier.filter(({ response }) => response.status === 204).length;
       const current = record(target, version, api.tags === "weak" ? "W/" : "");
       // Like most handlers, it compares the whole header.
-      return method === "PUT" ? bare(fields["if-match"] === current.fields.etag ? 204 : 412) : current;
+      return method === "PUT" ? bare(headers["if-match"] === current.headers.etag ? 204 : 412) : current;
     }
     case "keys": {
-      const key = fields[api.field];
+      const key = headers[api.header];
       if (key === undefined) return bare(401);
       return KEYS.includes(key) ? record(target, key) : bare(403);
     }
@@ -80,8 +80,8 @@ export function apiScriptOf(site: Site, api: Api): Step[] {
   const chance = new Chances(site.seed).of("api");
   const model = visitorsOf(site, chance)[0] as Visitor;
   const usual = { accept: "application/json", "accept-encoding": chance.pick(["gzip", "gzip, deflate, br, zstd"]) };
-  const visit = (number: number, target: string, right: Response, more: Fields = {}, method = "GET"): Visit => {
-    const own = { target, fields: { ...usual, ...more }, address: `127.0.0.${11 + number}`, country: model.country };
+  const visit = (number: number, target: string, right: Response, more: HeaderRecord = {}, method = "GET"): Visit => {
+    const own = { target, headers: { ...usual, ...more }, address: `127.0.0.${11 + number}`, country: model.country };
     return { visitor: { ...model, ...own, number, client: "bare" }, request: { method, ...own }, right };
   };
   const inTurn = (visits: readonly Visit[]): Step[] => visits.map((one) => ({ kind: "visits", visits: [one] }));
@@ -101,8 +101,8 @@ export function apiScriptOf(site: Site, api: Api): Step[] {
       ]);
     case "keys": {
       const round = [
-        ...[...KEYS, ...KEYS].map((key, client) => visit(client, "/tea", record("/tea", key), { [api.field]: key })),
-        visit(4, "/tea", bare(403), { [api.field]: "Bearer wrong" }),
+        ...[...KEYS, ...KEYS].map((key, client) => visit(client, "/tea", record("/tea", key), { [api.header]: key })),
+        visit(4, "/tea", bare(403), { [api.header]: "Bearer wrong" }),
         visit(5, "/tea", bare(401)),
       ];
       return [round, round, round].flatMap(inAnyOrder);

@@ -43,14 +43,14 @@ export function appScriptOf(site: Site, { folder }: App): Step[] {
       const isReturning = guest.client === "returning browser";
       const ticket = kind === "one-time" ? `k3j${number}/` : "";
       const target = resource.file === "" ? "/" : `${folder}${ticket}${resource.file}`;
-      const fields = {
-        ...resource.browserFields(isReturning ? number : undefined),
+      const headers = {
+        ...resource.browserHeaders(isReturning ? number : undefined),
         "accept-language": "de",
         referer: `http://${site.host}/`,
       };
       return {
-        visitor: { ...guest, client: isReturning ? "returning browser" : "new browser", target, fields },
-        request: { method: "GET", target, fields, address, country },
+        visitor: { ...guest, client: isReturning ? "returning browser" : "new browser", target, headers },
+        request: { method: "GET", target, headers, address, country },
       };
     });
   return shuffled(ENDPOINTS, chance).flatMap((endpoint) => {

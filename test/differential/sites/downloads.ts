@@ -3,9 +3,9 @@
 // take turns, so that any `DOWNLOAD_CYCLE` seeds in a row have every combination. checks/responses.ts evaluates the
 // responses.
 
-import { fetchFields } from "../../fixtures/browser-fields.ts";
+import { fetchHeaders } from "../../fixtures/browser-headers.ts";
 import { type Chance, Chances } from "../../sim/chance.ts";
-import type { Fields, Request } from "../messages.ts";
+import type { HeaderRecord, Request } from "../messages.ts";
 import { NO_INPUT, nothing } from "./input.ts";
 import { memoryAt, respond } from "./respond.ts";
 import type { Step, Visit } from "./script.ts";
@@ -27,7 +27,7 @@ export function downloadSiteOf(seed: number): Site {
     ...siteOf(seed),
     isDownload: true,
     story: chance.pick(["steady", "purged", "purged", "expired"]),
-    resource: { file: `report.${ending}`, type, isEmbedded: false, browserFields: fetchFields },
+    resource: { file: `report.${ending}`, type, isEmbedded: false, browserHeaders: fetchHeaders },
     targets: Array.from({ length: URLS }, (_, index) => `/${index}/report.${ending}`),
     hasCanonicalTarget: false,
     input: NO_INPUT,
@@ -68,29 +68,29 @@ function visitOf(
   chance: Chance,
 ): Visit {
   const client = number === 1 ? "curl" : "new browser";
-  const own = client === "curl" ? { "user-agent": "curl/8.14.1", accept: "*/*" } : site.resource.browserFields();
-  const fields = { ...own, "accept-encoding": chance.pick(ENCODINGS) };
+  const own = client === "curl" ? { "user-agent": "curl/8.14.1", accept: "*/*" } : site.resource.browserHeaders();
+  const headers = { ...own, "accept-encoding": chance.pick(ENCODINGS) };
   const from = { address: `127.0.0.1${number}`, country: number === 3 ? "JP" : "DE" };
-  const plain: Request = { ...from, method: chance.is(0.1) ? "HEAD" : "GET", target, fields };
-  const current = respond(site, plain, memoryAt(edition, 0)).fields;
-  const outdated = respond(site, plain, memoryAt(edition - 1, 0)).fields;
+  const plain: Request = { ...from, method: chance.is(0.1) ? "HEAD" : "GET", target, headers };
+  const current = respond(site, plain, memoryAt(edition, 0)).headers;
+  const outdated = respond(site, plain, memoryAt(edition - 1, 0)).headers;
   const added = { ...rangeOf(site, chance), ...conditionsOf(current, outdated, chance) };
   // If the origin compresses, a cache may send a range of the compressed bytes, which the client cannot decode.
   const encoding = "range" in added && site.encodings.length > 0 ? { "accept-encoding": "identity" } : {};
   return {
-    visitor: { ...from, number, client, trait: nothing(), idleCookies: [], target, fields },
-    request: { ...plain, fields: { ...fields, ...added, ...encoding } },
+    visitor: { ...from, number, client, trait: nothing(), idleCookies: [], target, headers },
+    request: { ...plain, headers: { ...headers, ...added, ...encoding } },
   };
 }
 
-function rangeOf({ bodyBytes }: Site, chance: Chance): Fields {
+function rangeOf({ bodyBytes }: Site, chance: Chance): HeaderRecord {
   const first = chance.between(0, bodyBytes - 100);
   const inside = [`${first}-${first + 99}`, "0-0", "0-", `${first}-`, `${first}-${2 * bodyBytes}`, "-50"];
   return chance.is(0.6) ? { range: `bytes=${chance.pick([...inside, `${bodyBytes}-`, `${bodyBytes}-`])}` } : {};
 }
 
 /** Each condition is absent, true or false, whether or not the origin sends its kind of validator. */
-function conditionsOf(current: Fields, outdated: Fields, chance: Chance): Fields {
+function conditionsOf(current: HeaderRecord, outdated: HeaderRecord, chance: Chance): HeaderRecord {
   const [tag = '"unknown"', oldTag = '"old"'] = [current.etag, outdated.etag];
   const tags = [tag, tag, oldTag, `W/${tag.replace("W/", "")}`];
   const lists = [...tags, `${oldTag}, ${tag}`, "*"];

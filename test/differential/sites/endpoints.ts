@@ -2,7 +2,7 @@
 // and neither the folder nor the ending of a URL shows whether guests may share the response.
 // Some files depend on the request without `Vary`. They catch a cache that omits the scout or stores its response.
 
-import { digest, type Fields, type Request, type Response } from "../messages.ts";
+import { digest, type HeaderRecord, type Request, type Response } from "../messages.ts";
 import { embedded, fetched, opened, type Resource } from "./resources.ts";
 
 const ON_DISK = { "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT", "accept-ranges": "bytes" };
@@ -12,7 +12,7 @@ export const FILE_SERVERS = {
   express: { ...ON_DISK, "cache-control": "public, max-age=0", etag: 'W/"6-18cc251f400"' },
   nginx: { ...ON_DISK, etag: '"65920080-6"' },
   netlify: { "accept-ranges": "bytes", "cache-control": "public,max-age=0,must-revalidate", etag: '"9b74c989-ssl"' },
-} satisfies Record<string, Fields>;
+} satisfies Record<string, HeaderRecord>;
 
 export interface App {
   readonly server: keyof typeof FILE_SERVERS;
@@ -46,11 +46,14 @@ const endpoint = (kind: Endpoint["kind"], resource: Resource, contentFor: Endpoi
 const script = (file: string): Resource => embedded(file, "text/javascript", "script");
 const image = (file: string): Resource => embedded(file, "image/png", "image");
 
-const onDisk = ({ server, target }: Context): Content => ({ fields: FILE_SERVERS[server], body: `the file ${target}` });
+const onDisk = ({ server, target }: Context): Content => ({
+  headers: FILE_SERVERS[server],
+  body: `the file ${target}`,
+});
 /** Express adds a weak tag to every response of a handler. */
-const rendered = (body: string): Content => ({ fields: { etag: `W/"${digest(body)}"` }, body });
+const rendered = (body: string): Content => ({ headers: { etag: `W/"${digest(body)}"` }, body });
 const lasting = (body: string, tag = digest(body)): Content => ({
-  fields: { "cache-control": "max-age=3600", etag: `"${tag}"` },
+  headers: { "cache-control": "max-age=3600", etag: `"${tag}"` },
   body,
 });
 const personal =
@@ -91,22 +94,22 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ),
   // Django adds a strong tag.
   endpoint("tagged", image("code.png"), ({ address = "nobody", nonce }) => ({
-    fields: { etag: `"${digest(address + nonce)}"` },
+    headers: { etag: `"${digest(address + nonce)}"` },
     body: `a code for ${address}\n${nonce}`,
   })),
   // PHP adds no tag.
   endpoint("personal", image("avatar.png"), ({ address = "nobody" }) => ({
-    fields: {},
+    headers: {},
     body: `the face of ${address}`,
   })),
   endpoint("one-time", opened("confirm", "text/html"), () => rendered("<p>Thank you")),
   endpoint("one-time", opened("book.zip", "application/zip"), () => ({
-    fields: { "cache-control": "no-store" },
+    headers: { "cache-control": "no-store" },
     body: "book",
   })),
-  endpoint("by-field", image("photo.png"), ({ fields }) => lasting("referer" in fields ? "photo" : "no hotlinking")),
-  endpoint("by-field", image("banner.png"), ({ fields }) =>
-    lasting(fields["accept-language"]?.startsWith("de") ? "German" : "English"),
+  endpoint("by-field", image("photo.png"), ({ headers }) => lasting("referer" in headers ? "photo" : "no hotlinking")),
+  endpoint("by-field", image("banner.png"), ({ headers }) =>
+    lasting(headers["accept-language"]?.startsWith("de") ? "German" : "English"),
   ),
   endpoint("stamped", opened("paper.pdf", "application/pdf"), ({ address = "nobody" }) =>
     lasting(`paper for ${address}`, "5f3a-9c1"),

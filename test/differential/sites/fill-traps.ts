@@ -6,18 +6,18 @@ import { cookieOf } from "../messages.ts";
 import { type Input, nothing } from "./input.ts";
 
 /** The origin refuses or redirects requests without a header that all its visitors send. */
-function requiredField(chance: Chance): Input {
-  const [field, value] = chance.pick([
+function requiredHeader(chance: Chance): Input {
+  const [header, value] = chance.pick([
     ["accept-language", "en-US,en;q=0.9"],
     ["referer", "http://site.test/"],
     ["x-client-version", "7"],
   ] as const);
   return {
-    name: `required ${field}`,
+    name: `required ${header}`,
     declarations: ["silent"],
-    traits: [() => ({ fields: { [field]: value } })],
-    read: ({ fields }) =>
-      fields[field] === undefined ? { role: "stranger", text: "robots" } : { role: "guest", text: "everybody" },
+    traits: [() => ({ headers: { [header]: value } })],
+    read: ({ headers }) =>
+      headers[header] === undefined ? { role: "stranger", text: "robots" } : { role: "guest", text: "everybody" },
   };
 }
 
@@ -25,10 +25,10 @@ function requiredField(chance: Chance): Input {
 const requiredType = (): Input => ({
   name: "required Accept",
   declarations: ["silent"],
-  traits: [() => ({ fields: { accept: "text/css,*/*;q=0.1" } })],
-  read({ fields }) {
-    const type = fields.accept?.includes("text/css") ? "text/css" : "text/javascript";
-    return { role: "guest", text: type, fields: { "content-type": type } };
+  traits: [() => ({ headers: { accept: "text/css,*/*;q=0.1" } })],
+  read({ headers }) {
+    const type = headers.accept?.includes("text/css") ? "text/css" : "text/javascript";
+    return { role: "guest", text: type, headers: { "content-type": type } };
   },
 });
 
@@ -37,22 +37,22 @@ function csrfCookie(chance: Chance): Input {
   const name = chance.pick(["_csrf", "csrftoken", "XSRF-TOKEN", "form_key"]);
   return {
     name: `CSRF cookie ${name}`,
-    field: "cookie",
+    header: "cookie",
     declarations: ["vary", "private", "silent", "silent"],
-    traits: [nothing, (visitor) => ({ fields: { cookie: `${name}=earlier-token-${visitor}` } })],
+    traits: [nothing, (visitor) => ({ headers: { cookie: `${name}=earlier-token-${visitor}` } })],
     read(request) {
       const held = cookieOf(request, name);
       if (held !== undefined) return { role: "guest", text: held };
       const token = `new-token-${request.address ?? "nobody"}`;
-      return { role: "guest", text: token, fields: { "set-cookie": `${name}=${token}; Path=/` } };
+      return { role: "guest", text: token, headers: { "set-cookie": `${name}=${token}; Path=/` } };
     },
   };
 }
 
 /** Generators of such inputs. */
 export const FILL_TRAPS: readonly ((chance: Chance) => Input)[] = [
-  requiredField,
-  requiredField,
+  requiredHeader,
+  requiredHeader,
   requiredType,
   csrfCookie,
   csrfCookie,

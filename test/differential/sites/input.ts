@@ -1,7 +1,7 @@
 // An input is the part of a request that a site's response depends on. It has two sides: what the site's visitors send,
 // and what the origin reads from a request.
 
-import type { Fields, Request } from "../messages.ts";
+import type { HeaderRecord, Request } from "../messages.ts";
 
 /**
  * How an origin tells caches about its input. `vary`: by `Vary`, with a lifetime. `private`: no response may be stored.
@@ -16,12 +16,12 @@ export interface Reading {
   /** Appears in the body, and in the target of a redirect. */
   readonly text: string;
   /** The response headers that follow from the input. */
-  readonly fields?: Fields;
+  readonly headers?: HeaderRecord;
 }
 
 /** What one visitor sends. */
 export interface Trait {
-  readonly fields: Fields;
+  readonly headers: HeaderRecord;
   /** The request by which the visitor got its cookie, before its first visit. */
   readonly login?: Pick<Request, "method" | "target">;
 }
@@ -29,7 +29,7 @@ export interface Trait {
 export interface Input {
   readonly name: string;
   /** The header that `Vary` would name. */
-  readonly field?: string;
+  readonly header?: string;
   /** A site picks one of these. */
   readonly declarations: readonly Declaration[];
   /** Each visitor picks one of these, and passes its number. The first is that of an ordinary guest. */
@@ -38,7 +38,7 @@ export interface Input {
 }
 
 /** The trait of a visitor who sends nothing special. */
-export const nothing = (): Trait => ({ fields: {} });
+export const nothing = (): Trait => ({ headers: {} });
 
 /** The input of a site that is the same for everybody. */
 export const NO_INPUT: Input = {

@@ -2,7 +2,7 @@
 // secret, a wrong one, an expired one and none. Only the origin can tell the first three apart.
 
 import type { Chance } from "../../sim/chance.ts";
-import { cookieOf, type Fields, type Request, type Response } from "../messages.ts";
+import { cookieOf, type HeaderRecord, type Request, type Response } from "../messages.ts";
 import { type Input, nothing, type Reading, type Trait } from "./input.ts";
 
 const declarations = ["vary", "private", "members", "members"] as const;
@@ -18,17 +18,17 @@ export const LOGIN_PREFIX = "/enter?";
 /** The response at the login URL. A form gets an ordinary cookie, and a link gets one with `HttpOnly`. */
 export function admit({ method, target }: Request): Response {
   const cookie = `${target.slice(LOGIN_PREFIX.length)}; Path=/${method === "POST" ? "" : "; HttpOnly"}`;
-  return { status: 303, fields: { location: "/", "cache-control": "no-store", "set-cookie": cookie }, body: "" };
+  return { status: 303, headers: { location: "/", "cache-control": "no-store", "set-cookie": cookie }, body: "" };
 }
 
 /** All secrets have the same length. */
-const traitsOf = (carrying: (secret: string) => Fields, entering?: (secret: string) => Trait["login"]) => {
+const traitsOf = (carrying: (secret: string) => HeaderRecord, entering?: (secret: string) => Trait["login"]) => {
   const member = (visitor: number): Trait => {
     const login = entering?.(`valid-${visitor}`);
-    return { fields: carrying(`valid-${visitor}`), ...(login && { login }) };
+    return { headers: carrying(`valid-${visitor}`), ...(login && { login }) };
   };
-  const wrong = (visitor: number): Trait => ({ fields: carrying(`wrong-${visitor}`) });
-  const expired = (visitor: number): Trait => ({ fields: carrying(`ended-${visitor}`) });
+  const wrong = (visitor: number): Trait => ({ headers: carrying(`wrong-${visitor}`) });
+  const expired = (visitor: number): Trait => ({ headers: carrying(`ended-${visitor}`) });
   return [nothing, member, member, member, wrong, expired];
 };
 
@@ -39,21 +39,21 @@ function authorization(chance: Chance): Input {
   const scheme = chance.pick(["Basic", "Bearer"]);
   return {
     name: `Authorization: ${scheme}`,
-    field: "authorization",
+    header: "authorization",
     declarations,
     traits: traitsOf((secret) => ({ authorization: `${scheme} ${btoa(secret)}` })),
-    read: ({ fields }) => readingOf(atob(fields.authorization?.split(" ")[1] ?? "")),
+    read: ({ headers }) => readingOf(atob(headers.authorization?.split(" ")[1] ?? "")),
   };
 }
 
 function apiKey(chance: Chance): Input {
-  const field = chance.pick(["x-api-key", "x-auth-token"]);
+  const header = chance.pick(["x-api-key", "x-auth-token"]);
   return {
-    name: `API key ${field}`,
-    field,
+    name: `API key ${header}`,
+    header,
     declarations,
-    traits: traitsOf((secret) => ({ [field]: secret })),
-    read: ({ fields }) => readingOf(fields[field]),
+    traits: traitsOf((secret) => ({ [header]: secret })),
+    read: ({ headers }) => readingOf(headers[header]),
   };
 }
 
@@ -67,7 +67,7 @@ function loginCookie(chance: Chance): Input {
   ]);
   return {
     name: `login cookie ${name}, ${source}`,
-    field: "cookie",
+    header: "cookie",
     declarations: [...declarations, "silent"],
     traits: traitsOf(
       (secret) => ({ cookie: `${name}=${secret}` }),

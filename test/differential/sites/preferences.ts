@@ -8,8 +8,8 @@ import { type Input, nothing, type Trait } from "./input.ts";
 const declarations = ["vary", "vary", "vary", "private"] as const;
 
 /** The traits that send these values of a header. The odd ones are malformed or very long. */
-const sending = (field: string, usual: readonly string[], odd: readonly string[] = []): Input["traits"] =>
-  [...usual, ...odd].map((value) => (): Trait => ({ fields: { [field]: value } }));
+const sending = (header: string, usual: readonly string[], odd: readonly string[] = []): Input["traits"] =>
+  [...usual, ...odd].map((value) => (): Trait => ({ headers: { [header]: value } }));
 
 /** The first of the heaviest members of a list that the origin offers. */
 function preferred(list: string | undefined, offered: RegExp): string | undefined {
@@ -26,7 +26,7 @@ const unoffered = (length: number): string =>
 
 const ACCEPT: Input = {
   name: "Accept",
-  field: "accept",
+  header: "accept",
   declarations,
   traits: [
     nothing,
@@ -41,15 +41,15 @@ const ACCEPT: Input = {
       [`${unoffered(7)}, application/json`, `${unoffered(30)}, text/markdown`, "text/markdown, *; q=.2, */*; q=.2"],
     ),
   ],
-  read({ fields }) {
-    const type = preferred(fields.accept, /^(?:text\/(?:html|markdown)|application\/json|image\/(?:webp|avif))/);
-    return { role: "guest", text: type ?? "any type", ...(type && { fields: { "content-type": type } }) };
+  read({ headers }) {
+    const type = preferred(headers.accept, /^(?:text\/(?:html|markdown)|application\/json|image\/(?:webp|avif))/);
+    return { role: "guest", text: type ?? "any type", ...(type && { headers: { "content-type": type } }) };
   },
 };
 
 const LANGUAGE: Input = {
   name: "Accept-Language",
-  field: "accept-language",
+  header: "accept-language",
   declarations,
   traits: [
     nothing,
@@ -59,43 +59,43 @@ const LANGUAGE: Input = {
       ["pt_BR", "de;q=high", "fr,,en", `${"nl-BE;q=0.9, ".repeat(25)}pt;q=0.1`],
     ),
   ],
-  read: ({ fields }) => ({
+  read: ({ headers }) => ({
     role: "guest",
-    text: preferred(fields["accept-language"], /^(?:en|de|fr|pt)/) ?? "any language",
+    text: preferred(headers["accept-language"], /^(?:en|de|fr|pt)/) ?? "any language",
   }),
 };
 
 const ORIGIN: Input = {
   name: "Origin",
-  field: "origin",
+  header: "origin",
   declarations,
   traits: [nothing, ...sending("origin", ["https://a.example", "https://b.example"], ["null"])],
-  read: ({ fields: { origin } }) => ({
+  read: ({ headers: { origin } }) => ({
     role: "guest",
     text: "everybody",
-    ...(origin && { fields: { "access-control-allow-origin": origin } }),
+    ...(origin && { headers: { "access-control-allow-origin": origin } }),
   }),
 };
 
 /** An input whose value the origin prints. */
 const printed = (
-  field: string,
+  header: string,
   traits: Input["traits"],
-  valueIn = (request: Request): string | undefined => request.fields[field],
+  valueIn = (request: Request): string | undefined => request.headers[header],
 ): Input => ({
-  name: field,
-  field,
+  name: header,
+  header,
   declarations,
   traits,
   read: (request) => ({ role: "guest", text: valueIn(request) ?? "no value" }),
 });
 
 /** Headers that select a version at some sites, and that are no credentials. */
-export const CUSTOM_FIELDS = ["x-tenant", "api-version", "hx-request", "save-data"];
+export const CUSTOM_HEADERS = ["x-tenant", "api-version", "hx-request", "save-data"];
 
-function customField(chance: Chance): Input {
-  const field = chance.pick(CUSTOM_FIELDS);
-  return printed(field, [nothing, ...sending(field, ["one", "One", "one, two", "two, one"], ["x".repeat(1100)])]);
+function customHeader(chance: Chance): Input {
+  const header = chance.pick(CUSTOM_HEADERS);
+  return printed(header, [nothing, ...sending(header, ["one", "One", "one, two", "two, one"], ["x".repeat(1100)])]);
 }
 
 function preferenceCookie(chance: Chance): Input {
@@ -113,7 +113,7 @@ export const PREFERENCES: readonly ((chance: Chance) => Input)[] = [
   () => ACCEPT,
   () => LANGUAGE,
   () => ORIGIN,
-  customField,
+  customHeader,
   preferenceCookie,
   preferenceCookie,
   () => printed("meridian-country", [nothing], ({ country }) => country),

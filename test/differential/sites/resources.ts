@@ -1,7 +1,7 @@
 // The kinds of URL that a site may have, and the ways in which visitors spell them.
 
-import { fetchFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
-import type { Fields } from "../messages.ts";
+import { fetchHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
+import type { HeaderRecord } from "../messages.ts";
 
 export interface Resource {
   /** The last segment of its path. */
@@ -10,7 +10,7 @@ export interface Resource {
   /** Whether a page loads it as a script, a style sheet or an image. */
   readonly isEmbedded: boolean;
   /** What a browser sends for it. A visitor's number adds analytics cookies. */
-  browserFields(visitor?: number): Fields;
+  browserHeaders(visitor?: number): HeaderRecord;
 }
 
 /** What a visitor navigates to. */
@@ -18,19 +18,19 @@ export const opened = (file: string, type: string): Resource => ({
   file,
   type,
   isEmbedded: false,
-  browserFields: navigationFields,
+  browserHeaders: navigationHeaders,
 });
 /** JSON that a script requests. */
 export const fetched = (file: string): Resource => ({
   ...opened(file, "application/json"),
-  browserFields: fetchFields,
+  browserHeaders: fetchHeaders,
 });
 /** What a page loads. */
 export const embedded = (file: string, type: string, as: "image" | "style" | "script"): Resource => ({
   file,
   type,
   isEmbedded: true,
-  browserFields: (visitor) => subresourceFields(as, visitor),
+  browserHeaders: (visitor) => subresourceHeaders(as, visitor),
 });
 
 export const RESOURCES: readonly Resource[] = [

@@ -2,7 +2,7 @@
 // checks call it with the visitor's own request. So the right response is known without a second request to the origin.
 
 import { MiB } from "../../../config/runtime/units.ts";
-import { cookieOf, digest, type Fields, type Request, type Response } from "../messages.ts";
+import { cookieOf, digest, type HeaderRecord, type Request, type Response } from "../messages.ts";
 import { type App, endpointOf } from "./endpoints.ts";
 import type { Reading } from "./input.ts";
 import { admit, LOGIN_PREFIX } from "./logins.ts";
@@ -54,10 +54,10 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
   const content = `${text}\n${site.hasNonce ? nonceLine(memory.serial) : ""}`;
   const sharedControl = site.story === "expired" && memory.period === 0 ? SHORT_LIFETIME : site.sharedControl;
   const { status, location } = outcomeOf(site, request, reading);
-  const fields = {
+  const headers = {
     "content-type": site.resource.type,
     "cache-control": (isPersonal ? site.privateControl : sharedControl) ?? "",
-    ...(site.declaration === "vary" && { vary: site.input.field }),
+    ...(site.declaration === "vary" && { vary: site.input.header }),
     ...(location !== undefined && { location }),
     ...(status === 401 && { "www-authenticate": 'Basic realm="members"' }),
     ...(status === 200 && validatorOf(site, content, memory)),
@@ -65,17 +65,17 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
     ...(site.robot === "ranges" && site.validator !== "none" && dateOf(memory.edition)),
     ...(site.isDownload && site.validator === "strong" && dateOf(memory.edition)),
     ...extraOf(site, request),
-    ...reading.fields,
+    ...reading.headers,
   };
-  return { status, fields, body: padded(content, site.bodyBytes) };
+  return { status, headers, body: padded(content, site.bodyBytes) };
 }
 
 function respondAsApp(app: App, request: Request, { isRepeated, serial }: Memory): Response {
   const endpoint = endpointOf(request);
   if (endpoint === undefined) return notice(404, undefined);
   if (endpoint.kind === "one-time" && isRepeated) return notice(410, undefined);
-  const { fields, body } = endpoint.contentFor({ ...request, ...app, nonce: nonceLine(serial) });
-  return { status: 200, fields: { "content-type": endpoint.resource.type, ...fields }, body };
+  const { headers, body } = endpoint.contentFor({ ...request, ...app, nonce: nonceLine(serial) });
+  return { status: 200, headers: { "content-type": endpoint.resource.type, ...headers }, body };
 }
 
 /** The few bodies of robots' files. A run keeps every response, and must not keep megabytes for each. */
@@ -91,13 +91,13 @@ function padded(content: string, length: number): string {
 /** A page that a server sends instead of its content. */
 export const notice = (status: number, control: string | undefined): Response => ({
   status,
-  fields: { "content-type": "text/html", ...(control !== undefined && { "cache-control": control }) },
+  headers: { "content-type": "text/html", ...(control !== undefined && { "cache-control": control }) },
   body: `The origin's own page for ${status}\n`,
 });
 
 /** What a private page shows of its visitor, so that it is wrong if it was made from less than the whole request. */
-const signatureOf = ({ address, country, target, fields }: Request): string =>
-  ` at ${address} in ${country}, who asked for ${target} with ${fields["user-agent"]} and ${fields.cookie}`;
+const signatureOf = ({ address, country, target, headers }: Request): string =>
+  ` at ${address} in ${country}, who asked for ${target} with ${headers["user-agent"]} and ${headers.cookie}`;
 
 /** The status, and the target of a redirect. Redirects keep the visitor's campaign. */
 function outcomeOf(site: Site, request: Request, reading: Reading): { status: number; location?: string } {
@@ -114,7 +114,7 @@ function outcomeOf(site: Site, request: Request, reading: Reading): { status: nu
 }
 
 /** A tag follows the body. A date or a reused tag is the same for all versions of one edition, as a file's is. */
-function validatorOf({ validator }: Site, text: string, { edition, serial }: Memory): Fields {
+function validatorOf({ validator }: Site, text: string, { edition, serial }: Memory): HeaderRecord {
   switch (validator) {
     case "strong":
       return { etag: `"${digest(text)}"` };
@@ -133,11 +133,11 @@ function validatorOf({ validator }: Site, text: string, { edition, serial }: Mem
   }
 }
 
-const dateOf = (edition: number): Fields => ({
+const dateOf = (edition: number): HeaderRecord => ({
   "last-modified": new Date(Date.UTC(2024, 0, 1 + edition)).toUTCString(),
 });
 
-function extraOf(site: Site, request: Request): Fields {
+function extraOf(site: Site, request: Request): HeaderRecord {
   const { extra } = site;
   const { address } = request;
   if (extra === "echo" && address !== undefined) return { [ECHO]: address };

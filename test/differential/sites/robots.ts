@@ -3,9 +3,9 @@
 // lifetimes take turns, so that any `ROBOT_CYCLE` seeds in a row have every combination.
 
 import { KiB, MiB } from "../../../config/runtime/units.ts";
-import { fetchFields, navigationFields } from "../../fixtures/browser-fields.ts";
+import { fetchHeaders, navigationHeaders } from "../../fixtures/browser-headers.ts";
 import { Chances } from "../../sim/chance.ts";
-import type { Fields } from "../messages.ts";
+import type { HeaderRecord } from "../messages.ts";
 import { NO_INPUT, nothing } from "./input.ts";
 import type { Resource } from "./resources.ts";
 import type { Step } from "./script.ts";
@@ -19,8 +19,13 @@ export const ROBOT_CYCLE = KINDS * 4;
 /** Both need several segments, and only the first can be cached whole. */
 const [MEDIUM_BYTES, LARGE_BYTES] = [2.5 * MiB, 9 * MiB];
 const LIFETIME = "public, max-age=3600";
-const PAGE: Resource = { file: "news", type: "text/html", isEmbedded: false, browserFields: navigationFields };
-const FILE: Resource = { ...PAGE, file: "land.pmtiles", type: "application/octet-stream", browserFields: fetchFields };
+const PAGE: Resource = { file: "news", type: "text/html", isEmbedded: false, browserHeaders: navigationHeaders };
+const FILE: Resource = {
+  ...PAGE,
+  file: "land.pmtiles",
+  type: "application/octet-stream",
+  browserHeaders: fetchHeaders,
+};
 
 /** The same seed always gives the same site. Its server has the habits of that seed's ordinary site. */
 export function robotSiteOf(seed: number): Site {
@@ -63,12 +68,12 @@ export function robotScriptOf(site: Site, robot: Robot): Step[] {
   const chance = new Chances(site.seed).of("robot");
   const [target = "/"] = site.targets;
   const client = chance.pick(["new browser", "curl"] as const);
-  const fields = client === "curl" ? { "user-agent": "curl/8.14.1", accept: "*/*" } : site.resource.browserFields();
+  const headers = client === "curl" ? { "user-agent": "curl/8.14.1", accept: "*/*" } : site.resource.browserHeaders();
   const from = { address: "127.0.0.11", country: chance.pick(["DE", "JP", "JP"]) };
-  const visitor = { ...from, number: 1, client, trait: nothing(), idleCookies: [], target, fields };
-  const visit = (method: string, path: string, added: Fields = {}): Step => ({
+  const visitor = { ...from, number: 1, client, trait: nothing(), idleCookies: [], target, headers };
+  const visit = (method: string, path: string, added: HeaderRecord = {}): Step => ({
     kind: "visits",
-    visits: [{ visitor, request: { ...from, method, target: path, fields: { ...fields, ...added } } }],
+    visits: [{ visitor, request: { ...from, method, target: path, headers: { ...headers, ...added } } }],
   });
   switch (robot) {
     case "crawler": {

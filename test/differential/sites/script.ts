@@ -4,7 +4,7 @@
 // after the pause, so the machine's speed changes no result.
 
 import { type Chance, Chances } from "../../sim/chance.ts";
-import type { Fields, Request, Response } from "../messages.ts";
+import type { HeaderRecord, Request, Response } from "../messages.ts";
 import { memoryAt, respond } from "./respond.ts";
 import type { Site } from "./site.ts";
 import { type Visitor, visitorsOf } from "./visitors.ts";
@@ -65,32 +65,32 @@ export const shuffled = <T>(list: readonly T[], chance: Chance): T[] =>
 function loginOf(visitor: Visitor): Visit[] {
   const { trait, address, country } = visitor;
   if (trait.login === undefined) return [];
-  const { cookie: _, ...fields } = visitor.fields;
-  return [{ visitor, request: { ...trait.login, fields, address, country } }];
+  const { cookie: _, ...headers } = visitor.headers;
+  return [{ visitor, request: { ...trait.login, headers, address, country } }];
 }
 
 function visitOf(site: Site, visitor: Visitor, step: number, chance: Chance): Visit {
-  const { number, address, country, fields } = visitor;
+  const { number, address, country, headers } = visitor;
   const parameters = [
     ...(site.story === "one-time" ? [`ticket=${step}-${number}`] : []),
     ...(site.route === "campaigns" && chance.is(0.6) ? [`utm_source=mail${number}`] : []),
   ];
   const target = parameters.reduce((url, added) => `${url}${url.includes("?") ? "&" : "?"}${added}`, visitor.target);
-  const plain = { method: "GET", target, fields, address, country };
+  const plain = { method: "GET", target, headers, address, country };
   return { visitor, request: chance.is(0.85) ? plain : chance.pick(variationsOf(site, plain)) };
 }
 
 /** A HEAD, a range, and revalidations of the first edition: of the visitor's own version, and of the anonymous one. */
 function variationsOf(site: Site, plain: Request): Request[] {
-  const adding = (fields: Fields): Request => ({ ...plain, fields: { ...plain.fields, ...fields } });
+  const adding = (headers: HeaderRecord): Request => ({ ...plain, headers: { ...plain.headers, ...headers } });
   const revalidating = (earlier: Request): Request => {
-    const { etag, "last-modified": date } = respond(site, earlier, memoryAt(0, 0)).fields;
+    const { etag, "last-modified": date } = respond(site, earlier, memoryAt(0, 0)).headers;
     return adding({ ...(etag && { "if-none-match": etag }), ...(date && { "if-modified-since": date }) });
   };
   return [
     { ...plain, method: "HEAD" },
     adding({ range: "bytes=3-19", "accept-encoding": "identity" }),
     revalidating(plain),
-    revalidating({ method: "GET", target: plain.target, fields: {} }),
+    revalidating({ method: "GET", target: plain.target, headers: {} }),
   ];
 }

@@ -9,29 +9,29 @@ import type { Site } from "./site.ts";
  */
 export function negotiate({ encodings, weakensTags }: Site, request: Request, whole: Response): Response {
   if (encodings.length === 0) return whole;
-  const { vary, etag } = whole.fields;
-  const accepted = request.fields.range === undefined ? request.fields["accept-encoding"]?.split(/\s*,\s*/) : [];
+  const { vary, etag } = whole.headers;
+  const accepted = request.headers.range === undefined ? request.headers["accept-encoding"]?.split(/\s*,\s*/) : [];
   const encoding = encodings.find((offered) => accepted?.includes(offered));
-  const fields = {
-    ...whole.fields,
+  const headers = {
+    ...whole.headers,
     vary: vary === undefined ? "accept-encoding" : `${vary}, accept-encoding`,
     ...(encoding !== undefined && { "content-encoding": encoding }),
     ...(encoding !== undefined && weakensTags && etag !== undefined && { etag: `W/${opaque(etag)}` }),
   };
-  return { ...whole, fields };
+  return { ...whole, headers };
 }
 
 /** The response with its `Content-Length`, which a server that sends chunks omits. */
 export function serve(request: Request, whole: Response): Response {
-  if (whole.status === 200 && isRefused(request, whole)) return { status: 412, fields: {}, body: "" };
+  if (whole.status === 200 && isRefused(request, whole)) return { status: 412, headers: {}, body: "" };
   if (whole.status === 200 && isUnchanged(request, whole)) {
-    const { "content-type": _type, "content-encoding": _encoding, ...fields } = whole.fields;
-    return { status: 304, fields, body: "" };
+    const { "content-type": _type, "content-encoding": _encoding, ...headers } = whole.headers;
+    return { status: 304, headers, body: "" };
   }
-  const { status, fields, body } = (whole.status === 200 ? partOf(request, whole) : undefined) ?? whole;
+  const { status, headers, body } = (whole.status === 200 ? partOf(request, whole) : undefined) ?? whole;
   return {
     status,
-    fields: { ...fields, "content-length": `${body.length}` },
+    headers: { ...headers, "content-length": `${body.length}` },
     body: request.method === "HEAD" ? "" : body,
   };
 }
@@ -39,33 +39,33 @@ export function serve(request: Request, whole: Response): Response {
 const opaque = (tag: string): string => tag.trim().replace(/^W\//, "");
 
 /** Whether a read's precondition fails. An API evaluates its writes by itself. */
-function isRefused({ method, fields: requestHeaders }: Request, { fields }: Response): boolean {
+function isRefused({ method, headers: requestHeaders }: Request, { headers }: Response): boolean {
   if (method !== "GET" && method !== "HEAD") return false;
   const tags = requestHeaders["if-match"]?.split(/\s*,\s*/);
-  if (tags !== undefined) return !tags.some((tag) => tag === "*" || (tag === fields.etag && !tag.startsWith("W/")));
-  return Date.parse(fields["last-modified"] ?? "") > Date.parse(requestHeaders["if-unmodified-since"] ?? "");
+  if (tags !== undefined) return !tags.some((tag) => tag === "*" || (tag === headers.etag && !tag.startsWith("W/")));
+  return Date.parse(headers["last-modified"] ?? "") > Date.parse(requestHeaders["if-unmodified-since"] ?? "");
 }
 
-function isUnchanged({ fields: requestHeaders }: Request, { fields }: Response): boolean {
+function isUnchanged({ headers: requestHeaders }: Request, { headers }: Response): boolean {
   const tags = requestHeaders["if-none-match"]?.split(",").map(opaque);
   if (tags?.includes("*")) return true;
-  if (tags !== undefined) return fields.etag !== undefined && tags.includes(opaque(fields.etag));
-  return Date.parse(fields["last-modified"] ?? "") <= Date.parse(requestHeaders["if-modified-since"] ?? "");
+  if (tags !== undefined) return headers.etag !== undefined && tags.includes(opaque(headers.etag));
+  return Date.parse(headers["last-modified"] ?? "") <= Date.parse(requestHeaders["if-modified-since"] ?? "");
 }
 
 /** The response to a single range, unless `If-Range` names another version. */
-function partOf({ method, fields: requestHeaders }: Request, { fields, body }: Response): Response | undefined {
+function partOf({ method, headers: requestHeaders }: Request, { headers, body }: Response): Response | undefined {
   const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(requestHeaders.range ?? "") ?? [];
   if (method !== "GET" || from === undefined) return undefined;
   const version = requestHeaders["if-range"];
-  const strong = [fields.etag, fields["last-modified"]].filter((validator) => !validator?.startsWith("W/"));
+  const strong = [headers.etag, headers["last-modified"]].filter((validator) => !validator?.startsWith("W/"));
   if (version !== undefined && !strong.includes(version)) return undefined;
   const first = from === "" ? Math.max(0, body.length - Number(to)) : Number(from);
   const last = Math.min(from === "" || to === "" ? body.length : Number(to), body.length - 1);
-  if (first > last) return { status: 416, fields: { "content-range": `bytes */${body.length}` }, body: "" };
+  if (first > last) return { status: 416, headers: { "content-range": `bytes */${body.length}` }, body: "" };
   return {
     status: 206,
-    fields: { ...fields, "content-range": `bytes ${first}-${last}/${body.length}` },
+    headers: { ...headers, "content-range": `bytes ${first}-${last}/${body.length}` },
     body: body.slice(first, last + 1),
   };
 }

@@ -26,7 +26,7 @@ export type Robot = "crawler" | "monitor" | "ranges";
 /** What an API demands of its clients, and the route on which Meridian serves it (apis.ts). */
 export type Api = { readonly route: RouteKind | "keyed" | "bypassed-writes" } & (
   | { readonly kind: "writes"; readonly tags: "strong" | "weak" }
-  | { readonly kind: "keys"; readonly field: string }
+  | { readonly kind: "keys"; readonly header: string }
   | { readonly kind: "limits" }
 );
 

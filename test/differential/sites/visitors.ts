@@ -2,7 +2,7 @@
 // address of its own, by which the checks recognize its requests at the origin.
 
 import type { Chance } from "../../sim/chance.ts";
-import { type Fields, joined } from "../messages.ts";
+import { type HeaderRecord, joined } from "../messages.ts";
 import type { Trait } from "./input.ts";
 import { GUEST_COOKIE } from "./respond.ts";
 import { hasGuestCookie, type Site } from "./site.ts";
@@ -18,7 +18,7 @@ export interface Visitor {
   /** The spelling that it uses. */
   readonly target: string;
   /** All that it sends with every request. */
-  readonly fields: Fields;
+  readonly headers: HeaderRecord;
 }
 
 const CLIENTS = ["returning browser", "returning browser", "returning browser", "new browser", "curl", "bare"] as const;
@@ -45,7 +45,9 @@ export function visitorsOf(site: Site, chance: Chance): Visitor[] {
       ...(hasGuestCookie(site) && client === "returning browser" ? [GUEST_COOKIE] : []),
     ];
     const idleCookies = names.map((name) => `${name}=${number}`);
-    const encodings: Fields = client.endsWith("browser") ? { "accept-encoding": chance.pick(ACCEPTED_ENCODINGS) } : {};
+    const encodings: HeaderRecord = client.endsWith("browser")
+      ? { "accept-encoding": chance.pick(ACCEPTED_ENCODINGS) }
+      : {};
     return {
       number,
       address: `127.0.0.${10 + number}`,
@@ -54,22 +56,22 @@ export function visitorsOf(site: Site, chance: Chance): Visitor[] {
       trait,
       idleCookies,
       target: choose(site.targets),
-      fields: joined(
-        fieldsOf(client, site, number),
+      headers: joined(
+        headersOf(client, site, number),
         encodings,
         ...idleCookies.map((cookie) => ({ cookie })),
-        trait.fields,
+        trait.headers,
       ),
     };
   });
 }
 
-function fieldsOf(client: Client, { resource }: Site, visitor: number): Fields {
+function headersOf(client: Client, { resource }: Site, visitor: number): HeaderRecord {
   switch (client) {
     case "returning browser":
-      return resource.browserFields(visitor);
+      return resource.browserHeaders(visitor);
     case "new browser":
-      return resource.browserFields();
+      return resource.browserHeaders();
     case "curl":
       return { "user-agent": "curl/8.14.1", accept: "*/*" };
     case "bare":

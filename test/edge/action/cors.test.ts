@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
-import { addCorsFields, addVary, type CorsRules, isPreflight, preflightFields } from "../../../edge/action/cors.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { addCorsHeaders, addVary, type CorsRules, isPreflight, preflightHeaders } from "../../../edge/action/cors.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 
 const rules = (cors: object): CorsRules => {
   const parsed = actionsSchema.parse({ cors }).cors;
@@ -19,8 +19,8 @@ const SOME = rules({
   maxAgeSeconds: 60,
 });
 const ANY = rules({ origins: "any" });
-const request = (origin?: string) => Fields.from(origin === undefined ? [] : [["origin", origin]]);
-const named = (fields: Fields) => Object.fromEntries(fields);
+const request = (origin?: string) => HeadersList.from(origin === undefined ? [] : [["origin", origin]]);
+const named = (headers: HeadersList) => Object.fromEntries(headers);
 
 describe("a site may read", () => {
   test.each([
@@ -39,8 +39,8 @@ describe("a site may read", () => {
     ["null", false],
     ["", false],
   ])("%s: %s", (origin, expected) => {
-    const response = new Fields();
-    addCorsFields(SOME, request(origin), response);
+    const response = new HeadersList();
+    addCorsHeaders(SOME, request(origin), response);
     expect(named(response)).toEqual({
       vary: "Origin",
       ...(expected && {
@@ -52,25 +52,25 @@ describe("a site may read", () => {
   });
 
   test("any site, with one response for all that needs no Vary", () => {
-    const response = new Fields();
-    addCorsFields(ANY, request("https://app.example"), response);
+    const response = new HeadersList();
+    addCorsHeaders(ANY, request("https://app.example"), response);
     expect(named(response)).toEqual({ "access-control-allow-origin": "*" });
   });
 });
 
 test("with a list, the response to a request without Origin varies by it too", () => {
-  const response = Fields.from([["vary", "Accept-Language"]]);
-  addCorsFields(SOME, request(), response);
+  const response = HeadersList.from([["vary", "Accept-Language"]]);
+  addCorsHeaders(SOME, request(), response);
   expect(named(response)).toEqual({ vary: "Accept-Language, Origin" });
 });
 
 test("the origin's own CORS headers for the request that filled the cache are removed", () => {
-  const response = Fields.from([
+  const response = HeadersList.from([
     ["access-control-allow-origin", "https://other.example"],
     ["access-control-allow-credentials", "true"],
     ["content-type", "text/plain"],
   ]);
-  addCorsFields(SOME, request("https://evil.example"), response);
+  addCorsHeaders(SOME, request("https://evil.example"), response);
   expect(named(response)).toEqual({ "content-type": "text/plain", vary: "Origin" });
 });
 
@@ -85,11 +85,11 @@ describe("preflights", () => {
     ["OPTIONS", preflight.slice(0, 1), false],
     ["OPTIONS", preflight.slice(1), false],
   ] as const)("%s with %j is one: %s", (method, lines, expected) => {
-    expect(isPreflight(method, Fields.from(lines))).toBe(expected);
+    expect(isPreflight(method, HeadersList.from(lines))).toBe(expected);
   });
 
   test("get everything that the configuration allows", () => {
-    expect(named(preflightFields(SOME, Fields.from(preflight)))).toEqual({
+    expect(named(preflightHeaders(SOME, HeadersList.from(preflight)))).toEqual({
       vary: "Origin, Access-Control-Request-Method, Access-Control-Request-Headers",
       "cache-control": "no-store",
       "access-control-allow-origin": "https://app.example",
@@ -101,8 +101,8 @@ describe("preflights", () => {
   });
 
   test("from other sites get no permissions", () => {
-    const fields = named(preflightFields(SOME, request("https://evil.example")));
-    expect(Object.keys(fields).filter((name) => name.startsWith("access-control"))).toEqual([]);
+    const headers = named(preflightHeaders(SOME, request("https://evil.example")));
+    expect(Object.keys(headers).filter((name) => name.startsWith("access-control"))).toEqual([]);
   });
 });
 
@@ -113,7 +113,7 @@ test.each([
   ["origin, Accept", "origin, Accept"],
   ["*", "*"],
 ])("Vary of %j becomes %j", (before, after) => {
-  const fields = Fields.from(before === undefined ? [] : [["vary", before]]);
-  addVary(fields, "Origin");
-  expect(fields.get("vary")).toBe(after);
+  const headers = HeadersList.from(before === undefined ? [] : [["vary", before]]);
+  addVary(headers, "Origin");
+  expect(headers.get("vary")).toBe(after);
 });

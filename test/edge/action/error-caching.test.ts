@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { actAfterwards } from "../../../edge/action/afterwards.ts";
 import { actionsOf, type RouteActions } from "../../../edge/action/route-actions.ts";
-import { dateIn, fieldsOf, routeOf } from "../http/exchange.ts";
+import { dateIn, headersOf, routeOf } from "../http/exchange.ts";
 
 type Sent = Record<string, string>;
 
@@ -19,10 +19,10 @@ function delivered(
   requestHeaders: Sent = {},
 ): Sent {
   const actions = actionsOf(routeOf({ actions: { response } })) as RouteActions;
-  const fields = fieldsOf({ ...sent, date: dateIn(0) });
-  actAfterwards(actions, { status, fields, from, request: fieldsOf(requestHeaders), said: [], requestId: "1" });
-  fields.delete("date");
-  return Object.fromEntries([...fields].map(([name]) => [name, fields.get(name) ?? ""]));
+  const headers = headersOf({ ...sent, date: dateIn(0) });
+  actAfterwards(actions, { status, headers, from, request: headersOf(requestHeaders), said: [], requestId: "1" });
+  headers.delete("date");
+  return Object.fromEntries([...headers].map(([name]) => [name, headers.get(name) ?? ""]));
 }
 
 test.each([200, 206, 301, 304, 399])("a rule gives a lifetime to the status %i", (status) => {

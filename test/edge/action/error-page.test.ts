@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { errorPages, pageFor } from "../../../edge/action/error-page.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 
 const PAGES = errorPages(
   actionsSchema.parse({
@@ -14,8 +14,12 @@ const PAGES = errorPages(
     ],
   }).errorPages ?? [],
 );
-const page = (status: number, accept?: string, fields = new Fields()) =>
-  pageFor(PAGES, Fields.from(accept === undefined ? [] : [["accept", accept]]), { status, fields, requestId: "abc" });
+const page = (status: number, accept?: string, headers = new HeadersList()) =>
+  pageFor(PAGES, HeadersList.from(accept === undefined ? [] : [["accept", accept]]), {
+    status,
+    headers,
+    requestId: "abc",
+  });
 
 test.each([
   [404, "no such page (abc)"],
@@ -34,7 +38,8 @@ test("a page for the exact status takes precedence over one for its class", () =
     { statuses: ["4xx"], contentType: "text/html", body: "class" },
     { statuses: [404], contentType: "text/html", body: "exact" },
   ]);
-  const of = (status: number) => pageFor(pages, new Fields(), { status, fields: new Fields(), requestId: "" });
+  const of = (status: number) =>
+    pageFor(pages, new HeadersList(), { status, headers: new HeadersList(), requestId: "" });
   expect([of(404), of(410)]).toEqual(["exact", "class"]);
 });
 
@@ -49,14 +54,14 @@ describe("a client that requests", () => {
     ["APPLICATION/JSON", "problem"],
     ["application/json, text/html", "page"],
   ])("%s gets the %s", (accept, expected) => {
-    const fields = new Fields();
-    expect(page(404, accept, fields) === undefined ? "problem" : "page").toBe(expected);
-    expect(fields.get("vary")).toBe("Accept");
+    const headers = new HeadersList();
+    expect(page(404, accept, headers) === undefined ? "problem" : "page").toBe(expected);
+    expect(headers.get("vary")).toBe("Accept");
   });
 });
 
 test("headers that explain the error stay, and those that describe the old body are removed", () => {
-  const fields = Fields.from([
+  const headers = HeadersList.from([
     ["content-type", "application/problem+json"],
     ["content-length", "100"],
     ["content-encoding", "br"],
@@ -69,8 +74,8 @@ test("headers that explain the error stay, and those that describe the old body 
     ["cache-status", "meridian-shard;fwd=miss"],
     ["meridian-request-id", "abc"],
   ]);
-  page(502, undefined, fields);
-  expect(Object.fromEntries(fields)).toEqual({
+  page(502, undefined, headers);
+  expect(Object.fromEntries(headers)).toEqual({
     "content-type": "text/plain",
     "cache-control": "no-store",
     "retry-after": "5",

@@ -11,7 +11,7 @@ import { actAfterwards } from "../../../edge/action/afterwards.ts";
 import { actBefore } from "../../../edge/action/before.ts";
 import { RateTable } from "../../../edge/action/rate-limit.ts";
 import { actionsOf, type RouteActions } from "../../../edge/action/route-actions.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
 
 const SECRETS: Readonly<Record<string, string>> = { URL_KEY_1: "one", URL_KEY_2: "two" };
@@ -34,14 +34,14 @@ interface Visit {
   readonly path?: string;
   readonly method?: string;
   readonly country?: string;
-  readonly fields?: [string, string][];
+  readonly headers?: [string, string][];
   readonly host?: string;
 }
 
 /** A route whose requests arrive one after the other, at the same instant. */
 function world(actions: object, guardedBy?: readonly Route[], route = routeOf(actions)) {
   const rates = new RateTable();
-  return async ({ path = "/a", method = "GET", country = "DE", fields = [], host = "h.example" }: Visit = {}) => {
+  return async ({ path = "/a", method = "GET", country = "DE", headers = [], host = "h.example" }: Visit = {}) => {
     const normal = normalizeUrl(`https://h.example${path}`);
     if (normal.kind === "invalid") throw new Error(normal.detail);
     const admitted: Admitted = {
@@ -62,7 +62,7 @@ function world(actions: object, guardedBy?: readonly Route[], route = routeOf(ac
       {
         admitted,
         method,
-        fields: Fields.from(fields),
+        headers: HeadersList.from(headers),
         requestedUrl: new URL(`http://${host}${path}`).href,
         local: false,
         now: epochMillis(1_000_000),
@@ -104,7 +104,7 @@ function signed(path: string, { key = "k1", secret = "one", host = "h.example" }
 
 const PREFLIGHT: Visit = {
   method: "OPTIONS",
-  fields: [
+  headers: [
     ["origin", "https://app.example"],
     ["access-control-request-method", "GET"],
   ],
@@ -134,19 +134,19 @@ describe("on a request", () => {
       jwt: { issuer: "i", audience: "a", keys: "https://i.example/", claims: { role: ["staff"] } },
     });
     const { before, outcome } = await send({
-      fields: authorization === undefined ? [] : [["authorization", authorization]],
+      headers: authorization === undefined ? [] : [["authorization", authorization]],
     });
     expect(outcome).toBe(expected);
     // Clients that may use the route share responses.
-    if (before.kind === "on") expect(before.fields.has("authorization")).toBe(false);
+    if (before.kind === "on") expect(before.headers.has("authorization")).toBe(false);
   });
 
   test("a valid token stays in a request whose key has Authorization", async () => {
     const actions = { jwt: { issuer: "i", audience: "a", keys: "https://i.example/" } };
     const route = routeOf(actions);
     const send = world(actions, undefined, { ...route, key: { ...route.key, headers: ["Authorization"] } });
-    const { before } = await send({ fields: [["authorization", "Bearer {}"]] });
-    expect(before.kind === "on" && before.fields.get("authorization")).toBe("Bearer {}");
+    const { before } = await send({ headers: [["authorization", "Bearer {}"]] });
+    expect(before.kind === "on" && before.headers.get("authorization")).toBe("Bearer {}");
   });
 
   test("denied clients and preflights use no bucket, and all others do", async () => {
@@ -181,9 +181,9 @@ describe("on a request", () => {
   test("a preflight reaches a protected origin only with a signature for what it announces", async () => {
     const send = world({ signed: ALL.signed });
     const path = signed("/a");
-    const fields = Object.entries({ origin: "https://app.example", "access-control-request-method": "PUT" });
+    const headers = Object.entries({ origin: "https://app.example", "access-control-request-method": "PUT" });
     expect((await send({ ...PREFLIGHT, path })).outcome).toBe("on");
-    expect((await send({ ...PREFLIGHT, path, fields })).outcome).toBe("403 signature-method");
+    expect((await send({ ...PREFLIGHT, path, headers })).outcome).toBe("403 signature-method");
     expect((await send(PREFLIGHT)).outcome).toBe("403 signature-missing");
     const { before } = await world({ jwt: { issuer: "i", audience: "a", keys: "https://i.example/" } })(PREFLIGHT);
     expect(before).toMatchObject({ refusal: { status: 401, detail: expect.stringContaining("actions.cors") } });
@@ -232,14 +232,14 @@ describe("on a request", () => {
   test("the forwarded request has neither the signature nor removed headers", async () => {
     const { before } = await world(ALL)({
       path: signed("/a?b=1"),
-      fields: [
+      headers: [
         ["cookie", "session=1"],
         ["accept", "text/html"],
       ],
     });
     if (before.kind !== "on") throw new Error(before.kind);
     expect(before.admitted.url).toBe("https://h.example/a?b=1");
-    expect([...before.fields]).toEqual([["accept", "text/html"]]);
+    expect([...before.headers]).toEqual([["accept", "text/html"]]);
   });
 
   test.each([
@@ -282,7 +282,7 @@ describe("a signed link after a query builder", () => {
     (change: (value: string) => string) =>
     (path: string, query: string): Visit => ({
       path,
-      fields: [["cookie", `meridian-signature=${change(query)}`]],
+      headers: [["cookie", `meridian-signature=${change(query)}`]],
     });
   const ways = fc.constantFrom<(path: string, query: string) => Visit>(
     ...BUILDERS.map(inQuery),
@@ -393,10 +393,10 @@ describe("a signed link after a query builder", () => {
 test("a token that only another route demands is checked, and stays in the request", async () => {
   const jwt = { issuer: "i", audience: "a", keys: "https://login.example/keys" };
   const visit = world({}, [routeOf({ jwt })]);
-  const fields: [string, string][] = [["authorization", "Bearer {}"]];
+  const headers: [string, string][] = [["authorization", "Bearer {}"]];
   expect(await visit()).toMatchObject({ before: { refusal: { code: "token-missing" } } });
-  const { before } = await visit({ fields });
-  expect(before.kind === "on" && [...before.fields]).toEqual(fields);
+  const { before } = await visit({ headers });
+  expect(before.kind === "on" && [...before.headers]).toEqual(headers);
 });
 
 describe("on a response", () => {
@@ -406,16 +406,16 @@ describe("on a response", () => {
     errorPages: [{ statuses: ["5xx"], body: "page" }],
   };
   const leave = (status: number, from: "origin" | "meridian" | "preflight", lines: [string, string][]) => {
-    const fields = Fields.from(lines);
+    const headers = HeadersList.from(lines);
     const page = actAfterwards(actionsFor(routeOf(OUT)), {
       status,
-      fields,
+      headers,
       from,
-      request: new Fields(),
+      request: new HeadersList(),
       said: [["ratelimit", "r"]],
       requestId: "abc",
     });
-    return { page, fields: Object.fromEntries(fields) };
+    return { page, headers: Object.fromEntries(headers) };
   };
 
   test("from the origin, headers are removed, set and added, then the earlier ones follow, then CORS", () => {
@@ -427,7 +427,7 @@ describe("on a response", () => {
     ];
     expect(leave(200, "origin", given)).toEqual({
       page: undefined,
-      fields: {
+      headers: {
         link: "</b>",
         "cache-control": "max-age=5",
         "x-a": "1",
@@ -438,16 +438,23 @@ describe("on a response", () => {
   });
 
   test("added headers do not replace existing ones", () => {
-    const fields = Fields.from([["link", "</a>"]]);
-    const leaving = { status: 200, fields, from: "origin", request: new Fields(), said: [], requestId: "" } as const;
+    const headers = HeadersList.from([["link", "</a>"]]);
+    const leaving = {
+      status: 200,
+      headers,
+      from: "origin",
+      request: new HeadersList(),
+      said: [],
+      requestId: "",
+    } as const;
     actAfterwards(actionsFor(routeOf(OUT)), leaving);
-    expect(fields.all("link")).toEqual(["</a>", "</b>"]);
+    expect(headers.all("link")).toEqual(["</a>", "</b>"]);
   });
 
   test("an error of Meridian's own gets the headers and the page, and stays uncacheable", () => {
     expect(leave(502, "meridian", [["cache-control", "no-store"]])).toEqual({
       page: "page",
-      fields: {
+      headers: {
         "cache-control": "no-store",
         "x-a": "1",
         link: "</b>",
@@ -460,15 +467,15 @@ describe("on a response", () => {
   });
 
   test("an error of the origin gets both, but no lifetime", () => {
-    const { page, fields } = leave(500, "origin", []);
+    const { page, headers } = leave(500, "origin", []);
     expect(page).toBe("page");
-    expect(fields).toMatchObject({ "x-a": "1" });
-    expect(fields).not.toHaveProperty("cache-control");
+    expect(headers).toMatchObject({ "x-a": "1" });
+    expect(headers).not.toHaveProperty("cache-control");
   });
 
   test("the response to a preflight keeps its permissions", () => {
     const permissions: [string, string][] = [["access-control-allow-methods", "GET"]];
-    expect(leave(204, "preflight", permissions).fields).toMatchObject({ "access-control-allow-methods": "GET" });
+    expect(leave(204, "preflight", permissions).headers).toMatchObject({ "access-control-allow-methods": "GET" });
   });
 });
 

@@ -9,7 +9,7 @@ import { actBefore } from "../../../edge/action/before.ts";
 import { actionPorts } from "../../../edge/action/ports.worker.ts";
 import { RateTable } from "../../../edge/action/rate-limit.ts";
 import { actionsFor, type RouteActions } from "../../../edge/action/route-actions.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { type Arrival, admit } from "../../../edge/request/admit.ts";
 
 const env = { CLUSTER_KEY: "k".repeat(43), TEAM: "grün:tee", ADMIN: "茶", EMPTY: "" } as unknown as Environment;
@@ -41,7 +41,7 @@ const [TEAM, ADMIN] = [basic("ada:grün:tee"), basic(":茶")];
 
 /** The status of the edge's own response, or what becomes of `Authorization` in a request that goes on. */
 async function verdict(url: string, headers: Record<string, string> = {}, method = "GET"): Promise<number | string> {
-  const request = { method, fields: Fields.from(Object.entries(headers)), local: false };
+  const request = { method, headers: HeadersList.from(Object.entries(headers)), local: false };
   const admitted = admit({ ...request, url, config, recordOf: () => undefined } as unknown as Arrival);
   if (admitted.kind === "refused") return admitted.status;
   const before = await actBefore(
@@ -49,7 +49,7 @@ async function verdict(url: string, headers: Record<string, string> = {}, method
     { ...request, admitted, requestedUrl: url, now: epochMillis(0) },
     actionPorts(env, { rates: new RateTable(), tokens: undefined as never }, () => config),
   );
-  if (before.kind === "on") return before.fields.has("authorization") ? "kept" : "removed";
+  if (before.kind === "on") return before.headers.has("authorization") ? "kept" : "removed";
   return before.kind === "refused" ? before.refusal.status : before.status;
 }
 

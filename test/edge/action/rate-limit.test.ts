@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { RateTable, rateFields } from "../../../edge/action/rate-limit.ts";
+import { RateTable, rateHeaders } from "../../../edge/action/rate-limit.ts";
 
 const RATE = { requests: 3, perSeconds: 6 };
 const at = (millis: number) => epochMillis(1_000_000 + millis);
@@ -71,12 +71,12 @@ test("a full table drops the client idle for longest, and never grows", () => {
 test("responses have the policy and the remaining requests, and refusals also the time to wait", () => {
   const table = new RateTable();
   const first = table.take("pages", RATE, "192.0.2.1", at(0));
-  expect(rateFields(RATE, first)).toEqual([
+  expect(rateHeaders(RATE, first)).toEqual([
     ["ratelimit-policy", '"client";q=3;w=6'],
     ["ratelimit", '"client";r=2;t=2'],
   ]);
   takes(table, "192.0.2.1", 0, 0);
-  expect(rateFields(RATE, table.take("pages", RATE, "192.0.2.1", at(500)))).toEqual([
+  expect(rateHeaders(RATE, table.take("pages", RATE, "192.0.2.1", at(500)))).toEqual([
     ["ratelimit-policy", '"client";q=3;w=6'],
     ["ratelimit", '"client";r=0;t=2'],
     ["retry-after", "2"],

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { checkSignature, mayBeSigned, takeSignature } from "../../../edge/action/signed-url.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 
 const MAC = "A".repeat(43);
 const SIGNED = `meridian-expires=2000&meridian-key=k1&meridian-signature=${MAC}`;
@@ -14,9 +14,9 @@ describe("removing the parameters", () => {
   const take = (query: string, cookie?: string) => {
     const taken = takeSignature(
       `https://h.example/a${query}`,
-      Fields.from(cookie === undefined ? [] : [["cookie", cookie]]),
+      HeadersList.from(cookie === undefined ? [] : [["cookie", cookie]]),
     );
-    return [taken.url.slice("https://h.example/a".length), taken.fields.get("cookie"), taken.parameters.join("&")];
+    return [taken.url.slice("https://h.example/a".length), taken.headers.get("cookie"), taken.parameters.join("&")];
   };
   test.each([
     [`?${SIGNED}`, undefined, ["", undefined, SIGNED]],

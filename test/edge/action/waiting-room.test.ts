@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { type EpochMillis, epochMillis, seconds } from "../../../config/runtime/units.ts";
 import { giveTurn } from "../../../edge/action/turns.ts";
 import { enterRoom, type RoomDecision, waitingPage } from "../../../edge/action/waiting-room.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 
 const MINUTE = 60_000;
 const RULE = { visitorsPerMinute: 60, minutes: 10 };
@@ -21,10 +21,10 @@ class Room {
   visitor(route = "shop") {
     let cookie = "other=1";
     return async (): Promise<RoomDecision> => {
-      const fields = Fields.from([["cookie", cookie]]);
+      const headers = HeadersList.from([["cookie", cookie]]);
       const decision = await enterRoom(
         RULE,
-        { route, fields, isSecure: true, now: this.now },
+        { route, headers, isSecure: true, now: this.now },
         {
           sign: async (text) => sign(text),
           isSigned: async (text, signature) => sign(text) === signature,
@@ -142,7 +142,7 @@ describe("a waiting room", () => {
     const visit = room.visitor();
     await visit();
     const decision = await visit();
-    expect(decision.kind === "open" && decision.fields.get("cookie")).toBe("other=1");
+    expect(decision.kind === "open" && decision.headers.get("cookie")).toBe("other=1");
   });
 
   test.each([
@@ -156,7 +156,7 @@ describe("a waiting room", () => {
     const enter = (cookie: string, turn: EpochMillis) =>
       enterRoom(
         RULE,
-        { route: "shop", fields: Fields.from([["cookie", cookie]]), isSecure: false, now: room.now },
+        { route: "shop", headers: HeadersList.from([["cookie", cookie]]), isSecure: false, now: room.now },
         { ...ports, turn: async () => ({ turn }) },
       );
     const later = epochMillis(room.now + 5_000);
@@ -171,11 +171,11 @@ describe("a waiting room", () => {
     const visit = room.visitor();
     const { said } = await visit();
     const [cookie = ""] = (said[0]?.[1] ?? "").split(";");
-    const other = Fields.from([["cookie", cookie]]);
+    const other = HeadersList.from([["cookie", cookie]]);
     let turnRequests = 0;
     await enterRoom(
       RULE,
-      { route: "tickets", fields: other, isSecure: true, now: room.now },
+      { route: "tickets", headers: other, isSecure: true, now: room.now },
       {
         sign: async (text) => sign(text),
         isSigned: async (text, signature) => sign(text) === signature,

@@ -25,11 +25,11 @@ const routeOf = (settings = {}) => withFramework(routeSchema.parse({ ...ALL, ...
 
 /** The advice on one probe for each path. */
 function probed(responses, { route = {}, isPurged = false, request = {}, ...more } = {}) {
-  const probes = Object.entries(responses).map(([path, { status = 200, ...fields }]) => ({
+  const probes = Object.entries(responses).map(([path, { status = 200, ...headers }]) => ({
     url: `http://site.test${path}`,
     request: Object.entries({ ...OPENING, ...request }),
     status,
-    response: Object.entries({ ...HTML, ...fields }),
+    response: Object.entries({ ...HTML, ...headers }),
     cause: "new",
     at: epochMillis(0),
     ...more,
@@ -88,8 +88,8 @@ describe("a lifetime", () => {
   test.each([
     [FEED, { defaultSeconds: 300 }],
     [{ ...FEED, ...control("max-age=0") }, { edgeSeconds: 300 }],
-  ])("for a feed with %j gets a route without the pageSeconds of the present one", (fields, ttl) => {
-    const text = printed(probed({ "/feed/": fields }, { route: { ttl: FOR_PAGES } }));
+  ])("for a feed with %j gets a route without the pageSeconds of the present one", (headers, ttl) => {
+    const text = printed(probed({ "/feed/": headers }, { route: { ttl: FOR_PAGES } }));
     expect(followed([{ ...ALL, ttl: FOR_PAGES }], text).map((route) => route.ttl)).toEqual([ttl, FOR_PAGES]);
     expect(text).toContain("not searched for a form's token");
   });
@@ -101,13 +101,13 @@ describe("a lifetime", () => {
 
   test.each([{ pragma: "no-cache" }, control("s-maxage=0"), { "content-security-policy": "script-src 'nonce-abc'" }])(
     "for a page with %j, which pageSeconds leaves out, can only come from the origin",
-    (fields) => {
-      expect(probed({ "/": fields })).toMatchObject([{ kind: "origin" }]);
+    (headers) => {
+      expect(probed({ "/": headers })).toMatchObject([{ kind: "origin" }]);
     },
   );
 
   test("for a page that is also JSON gives the route's other JSON none", async () => {
-    const cdn = new TwoTiers([ALL], ({ path }) => ({ fields: path.includes("json") ? JSON_TYPE : HTML }));
+    const cdn = new TwoTiers([ALL], ({ path }) => ({ headers: path.includes("json") ? JSON_TYPE : HTML }));
     for (const path of ["/a", "/a?json"]) for (const _ of [1, 2, 3, 4]) await cdn.get(path, OPENING);
     const [route] = followed([ALL], uncommented(printed(adviceOn(cdn))));
     expect(route.ttl).toEqual({ pageSeconds: 300, pageStaleSeconds: 3600 });
@@ -125,8 +125,8 @@ describe("a lifetime", () => {
   test.each([
     ["/-/healthy", { "content-type": "text/plain" }],
     ["/api/v1/targets", JSON_TYPE],
-  ])("for %s, which is no page, is a comment until the owner confirms it", (path, fields) => {
-    const text = printed(probed({ [path]: fields }, { request: { accept: "*/*" } }));
+  ])("for %s, which is no page, is a comment until the owner confirms it", (path, headers) => {
+    const text = printed(probed({ [path]: headers }, { request: { accept: "*/*" } }));
     expect(followed([ALL], text)).toEqual([ALL]);
     expect(followed([ALL], uncommented(text))[0]).toMatchObject({ match: { paths: [path] }, ttl: {} });
   });
@@ -139,8 +139,8 @@ describe("a lifetime", () => {
     [control("no-cache"), "Meridian-CDN-Cache-Control: max-age=300"],
     [control("private"), "Meridian-CDN-Cache-Control: max-age=300"],
     [{ ...control("max-age=60"), "cdn-cache-control": "no-store" }, "Meridian-CDN-Cache-Control: max-age=300"],
-  ])("for %j is the one that works", (fields, line) => {
-    expect(linesOf(probed({ "/a": fields }))).toContain(line);
+  ])("for %j is the one that works", (headers, line) => {
+    expect(linesOf(probed({ "/a": headers }))).toContain(line);
   });
 
   test("that cannot override the origin names its header, whatever the route has set", () => {
@@ -184,8 +184,8 @@ describe("a lifetime", () => {
 
   test.each([SCRIPT, { "content-type": "text/javascript" }])(
     "for rendered scripts with %j is a comment, which names no folder",
-    (fields) => {
-      const rendered = { ...fields, etag: 'W/"1"' };
+    (headers) => {
+      const rendered = { ...headers, etag: 'W/"1"' };
       const text = printed(probed({ "/chat/a.js": rendered, "/chat/b.js": rendered }));
       expect(followed([ALL], text)).toEqual([ALL]);
       expect(followed([ALL], uncommented(text))[0].match.paths).toEqual(["/chat/a.js", "/chat/b.js"]);
@@ -201,7 +201,7 @@ describe("a lifetime", () => {
 
   test("for an image without validators is a comment if the site's other files are hits", async () => {
     const cdn = new TwoTiers([ALL], ({ path }) => ({
-      fields: { "content-type": "image/png", ...(path.includes("logo") && control("max-age=600")) },
+      headers: { "content-type": "image/png", ...(path.includes("logo") && control("max-age=600")) },
     }));
     for (const path of ["/logo.png", "/code.png"]) for (const _ of [1, 2, 3, 4]) await cdn.get(path, BROWSER);
     const text = printed(adviceOn(cdn));
@@ -225,13 +225,13 @@ describe("a lifetime", () => {
     [{ "content-length": `${8 * MiB + 1}`, etag: '"1"' }, false],
     [{ "content-length": `${8 * MiB + 1}`, etag: "0x8D4BCC2E4835CD0" }, true],
     [{ status: 206, "content-range": `bytes 0-9/${9 * MiB}` }, true],
-  ])("for a file with %j needs a strong ETag: %s", (fields, isNeeded) => {
+  ])("for a file with %j needs a strong ETag: %s", (headers, isNeeded) => {
     const [advice] = probed({
       "/a.mp4": {
         "content-type": "video/mp4",
         "last-modified": new Date(0).toUTCString(),
         "cache-control": "max-age=0",
-        ...fields,
+        ...headers,
       },
     });
     expect(printed([advice]).includes("send a strong ETag")).toBe(isNeeded);
@@ -329,8 +329,8 @@ describe("a new route", () => {
 });
 
 describe("a refused fill", () => {
-  const demanding = ({ fields }) =>
-    fields.has("x-api-version") ? { fields: { ...HTML, ...control("max-age=60") }, body: "ok" } : { status: 400 };
+  const demanding = ({ headers }) =>
+    headers.has("x-api-version") ? { headers: { ...HTML, ...control("max-age=60") }, body: "ok" } : { status: 400 };
   const visit = async (cdn) => {
     for (let count = 0; count < 8; count++) await cdn.get("/api/it's", { ...BROWSER, "x-api-version": "2" });
     return cdn;
@@ -360,9 +360,9 @@ describe("a refused fill", () => {
 });
 
 describe("a cookie", () => {
-  const greeting = ({ fields }) => ({
-    fields: { ...HTML, "cache-control": "max-age=3600" },
-    body: /who=\w+/.exec(fields.get("cookie") ?? "")?.[0] ?? "guest",
+  const greeting = ({ headers }) => ({
+    headers: { ...HTML, "cache-control": "max-age=3600" },
+    body: /who=\w+/.exec(headers.get("cookie") ?? "")?.[0] ?? "guest",
   });
   async function visited(cookies, route = {}) {
     const cdn = new TwoTiers([{ ...ALL, ...route }], greeting);
@@ -424,15 +424,15 @@ describe("a cookie", () => {
 });
 
 test.each(["shopid", "OCSESSID"])("a shop that gives every guest %s is first pointed to the recipe", async (name) => {
-  const cdn = new TwoTiers([ALL], ({ method, path, fields }) => {
-    if (method === "POST") return { status: 302, fields: { location: "/index.php?page=shopping_cart" } };
-    if (path.endsWith(".png")) return { fields: { "content-type": "image/png" } };
-    const session = fields.has("cookie") ? {} : { "set-cookie": `${name}=1` };
-    return { fields: { ...HTML, "cache-control": "no-store", ...session }, body: "Tea" };
+  const cdn = new TwoTiers([ALL], ({ method, path, headers }) => {
+    if (method === "POST") return { status: 302, headers: { location: "/index.php?page=shopping_cart" } };
+    if (path.endsWith(".png")) return { headers: { "content-type": "image/png" } };
+    const session = headers.has("cookie") ? {} : { "set-cookie": `${name}=1` };
+    return { headers: { ...HTML, "cache-control": "no-store", ...session }, body: "Tea" };
   });
   const shopper = { ...OPENING, cookie: `${name}=1` };
   for (const path of ["/", "/index.php?product=7"])
-    for (const fields of [OPENING, OPENING, shopper, shopper, shopper]) await cdn.get(path, fields);
+    for (const headers of [OPENING, OPENING, shopper, shopper, shopper]) await cdn.get(path, headers);
   for (let count = 0; count < 20; count++) await cdn.get("/logo.png", BROWSER);
   await cdn.get("/index.php?product=7&action=add", shopper, "POST");
   const advice = adviceOn(cdn);
@@ -445,7 +445,7 @@ test.each(["shopid", "OCSESSID"])("a shop that gives every guest %s is first poi
 
 test("a query is dropped only if campaigns add it, and unique queries get no lifetime", async () => {
   const cdn = new TwoTiers([ALL], ({ path }) => ({
-    fields: path.startsWith("/search") ? HTML : control("max-age=60"),
+    headers: path.startsWith("/search") ? HTML : control("max-age=60"),
   }));
   for (let count = 0; count < 25; count++) {
     for (const path of ["/app.js?v=", "/search?q=", "/?fbclid="]) await cdn.get(path + count, BROWSER);
@@ -454,7 +454,7 @@ test("a query is dropped only if campaigns add it, and unique queries get no lif
 });
 
 test("a rarely requested private page gets advice only if somebody asks about it", async () => {
-  const cdn = new TwoTiers([ALL], ({ path }) => ({ fields: control(path === "/own" ? "private" : "max-age=60") }));
+  const cdn = new TwoTiers([ALL], ({ path }) => ({ headers: control(path === "/own" ? "private" : "max-age=60") }));
   for (let count = 0; count < 60; count++) await cdn.get(count < 2 ? "/own" : "/", BROWSER);
   expect(adviceOn(cdn)).toEqual([]);
   expect(adviceOn(cdn, { about: "http://site.test/own?a" })).toMatchObject([{ kind: "origin", paths: ["/own"] }]);

@@ -53,18 +53,18 @@ class Browsers {
     this.cdn = new TwoTiers(routes, (seen) => site.respond(seen));
   }
 
-  async send({ id, cookies = {} }, target: string, fields = {}, method = "GET") {
+  async send({ id, cookies = {} }, target: string, headers = {}, method = "GET") {
     const jar = { ...cookies, ...this.#jars.get(id) };
     const cookie = Object.entries(jar).map((pair) => pair.join("="));
-    const accept = target.startsWith("/api/") || "hx-request" in fields ? "*/*" : "text/html";
+    const accept = target.startsWith("/api/") || "hx-request" in headers ? "*/*" : "text/html";
     const sent = {
       "user-agent": "Mozilla/5.0",
       accept,
       ...(cookie.length > 0 && { cookie: cookie.join("; ") }),
-      ...fields,
+      ...headers,
     };
     const got = await this.cdn.get(target, sent, method, { address: `192.0.2.${id}` });
-    const [name, value] = got.response.fields.get("set-cookie")?.split("=") ?? [];
+    const [name, value] = got.response.headers.get("set-cookie")?.split("=") ?? [];
     if (name !== undefined) this.#jars.set(id, { ...this.#jars.get(id), [name]: value });
     if (got.response.meta.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
     return { ...got, sent: new Map(Object.entries(sent)), renewed: value };

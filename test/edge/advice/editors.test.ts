@@ -9,10 +9,10 @@ import { adviceOn, followed, printed, topsOf } from "./owner.ts";
 
 const ALL = { name: "all", origin: "shop" };
 const MEMBER = { cookie: "sessionid=ann" };
-const HTML = { fields: { "content-type": "text/html" } };
-const JSON_TYPE = { fields: { "content-type": "application/json" } };
-const DRUPAL = { status: 303, fields: { location: "/", "x-generator": "Drupal 10" } };
-const to = (location: string) => ({ status: 303, fields: { location } });
+const HTML = { headers: { "content-type": "text/html" } };
+const JSON_TYPE = { headers: { "content-type": "application/json" } };
+const DRUPAL = { status: 303, headers: { location: "/", "x-generator": "Drupal 10" } };
+const to = (location: string) => ({ status: 303, headers: { location } });
 
 /** Each write is a request's line, its headers, and the origin's response. */
 async function site(writes, routes = [ALL], page = HTML) {
@@ -20,9 +20,9 @@ async function site(writes, routes = [ALL], page = HTML) {
   const cdn = new TwoTiers(routes, ({ method, path }) =>
     method !== "GET" ? writeResponse : path.startsWith("/api") ? JSON_TYPE : page,
   );
-  for (const [line, fields, said] of writes) {
+  for (const [line, headers, said] of writes) {
     writeResponse = said;
-    await cdn.get(line.split(" ")[1], fields, line.split(" ")[0]);
+    await cdn.get(line.split(" ")[1], headers, line.split(" ")[0]);
   }
   for (const _ of [1, 2, 3]) await cdn.get("/", { "user-agent": "Mozilla/5.0", accept: "text/html" });
   return cdn;
@@ -52,12 +52,12 @@ test.each([
   ["POST /cart/7", MEMBER, to("/cart"), undefined],
   ["POST /account/address", MEMBER, to("/account"), undefined],
   ["POST /Tea", {}, to("/Tea"), undefined],
-  ["PUT /admin/posts/7", MEMBER, { fields: { "x-cache-invalidate": "/*" } }, undefined],
-])("after %s with %j and the response %j, saves purge at %j", async (line, fields, said, paths) => {
-  expect(purgingPaths(routesAfter(await site([[line, fields, said]])))).toEqual(paths);
+  ["PUT /admin/posts/7", MEMBER, { headers: { "x-cache-invalidate": "/*" } }, undefined],
+])("after %s with %j and the response %j, saves purge at %j", async (line, headers, said, paths) => {
+  expect(purgingPaths(routesAfter(await site([[line, headers, said]])))).toEqual(paths);
 });
 
-const CHAT = ["POST /api/chat", MEMBER, { fields: { "content-type": "text/event-stream" } }];
+const CHAT = ["POST /api/chat", MEMBER, { headers: { "content-type": "text/event-stream" } }];
 
 test("a URL that responds with an event stream takes no saves, even if it also responds with JSON", async () => {
   expect(purgingPaths(routesAfter(await site([CHAT, ["POST /api/chat", MEMBER, JSON_TYPE]])))).toBeUndefined();
@@ -73,9 +73,9 @@ test.each([
   ["POST /index.php?action=add", {}, undefined],
   ["POST /korb/neu", from("/tea"), undefined],
   ["POST /verwaltung/seiten/7", from("/verwaltung/seiten"), ["/verwaltung/*"]],
-])("where every guest gets a session, after %s with %j, saves purge at %j", async (line, fields, paths) => {
-  const page = { fields: { ...HTML.fields, "set-cookie": "sessionid=new" }, body: "Tea" };
-  const cdn = await site([[line, { ...MEMBER, ...fields }, to("/weiter")]], [ALL], page);
+])("where every guest gets a session, after %s with %j, saves purge at %j", async (line, headers, paths) => {
+  const page = { headers: { ...HTML.headers, "set-cookie": "sessionid=new" }, body: "Tea" };
+  const cdn = await site([[line, { ...MEMBER, ...headers }, to("/weiter")]], [ALL], page);
   expect(adviceOn(cdn).length).toBeGreaterThan(0);
   expect(purgingPaths(routesAfter(cdn))).toEqual(paths);
 });
@@ -136,9 +136,9 @@ test.each([
   ["POST /api/pages/tea", {}, ["all"], [APP]],
   ["POST /api/pages/tea", { "x-app": "1" }, ["app"], [{ name: "app", match: IN_APP, mode: "bypass" }]],
   ["PUT /panel/tea", {}, ["all"], [{ ...PANEL, match: { ...PANEL.match, methods: ["POST"] } }]],
-])("the route that took %s with %j decides that %j need a purge", async (line, fields, names, routes) => {
+])("the route that took %s with %j decides that %j need a purge", async (line, headers, names, routes) => {
   const all = [...routes.map((route) => ({ ...route, origin: "shop" })), ALL];
-  const cdn = await site([[line, { ...MEMBER, ...fields }, JSON_TYPE]], all);
+  const cdn = await site([[line, { ...MEMBER, ...headers }, JSON_TYPE]], all);
   expect(adviceOn(cdn).flatMap(({ renewsPages, route }) => (renewsPages ? route : []))).toEqual(names);
 });
 

@@ -1,7 +1,7 @@
 // When `top` names `sameForAll`, and that following it halves the origin's load.
 
 import { expect, test } from "vitest";
-import { subresourceFields } from "../../fixtures/browser-fields.ts";
+import { subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, followed, printed, uncommented } from "./owner.ts";
 
@@ -9,12 +9,12 @@ const ALL = { name: "all", origin: "shop" };
 
 async function visited(routes: object[], { files = 64, visits = 2 } = {}) {
   const cdn = new TwoTiers(routes, ({ path }) => ({
-    fields: { "content-type": path === "/" ? "text/html" : "image/png", "cache-control": "max-age=3600" },
+    headers: { "content-type": path === "/" ? "text/html" : "image/png", "cache-control": "max-age=3600" },
   }));
   await cdn.get("/");
   for (let file = 0; file < files; file += 1)
     for (let visit = 0; visit < visits; visit += 1)
-      await cdn.get(`/tiles/${file}.png`, subresourceFields("image", visit));
+      await cdn.get(`/tiles/${file}.png`, subresourceHeaders("image", visit));
   return cdn;
 }
 

@@ -31,7 +31,7 @@ export const UNOBSERVED = ["/warenkorb/", "/shop/warenkorb", "/docs/konto.html",
 /** The only member who may save. */
 export const EDITOR = "m0";
 
-const cookieOf = (fields, name) => new RegExp(`(?:^|; )${name}=(\\w+)`).exec(fields.get("cookie") ?? "")?.[1];
+const cookieOf = (headers, name) => new RegExp(`(?:^|; )${name}=(\\w+)`).exec(headers.get("cookie") ?? "")?.[1];
 
 export class GeneratedSite {
   readonly cookies;
@@ -61,50 +61,51 @@ export class GeneratedSite {
   }
 
   /** The page that a request should get. */
-  bodyOf(path: string, fields): string {
+  bodyOf(path: string, headers): string {
     const { vary, control } = this.pages.get(path) ?? {};
-    const part = vary === "HX-Request" && fields.has("hx-request") ? "fragment" : "page";
+    const part = vary === "HX-Request" && headers.has("hx-request") ? "fragment" : "page";
     // One id among many gets another page. Comparisons may miss that, so only pages without a lifetime do it.
-    const design = UNCACHED.includes(control) && cookieOf(fields, "gruppe") === "late" ? "new" : "old";
-    return `<p>${path} ${part} ${this.version} ${design} for ${this.#memberOf(fields) ?? "guests"}`;
+    const design = UNCACHED.includes(control) && cookieOf(headers, "gruppe") === "late" ? "new" : "old";
+    return `<p>${path} ${part} ${this.version} ${design} for ${this.#memberOf(headers) ?? "guests"}`;
   }
 
   /** The second cache ignores cookies, as nginx does. Its owner has excluded the pages that had a lifetime before. */
   respond(seen: Seen): Said {
     if (this.isDown) return { status: 503 };
     const [path] = seen.path.split("?");
-    if (seen.method === "POST") return this.#posted(path, seen.fields);
-    const said = this.#nginx.get(seen.path) ?? this.#advised(path, seen.fields, this.#rendered(path, seen.fields));
-    const isStorable = /max-?age=[1-9]/.test(said.fields["cache-control"] ?? "") && !said.fields["set-cookie"];
+    if (seen.method === "POST") return this.#posted(path, seen.headers);
+    const said = this.#nginx.get(seen.path) ?? this.#advised(path, seen.headers, this.#rendered(path, seen.headers));
+    const isStorable = /max-?age=[1-9]/.test(said.headers["cache-control"] ?? "") && !said.headers["set-cookie"];
     if (isStorable && UNCACHED.includes(this.pages.get(path)?.control)) this.#nginx.set(seen.path, said);
     return said;
   }
 
-  #memberOf(fields): string | undefined {
-    return /^m\d+/.exec(cookieOf(fields, this.cookies.login) ?? "")?.[0];
+  #memberOf(headers): string | undefined {
+    return /^m\d+/.exec(cookieOf(headers, this.cookies.login) ?? "")?.[0];
   }
 
   /** The fixture's requests have no body, so their content is in a header. */
-  #posted(path: string, fields): Said {
-    if (path.startsWith(NOTES)) this.notes = fields.get("x-content");
+  #posted(path: string, headers): Said {
+    if (path.startsWith(NOTES)) this.notes = headers.get("x-content");
     if (path === CART) {
-      const cart = cookieOf(fields, "korb_session") ?? `k${++this.#serial}`;
+      const cart = cookieOf(headers, "korb_session") ?? `k${++this.#serial}`;
       this.#carts.set(cart, (this.#carts.get(cart) ?? 0) + 1);
-      return { status: 303, fields: { location: CART, "set-cookie": `korb_session=${cart}` } };
+      return { status: 303, headers: { location: CART, "set-cookie": `korb_session=${cart}` } };
     }
     if (path !== SAVE) return {};
     // Others are sent away with the same status, so that a forged cookie looks like an edit.
-    if (this.#memberOf(fields) === EDITOR) this.version += 1;
-    return { status: 303, fields: { location: "/verwaltung" } };
+    if (this.#memberOf(headers) === EDITOR) this.version += 1;
+    return { status: 303, headers: { location: "/verwaltung" } };
   }
 
-  #rendered(path: string, fields): Said {
+  #rendered(path: string, requestHeaders): Said {
     const type = { "content-type": path.startsWith("/api/") ? "application/json" : "text/html" };
-    if (path === NOTES) return { body: this.notes, fields: type };
-    if (path === CART) return { body: `<p>${this.#carts.get(cookieOf(fields, "korb_session")) ?? 0}`, fields: type };
+    if (path === NOTES) return { body: this.notes, headers: type };
+    if (path === CART)
+      return { body: `<p>${this.#carts.get(cookieOf(requestHeaders, "korb_session")) ?? 0}`, headers: type };
     if (UNOBSERVED.includes(path)) return this.#unobserved(path, type);
     const { given, isRenewed } = this.cookies;
-    const [held, member] = [cookieOf(fields, given), this.#memberOf(fields)];
+    const [held, member] = [cookieOf(requestHeaders, given), this.#memberOf(requestHeaders)];
     const { control, vary } = this.pages.get(path) ?? {};
     const headers = {
       ...type,
@@ -112,31 +113,31 @@ export class GeneratedSite {
       ...(vary && { vary }),
       ...(given && (isRenewed || !held) && { "set-cookie": `${given}=${held ?? `g${++this.#serial}`}` }),
     };
-    if (path === MEMBERS_ONLY && !member) return { status: 302, fields: { ...headers, location: "/anmelden" } };
+    if (path === MEMBERS_ONLY && !member) return { status: 302, headers: { ...headers, location: "/anmelden" } };
     if (path === FORM)
-      return { body: `<input type="hidden" name="_token" value="${fields.get("x-forwarded-for")}">`, fields: headers };
-    const body = this.bodyOf(path, fields);
-    return { body, fields: { ...headers, etag: `W/"${body.replaceAll(" ", "-")}"` } };
+      return { body: `<input type="hidden" name="_token" value="${requestHeaders.get("x-forwarded-for")}">`, headers };
+    const body = this.bodyOf(path, requestHeaders);
+    return { body, headers: { ...headers, etag: `W/"${body.replaceAll(" ", "-")}"` } };
   }
 
   #unobserved(path: string, type): Said {
     const id = ++this.#serial;
-    if (path.includes("korb")) return { body: `<p>${id}`, fields: { ...type, "set-cookie": `wagen=${id}` } };
+    if (path.includes("korb")) return { body: `<p>${id}`, headers: { ...type, "set-cookie": `wagen=${id}` } };
     return {
       body: path.startsWith("/api/") ? `${id}` : `<input type="hidden" name="csrf" value="${id}">`,
-      fields: type,
+      headers: type,
     };
   }
 
   /** The owner sends each printed header to everybody, whatever the sentence before it says. */
   #advised(path: string, sent, said: Said): Said {
-    const fields = { ...said.fields };
+    const headers = { ...said.headers };
     for (const { text, lines } of this.#advice.flatMap(({ paths, steps }) => (paths.includes(path) ? steps : []))) {
       for (const [, name, value] of lines.join("\n").matchAll(/^([A-Z][\w-]+): (.*)/gm))
-        fields[name.toLowerCase()] = value;
+        headers[name.toLowerCase()] = value;
       const isSpared = text.startsWith("Only for visitors who have no") && cookieOf(sent, this.cookies.given);
-      if (text.includes("without Set-Cookie") && !isSpared) delete fields["set-cookie"];
+      if (text.includes("without Set-Cookie") && !isSpared) delete headers["set-cookie"];
     }
-    return { ...said, fields };
+    return { ...said, headers };
   }
 }

@@ -15,17 +15,17 @@ const PAGES = ["/", "/blog/tea", "/de/tee", "/wiki/tea"];
 const DATA = ["/api/articles", "/api/comments", "/notes/_changes"];
 
 const advised = (cdn, options = {}) => adviceOn(cdn, options).flatMap(({ paths }) => paths);
-async function read(cdn, paths, fields = {}) {
-  for (const path of [...paths, ...paths, ...paths]) await cdn.get(path, { ...BROWSER, ...fields });
+async function read(cdn, paths, headers = {}) {
+  for (const path of [...paths, ...paths, ...paths]) await cdn.get(path, { ...BROWSER, ...headers });
   return cdn;
 }
 
-async function afterWrite(line: string, fields = {}, said = {}) {
+async function afterWrite(line: string, headers = {}, said = {}) {
   const cdn = new TwoTiers({}, ({ method, path }) =>
-    method === "GET" ? { fields: PAGES.includes(path) ? HTML : { "content-type": "application/json" } } : said,
+    method === "GET" ? { headers: PAGES.includes(path) ? HTML : { "content-type": "application/json" } } : said,
   );
   const [method, target] = line.split(" ");
-  await cdn.get(target, { ...BROWSER, ...fields }, method);
+  await cdn.get(target, { ...BROWSER, ...headers }, method);
   return read(cdn, [...PAGES, ...DATA]);
 }
 
@@ -43,20 +43,20 @@ test.each([
   ["PUT /notes/1", { referer: "http://site.test/wiki/tea?a" }, {}, ["/wiki/tea", "/notes/_changes"]],
   ["POST /wiki/mate/edit", {}, { status: 303 }, ["/wiki/tea"]],
   ["POST /blog/tea", { referer: "http://site.test/blog/tea" }, {}, []],
-  ["POST /blog/tea", {}, { status: 302, fields: { location: "/blog/tea?sent" } }, []],
+  ["POST /blog/tea", {}, { status: 302, headers: { location: "/blog/tea?sent" } }, []],
   [
     "POST /blog/tea/post",
     { referer: "http://site.test/blog/tea" },
-    { status: 302, fields: { location: "../tea" } },
+    { status: 302, headers: { location: "../tea" } },
     [],
   ],
   ["POST /blog/tea/post", { referer: "http://site.test/blog/tea" }, {}, ["/blog/tea"]],
-  ["POST /blog/anmelden", {}, { status: 302, fields: { "set-cookie": "sessionid=ann" } }, []],
+  ["POST /blog/anmelden", {}, { status: 302, headers: { "set-cookie": "sessionid=ann" } }, []],
   ["POST /blog/neu", MEMBER, {}, []],
   ["POST /blog/xmlrpc.php", {}, {}, []],
   ["POST /de/kontakt", {}, {}, []],
-])("%s with %j and the response %j ends the advice for %j", async (line, fields, said, ended) => {
-  const paths = advised(await afterWrite(line, fields, said));
+])("%s with %j and the response %j ends the advice for %j", async (line, headers, said, ended) => {
+  const paths = advised(await afterWrite(line, headers, said));
   expect([...PAGES, ...DATA].filter((path) => !paths.includes(path))).toEqual(ended);
 });
 
@@ -72,7 +72,7 @@ test("pages that guests write are excluded from the lifetime for all pages, and 
 });
 
 test("pages with a token are named, with the hook that can cache them", async () => {
-  const cdn = await read(new TwoTiers({}, () => ({ fields: HTML, body: TOKEN })), ["/thread"]);
+  const cdn = await read(new TwoTiers({}, () => ({ headers: HTML, body: TOKEN })), ["/thread"]);
   expect(withheldOn(cdn)).toMatchObject([
     { paths: ["/thread"], share: 1, text: expect.stringContaining("fetchOrigin") },
   ]);
@@ -93,7 +93,7 @@ test.each([
   [302, { cookie: "kunde=ann" }, []],
   [302, {}, []],
 ])("a path that has sent %i, and its page to a visitor with %j, leaves advice for %j", async (status, sent, paths) => {
-  const cdn = new TwoTiers({}, ({ fields }) => (fields.has("x-stranger") ? { status } : { fields: HTML }));
+  const cdn = new TwoTiers({}, ({ headers }) => (headers.has("x-stranger") ? { status } : { headers: HTML }));
   await read(cdn, ["/a"], { "x-stranger": "1" });
   expect(advised(await read(cdn, ["/a"], sent))).toEqual(paths);
 });
@@ -110,20 +110,20 @@ test.each([
 });
 
 test("a guests' token ends the advice, a members' token does not, and neither reaches the meter", async () => {
-  const cdn = new TwoTiers({}, ({ path, fields }) => ({
-    fields: { ...HTML, "cache-control": "private", "set-cookie": "sessionid=secret" },
-    body: path === "/kontakt" || fields.has("cookie") ? TOKEN : "Tea",
+  const cdn = new TwoTiers({}, ({ path, headers }) => ({
+    headers: { ...HTML, "cache-control": "private", "set-cookie": "sessionid=secret" },
+    body: path === "/kontakt" || headers.has("cookie") ? TOKEN : "Tea",
   }));
-  for (const fields of [MEMBER, MEMBER, {}]) await read(cdn, ["/", "/kontakt"], fields);
+  for (const headers of [MEMBER, MEMBER, {}]) await read(cdn, ["/", "/kontakt"], headers);
   expect(adviceOn(cdn)).toMatchObject([{ paths: ["/"], isUpperBound: true }]);
   expect(JSON.stringify(topsOf(cdn))).not.toContain("secret");
   expect(advised(cdn, { tops: topsOf({ ...cdn, pages: {} }) }), "before a page was read").toEqual([]);
 });
 
 test("a page that guests get from the cache, and others in private, gets no lifetime", async () => {
-  const cdn = new TwoTiers({ unknownCookies: "origin" }, ({ fields }) => ({
-    fields: { ...HTML, "cache-control": fields.has("cookie") ? "private" : "max-age=60" },
+  const cdn = new TwoTiers({ unknownCookies: "origin" }, ({ headers }) => ({
+    headers: { ...HTML, "cache-control": headers.has("cookie") ? "private" : "max-age=60" },
   }));
-  for (const fields of [{}, {}, { cookie: "kunde=ann" }]) await read(cdn, ["/a"], fields);
+  for (const headers of [{}, {}, { cookie: "kunde=ann" }]) await read(cdn, ["/a"], headers);
   expect(adviceOn(cdn)).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { canReadInOrder, once, partOf, partsOf, sourceOf } from "../../../edge/body/body-parts.ts";
 import type { Body, ByteSource } from "../../../edge/body/source.ts";
 import type { ByteRange } from "../../../edge/http/range.ts";
-import { fieldsOf } from "../http/exchange.ts";
+import { headersOf } from "../http/exchange.ts";
 
 const CONTENT = Uint8Array.from({ length: 100 }, (_, index) => index);
 
@@ -61,7 +61,7 @@ describe("one part", () => {
 });
 
 describe("several parts", () => {
-  const stored = { fields: fieldsOf({ "content-type": "text/plain" }), length: CONTENT.length };
+  const stored = { headers: headersOf({ "content-type": "text/plain" }), length: CONTENT.length };
   /** The bytes of the parts, located by their own Content-Range as a client would do it. */
   function readBack(body: number[], boundary: string): { range: string; type: string; bytes: number[] }[] {
     const text = String.fromCharCode(...body);

@@ -9,10 +9,10 @@ import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 const LEASE = SHARD_LIMITS.sentValidMillis;
 const OTHER = { urls: ["http://site.test/other"] };
 
-async function withCopy(fields: Record<string, string> = {}): Promise<EdgeWorld> {
+async function withCopy(headers: Record<string, string> = {}): Promise<EdgeWorld> {
   const world = new EdgeWorld();
   world.dataCentre.ignoresDeletions = true;
-  await world.copied(fields);
+  await world.copied(headers);
   return world;
 }
 
@@ -24,10 +24,10 @@ async function elsewhere(world: EdgeWorld): Promise<void> {
 }
 
 describe("a reload in another data centre", () => {
-  async function reloaded(status: number, fields: Record<string, string>): Promise<EdgeWorld> {
+  async function reloaded(status: number, headers: Record<string, string>): Promise<EdgeWorld> {
     const world = await withCopy({ etag: '"1"' });
     const reloading = world.visit({ "cache-control": "no-cache" });
-    (await world.only()).respond(status, fields, status === 304 ? undefined : "new");
+    (await world.only()).respond(status, headers, status === 304 ? undefined : "new");
     await reloading;
     world.recall.resume();
     await elsewhere(world);
@@ -48,8 +48,8 @@ describe("a reload in another data centre", () => {
     ["is confirmed", 304, { etag: '"1"' }],
     ["brings the same version", 200, { ...FRESH, etag: 'W/"1"' }],
     ["fails", 500, {}],
-  ])("that %s leaves them", async (_what, status, fields) => {
-    const world = await reloaded(status, fields);
+  ])("that %s leaves them", async (_what, status, headers) => {
+    const world = await reloaded(status, headers);
     expect([await world.visit(), world.recalls]).toEqual(["edge 200 old", 0]);
   });
 });

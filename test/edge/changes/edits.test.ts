@@ -6,8 +6,8 @@ import { TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const MEMBER = { cookie: "sessionid=ann" };
 const SITE = { invalidation: "site", ttl: { defaultSeconds: 300, byStatus: { 404: 300 } } };
-const typed = (type: string, status = 200) => ({ status, fields: { "content-type": type } });
-const setting = (cookie: string) => ({ status: 303, fields: { location: "/", "set-cookie": cookie } });
+const typed = (type: string, status = 200) => ({ status, headers: { "content-type": type } });
+const setting = (cookie: string) => ({ status: 303, headers: { location: "/", "set-cookie": cookie } });
 
 test.each([
   ["POST /Tea", MEMBER, { status: 303 }, true],
@@ -16,11 +16,11 @@ test.each([
   ["DELETE /api/posts/1", { "x-api-key": "1" }, { status: 204 }, true],
   ["POST /wikiedit", { cookie: "fossil-4f1c=ann" }, { status: 302 }, true],
   ["POST /Tea", MEMBER, setting("sessionid=renewed"), true],
-  ["POST /Tea", MEMBER, { status: 301, fields: { location: "/Tea" } }, true],
+  ["POST /Tea", MEMBER, { status: 301, headers: { location: "/Tea" } }, true],
   ["POST /Tea", {}, { status: 303 }, false],
   ["POST /Tea", { cookie: "_ga=1; csrftoken=2" }, { status: 303 }, false],
   ["POST /Tea", MEMBER, { status: 403 }, false],
-  ["POST /Tea", MEMBER, { status: 302, fields: { location: "/accounts/login/?next=/Tea" } }, false],
+  ["POST /Tea", MEMBER, { status: 302, headers: { location: "/accounts/login/?next=/Tea" } }, false],
   ["GET /Tea", MEMBER, {}, false],
   ["POST /_login", MEMBER, { status: 303 }, false],
   ["POST /anmelden", { cookie: "banner=1" }, setting("sessionid=ann"), false],
@@ -30,16 +30,16 @@ test.each([
   ["POST /admin/heartbeat", MEMBER, {}, false],
   ["POST /ajax.php?action=heartbeat", MEMBER, {}, false],
   ["POST /count", { ...MEMBER, "sec-fetch-mode": "no-cors" }, {}, false],
-])("%s with %j and the response %j purges the site's pages: %s", async (line, fields, said, purges) => {
+])("%s with %j and the response %j purges the site's pages: %s", async (line, headers, said, purges) => {
   const [method, target] = line.split(" ");
   const cdn = new TwoTiers(SITE, () => said);
-  await cdn.get(target, fields, method);
+  await cdn.get(target, headers, method);
   expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
 });
 
 const from = (path: string) => ({ referer: `http://site.test${path}` });
 const STRANGER = { cookie: "_ga=1; csrftoken=2" };
-const redirect = (status: number, location: string) => ({ status, fields: { location } });
+const redirect = (status: number, location: string) => ({ status, headers: { location } });
 
 test.each([
   ["POST /admin/content", MEMBER, redirect(301, "/admin/content"), true],
@@ -68,19 +68,19 @@ test.each([
   ["POST /admin/tea", MEMBER, redirect(301, "/admin/login?next=/admin/tea"), false],
   ["POST /admin/heartbeat", MEMBER, {}, false],
   ["POST /admin/count", { ...MEMBER, "sec-fetch-mode": "no-cors" }, {}, false],
-])("on the editors' own paths, %s with %j and the response %j purges: %s", async (line, fields, said, purges) => {
+])("on the editors' own paths, %s with %j and the response %j purges: %s", async (line, headers, said, purges) => {
   const [method, target] = line.split(" ");
   const cdn = new TwoTiers({ match: { paths: ["/admin/*"] }, mode: "bypass", invalidation: "site" }, () => said);
-  await cdn.get(target, fields, method);
+  await cdn.get(target, headers, method);
   expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
 });
 
 /** The hosts whose pages a request purges, with a route for everything after these. */
-async function purgedHosts(routes: readonly object[], line: string, fields: object, said: object): Promise<string[]> {
+async function purgedHosts(routes: readonly object[], line: string, headers: object, said: object): Promise<string[]> {
   const [method, target] = line.split(" ");
   const all = [...routes, { name: "all" }].map((route) => ({ ...route, origin: "shop" }));
   const cdn = new TwoTiers(all, () => said);
-  await cdn.get(target, fields, method);
+  await cdn.get(target, headers, method);
   return cdn.purgedTags.map((tag) => tag.replace("meridian-pages:", ""));
 }
 
@@ -127,8 +127,8 @@ test.each([
   ["GET /admin", { ...MEMBER, ...from("/tea") }, DONE, false],
   ["GET /admin", { ...MEMBER, ...from("/admin/login") }, DONE, false],
   ["GET /admin", MEMBER, DONE, false],
-])("by the page that sends it, %s with %j and the response %j purges: %s", async (line, fields, said, purges) => {
-  expect(await purgedHosts(OFFICES, line, fields, said)).toEqual(purges ? ["site.test", "de.test"] : []);
+])("by the page that sends it, %s with %j and the response %j purges: %s", async (line, headers, said, purges) => {
+  expect(await purgedHosts(OFFICES, line, headers, said)).toEqual(purges ? ["site.test", "de.test"] : []);
 });
 
 test.each([
@@ -141,8 +141,8 @@ test.each([
   "with the routes for WordPress, %s from %s with the response %j purges %i times",
   async (line, page, said, times) => {
     const routes = wordPressRoutes([""]).map(({ route }) => route);
-    const fields = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
-    expect(await purgedHosts(routes, line, fields, said)).toHaveLength(times);
+    const headers = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
+    expect(await purgedHosts(routes, line, headers, said)).toHaveLength(times);
   },
 );
 
@@ -159,10 +159,10 @@ test.each([
   [{ paths: ["/admin*"] }, "/admin.php", 1],
 ])("with %j, a write to %s purges, and what that page sends elsewhere purges %i times", async (match, page, times) => {
   const routes = [{ name: "saves", match, mode: "bypass", invalidation: "site" }];
-  const fields = { ...MEMBER, ...from(page) };
-  expect(await purgedHosts(routes, `POST ${page}`, fields, {})).toHaveLength(1);
-  expect(await purgedHosts(routes, "POST /cart/coupon", fields, {})).toHaveLength(times);
-  expect(await purgedHosts(routes, "GET /cart/remove/7", fields, redirect(302, "/cart"))).toHaveLength(times);
+  const headers = { ...MEMBER, ...from(page) };
+  expect(await purgedHosts(routes, `POST ${page}`, headers, {})).toHaveLength(1);
+  expect(await purgedHosts(routes, "POST /cart/coupon", headers, {})).toHaveLength(times);
+  expect(await purgedHosts(routes, "GET /cart/remove/7", headers, redirect(302, "/cart"))).toHaveLength(times);
 });
 
 test("a link purges on a route with residency too", async () => {
@@ -174,7 +174,7 @@ test("a redirect from the cache purges nothing", async () => {
   const routes = [...OFFICES, { name: "all", unknownCookies: "ignore" }].map((route) => ({ ...route, origin: "shop" }));
   const cdn = new TwoTiers(routes, () => ({
     status: 301,
-    fields: { location: "/en/", "cache-control": "max-age=60" },
+    headers: { location: "/en/", "cache-control": "max-age=60" },
   }));
   for (const _ of [1, 2, 3]) await cdn.get("/");
   await cdn.get("/", EDITOR, "GET", { edge: cdn.newEdge() });
@@ -249,12 +249,12 @@ test.each([
   ["/admin/posts", {}, ["staging.test"], false],
 ])(
   "a POST to %s with %j, where the editors' password is for the hosts %j, purges: %s",
-  async (path, fields, hosts, purges) => {
+  async (path, headers, hosts, purges) => {
     const actions = { password: { secret: "TEAM", hosts } };
     const editors = { name: "editors", match: { paths: ["/admin/*"] }, mode: "bypass", invalidation: "site", actions };
     const routes = [editors, { name: "pages" }].map((route) => ({ ...route, origin: "shop" }));
     const cdn = new TwoTiers(routes, () => ({ status: 303 }));
-    await cdn.get(path, fields, "POST");
+    await cdn.get(path, headers, "POST");
     expect(cdn.values("authorization")).toEqual(["-"]);
     expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
   },

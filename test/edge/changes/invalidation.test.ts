@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { Changes, changeOf, changeTo, type HandedOver } from "../../../edge/changes/invalidation.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheKey, canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 
@@ -17,9 +17,9 @@ const EVERYWHERE = {
 };
 
 /** Stores `path` with these headers. */
-async function store(world: ShardWorld, path: string, fields: Record<string, string>): Promise<void> {
+async function store(world: ShardWorld, path: string, headers: Record<string, string>): Promise<void> {
   const first = world.send(path);
-  (await world.only()).respond(200, { ...FRESH, ...fields }, "body");
+  (await world.only()).respond(200, { ...FRESH, ...headers }, "body");
   await first;
   await world.settle();
 }
@@ -33,9 +33,9 @@ async function isHit(world: ShardWorld, path: string): Promise<boolean> {
   return statusOf(await response).includes(";hit");
 }
 
-async function post(world: ShardWorld, path: string, status: number, fields: Record<string, string>): Promise<string> {
+async function post(world: ShardWorld, path: string, status: number, headers: Record<string, string>): Promise<string> {
   const response = world.send(path, {}, {}, "POST");
-  (await world.only()).respond(status, fields);
+  (await world.only()).respond(status, headers);
   return statusOf(await response);
 }
 
@@ -220,15 +220,15 @@ describe("everywhere", () => {
 
 const SITE = "https://site.test";
 const routes = [routeSchema.parse({ name: "pages", origin: "site" })];
-const changedBy = (target: string, status = 200, request = new Fields()): string[] | undefined =>
-  changeOf("POST", SITE + target, { status, fields: new Fields() }, routes, request)?.urls.map((url) =>
+const changedBy = (target: string, status = 200, request = new HeadersList()): string[] | undefined =>
+  changeOf("POST", SITE + target, { status, headers: new HeadersList() }, routes, request)?.urls.map((url) =>
     url.slice(SITE.length),
   );
 
 /** Whether a POST invalidates what is stored for another URL. */
-function invalidates(target: string, fields: Record<string, string>, stored: string): boolean {
-  const { url } = cacheKey({ url: SITE + stored, fields: new Fields() }, routes[0] as Route);
-  return changedBy(target, 200, Fields.from(Object.entries(fields)))?.includes(url.slice(SITE.length)) ?? false;
+function invalidates(target: string, headers: Record<string, string>, stored: string): boolean {
+  const { url } = cacheKey({ url: SITE + stored, headers: new HeadersList() }, routes[0] as Route);
+  return changedBy(target, 200, HeadersList.from(Object.entries(headers)))?.includes(url.slice(SITE.length)) ?? false;
 }
 
 const script = (from: string) => ({ "sec-fetch-mode": "cors", accept: "text/html, */*", referer: SITE + from });
@@ -253,10 +253,10 @@ test.each<[string, Record<string, string>, string[]]>([
   ["/posts/1", NAVIGATION, ["/posts/1.data"]],
   ["/wiki?do=save", { ...NAVIGATION, referer: "https://alias.test/wiki?id=7" }, ["/wiki", "/wiki?id=7"]],
   ["/wiki?do=save", { accept: "text/html,*/*;q=0.8" }, ["/wiki"]],
-])("a form posted to %s with %j invalidates %j", (target, fields, twins) => {
-  expect(twins.filter((twin) => invalidates(target, fields, twin))).toEqual(twins);
+])("a form posted to %s with %j invalidates %j", (target, headers, twins) => {
+  expect(twins.filter((twin) => invalidates(target, headers, twin))).toEqual(twins);
   for (const other of ["/other", "/news?page=3", "/posts", "/posts/2.data", "/wiki?id=8"]) {
-    expect(invalidates(target, fields, other), other).toBe(target.startsWith("/posts/_") && other === "/posts");
+    expect(invalidates(target, headers, other), other).toBe(target.startsWith("/posts/_") && other === "/posts");
   }
 });
 
@@ -267,20 +267,20 @@ test.each<[string, Record<string, string>]>([
   ["/news/views", script("/news")],
   ["/news?index=3", { referer: "no URL" }],
   ["/index.php?/cart/add", script("/index.php")],
-])("a script's POST to %s with %j invalidates no other URL", (target, fields) => {
-  expect(changedBy(target, 200, Fields.from(Object.entries(fields)))).toEqual([target]);
+])("a script's POST to %s with %j invalidates no other URL", (target, headers) => {
+  expect(changedBy(target, 200, HeadersList.from(Object.entries(headers)))).toEqual([target]);
 });
 
 test.each([
   ["/cart/add", NAVIGATION],
   ["/views.data", script("/news")],
-])("a form posted to %s leaves the page from which it was sent", (target, fields) => {
-  expect(invalidates(target, { ...fields, referer: `${SITE}/news` }, "/news")).toBe(false);
+])("a form posted to %s leaves the page from which it was sent", (target, headers) => {
+  expect(invalidates(target, { ...headers, referer: `${SITE}/news` }, "/news")).toBe(false);
 });
 
 test("a purge of a part of a page's data finds what this release and earlier ones have stored", () => {
   const part = `${SITE}/a.data?_routes=root`;
-  const { key, url } = cacheKey({ url: part, fields: new Fields() }, routes[0] as Route);
+  const { key, url } = cacheKey({ url: part, headers: new HeadersList() }, routes[0] as Route);
   expect(canonicalUrls(routes)(part)).toEqual([part, url]);
   // An earlier release's key ends with the URL. It would find the entry, and its purges would not.
   expect(key.endsWith(part)).toBe(false);
@@ -299,7 +299,13 @@ test.each([
   ["MOVE", 412, "/b", undefined],
   ["POST", 200, "/b", ["/a"]],
 ])("a %s that gets %i with Destination: %s invalidates %j", (method, status, destination, expected) => {
-  const request = Fields.from(Object.entries({ destination, host: "alias.test" }));
-  const change = changeOf(method, `${SITE}/a`, { status, fields: new Fields() }, [routeSchema.parse(ROUTE)], request);
+  const request = HeadersList.from(Object.entries({ destination, host: "alias.test" }));
+  const change = changeOf(
+    method,
+    `${SITE}/a`,
+    { status, headers: new HeadersList() },
+    [routeSchema.parse(ROUTE)],
+    request,
+  );
   expect(change?.urls.map((url) => url.slice(SITE.length))).toEqual(expected);
 });

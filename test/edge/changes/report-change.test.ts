@@ -7,7 +7,7 @@ import { type ConfigInput, configSchema } from "../../../config/schema/schema.ts
 import { NO_BODY } from "../../../edge/body/source.ts";
 import { invalidate, type ReportPorts } from "../../../edge/changes/edge-change.ts";
 import { type ChangeExtent, type ChangeReport, changeOf } from "../../../edge/changes/invalidation.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type AdmittedRequest, admit } from "../../../edge/request/admit.ts";
 import { RegionHealth, VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";
@@ -68,10 +68,15 @@ class Edge {
   }
 
   /** A POST that goes straight to the origin. Returns the word for `Cache-Status`. */
-  async post(path: string, fields: Record<string, string> = {}, extent: ChangeExtent = "region") {
+  async post(path: string, headers: Record<string, string> = {}, extent: ChangeExtent = "region") {
     const serving = this.#serving(path);
     const { url, config } = serving.admitted;
-    const change = changeOf("POST", url, { status: 303, fields: Fields.from(Object.entries(fields)) }, config.routes);
+    const change = changeOf(
+      "POST",
+      url,
+      { status: 303, headers: HeadersList.from(Object.entries(headers)) },
+      config.routes,
+    );
     if (change === undefined) throw new Error("nothing has changed");
     return this.#ended(
       await invalidate(
@@ -84,7 +89,7 @@ class Edge {
   }
 
   /** A POST that passes a shard. Returns the members of `Cache-Status`. */
-  async pass(path: string, fields: Record<string, string>, more: Partial<ResponseMeta> = {}) {
+  async pass(path: string, headers: Record<string, string>, more: Partial<ResponseMeta> = {}) {
     const meta = {
       v: 1,
       answered: { outcome: "bypass", by: "origin" },
@@ -92,12 +97,12 @@ class Edge {
       timings: {},
       ...more,
     } as const;
-    const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, meta };
+    const content = { status: 200, headers: HeadersList.from(Object.entries(headers)), body: NO_BODY, meta };
     const response = { kind: "response", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
-    const { admitted, method, fields: sent } = this.#serving(path);
+    const { admitted, method, headers: sent } = this.#serving(path);
     const fetchFromShard = async () => ({ kind: "response", response }) as const;
     const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, fetchFromShard, isAlive: async () => true });
-    const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, fields: sent });
+    const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, headers: sent });
     return this.#ended(reply.kind === "response" ? reply.response.meta?.cacheStatus : undefined);
   }
 
@@ -123,7 +128,7 @@ class Edge {
 
   #serving(path: string): AdmittedRequest {
     this.reports.length = 0;
-    const request = { method: "POST", url: SITE + path, fields: new Fields() };
+    const request = { method: "POST", url: SITE + path, headers: new HeadersList() };
     const where = { cf: undefined, assertedAddress: undefined, local: true, recordOf: () => undefined };
     const admitted = admit({ ...request, ...where, region: this.#home, config: configSchema.parse(this.#input) });
     if (admitted.kind === "refused") throw new Error(admitted.detail);

@@ -17,12 +17,12 @@ import {
 import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/coalescing/waiting-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
-import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { navigationHeaders, withCookie } from "../../fixtures/browser-headers.ts";
 import type { Served } from "../../fixtures/edge-ports.ts";
 import { EdgeWorld, FRESH, PAGE } from "../../fixtures/edge-world.ts";
 import { textOf } from "../../fixtures/shard-world.ts";
 
-type Fields = Record<string, string>;
+type HeaderRecord = Record<string, string>;
 
 /** A client's request, as an invocation of its own. */
 class Client {
@@ -31,10 +31,10 @@ class Client {
   /** The platform has ended the invocation, so its timers never fire. */
   hasVanished = false;
 
-  constructor(world: EdgeWorld, fields: Fields = {}, url = PAGE) {
+  constructor(world: EdgeWorld, headers: HeaderRecord = {}, url = PAGE) {
     const after: After = (delay, act) => world.after(delay, () => void (this.hasVanished || act()));
     const invocation = { after, signal: () => this.signal };
-    void world.reply(fields, { url, invocation }).then((reply) => {
+    void world.reply(headers, { url, invocation }).then((reply) => {
       this.reply = reply;
     });
   }
@@ -54,8 +54,8 @@ class Client {
 }
 
 /** Clients that arrive at once. */
-async function arrive(world: EdgeWorld, count: number, fieldsOf: (index: number) => Fields = () => ({})) {
-  const clients = Array.from({ length: count }, (_, index) => new Client(world, fieldsOf(index)));
+async function arrive(world: EdgeWorld, count: number, headersOf: (index: number) => HeaderRecord = () => ({})) {
+  const clients = Array.from({ length: count }, (_, index) => new Client(world, headersOf(index)));
   await world.settle();
   return clients;
 }
@@ -68,8 +68,8 @@ async function countOutcomes(clients: readonly Client[]): Promise<Record<string,
 }
 
 /** Responds to the only request to the origin, and runs what follows at once. */
-async function respond(world: EdgeWorld, body: string, fields: Fields = FRESH, status = 200): Promise<void> {
-  (await world.only()).respond(status, fields, body);
+async function respond(world: EdgeWorld, body: string, headers: HeaderRecord = FRESH, status = 200): Promise<void> {
+  (await world.only()).respond(status, headers, body);
   await world.settle();
   await world.settle();
 }
@@ -78,7 +78,7 @@ async function pass(world: EdgeWorld, millis: number, step = 500): Promise<void>
   for (let passed = 0; passed < millis; passed += step) await world.pass(step);
 }
 
-const browser = (index: number): Fields => ({ ...navigationFields(index), "accept-encoding": "identity" });
+const browser = (index: number): HeaderRecord => ({ ...navigationHeaders(index), "accept-encoding": "identity" });
 
 describe("a crowd on a cold page", () => {
   test("sends one request to the shard, and only one client counts as a miss", async () => {
@@ -127,14 +127,14 @@ describe("a crowd on a cold page", () => {
     }));
     await respond(world, "en", varies);
     expect(world.requests).toHaveLength(2);
-    for (const call of world.requests.splice(0)) call.respond(200, varies, call.request.fields.get("accept-language"));
+    for (const call of world.requests.splice(0)) call.respond(200, varies, call.request.headers.get("accept-language"));
     await world.settle();
     expect([world.came, await countOutcomes(clients)]).toEqual([3, { "200 en": 21, "200 de": 20 }]);
   });
 
   test("shares a 304 and a range only among requests with the same conditions", async () => {
     const world = new EdgeWorld();
-    const kinds: Fields[] = [{}, { "if-none-match": '"1"' }, { "if-none-match": '"0"' }, { range: "bytes=1-2" }];
+    const kinds: HeaderRecord[] = [{}, { "if-none-match": '"1"' }, { "if-none-match": '"0"' }, { range: "bytes=1-2" }];
     const clients = await arrive(world, 40, (index) => kinds[index % 4] ?? {});
     await respond(world, "page", { ...FRESH, etag: '"1"' });
     expect([world.came, await countOutcomes(clients)]).toEqual([4, { "200 page": 20, "304": 10, "206 ag": 10 }]);
@@ -194,7 +194,7 @@ describe("a follower does not take", () => {
     const varies = { ...FRESH, vary: "X-Mode" };
     const clients = await arrive(world, 2, (index) => ({ "x-mode": `${index}` }));
     for (let round = 0; round < 3; round += 1) {
-      for (const call of world.requests.splice(0)) call.respond(200, varies, call.request.fields.get("x-mode"));
+      for (const call of world.requests.splice(0)) call.respond(200, varies, call.request.headers.get("x-mode"));
       await world.settle();
     }
     expect(await countOutcomes(clients)).toEqual({ "200 0": 1, "200 1": 1 });
@@ -299,10 +299,10 @@ describe("requests that gain nothing from waiting", () => {
     ["pages with credentials", (index: number) => ({ ...browser(index), authorization: "Bearer 1" })],
     ["event streams", () => ({ accept: "text/event-stream" })],
     ["requests that have passed Meridian before", () => ({ "cdn-loop": "meridian" })],
-  ])("never wait: %s", async (_name, fieldsOf) => {
+  ])("never wait: %s", async (_name, headersOf) => {
     const world = new EdgeWorld();
     world.slow = new Promise(() => undefined);
-    await arrive(world, 5, fieldsOf);
+    await arrive(world, 5, headersOf);
     expect(world.came).toBe(5);
   });
 

@@ -87,18 +87,18 @@ describe("a copy", () => {
     ["whether it has changed", { "if-none-match": '"1"' }, "GET", "304"],
   ] as const;
 
-  test.each(PARTS)("serves a request for %s", async (_what, fields, method, expected) => {
+  test.each(PARTS)("serves a request for %s", async (_what, headers, method, expected) => {
     const world = new EdgeWorld();
     await world.copied({ etag: '"1"' });
-    expect(await world.visit(fields, { method })).toBe(`edge ${expected}`);
+    expect(await world.visit(headers, { method })).toBe(`edge ${expected}`);
   });
 
-  test.each(PARTS)("without a lease is confirmed, not sent again, for %s", async (_what, fields, method, expected) => {
+  test.each(PARTS)("without a lease is confirmed, not sent again, for %s", async (_what, headers, method, expected) => {
     const world = new EdgeWorld();
     await world.copied({ etag: '"1"' });
     await world.pass(LEASE);
     world.sentBytes = 0;
-    expect(await world.visit(fields, { method })).toBe(`shard ${expected}`);
+    expect(await world.visit(headers, { method })).toBe(`shard ${expected}`);
     expect(await world.visit()).toBe("edge 200 old");
     expect([world.sentBytes, world.dataCentre.writes]).toEqual([0, 1]);
   });
@@ -228,11 +228,11 @@ test.each([
     { vary: "cookie" },
     { cookie: "user=ada" },
   ],
-])("a response with %s stays out of the data centre's store", async (_what, route, fields, requestHeaders) => {
+])("a response with %s stays out of the data centre's store", async (_what, route, headers, requestHeaders) => {
   const world = new EdgeWorld(route);
   world.upstream = (request) => {
     const pending = world.heldUpstream(request);
-    world.requests.pop()?.respond(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's");
+    world.requests.pop()?.respond(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...headers }, "ada's");
     return pending;
   };
   for (let count = 0; count < 2; count += 1) await world.visit(requestHeaders);

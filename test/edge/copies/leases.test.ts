@@ -9,11 +9,11 @@ const OLD = "edge 200 old";
 const NEW = "origin 200 new";
 
 /** A data centre in which an isolate, whose clock is `ahead`, has just stored a copy and a lease. */
-async function shared({ requested = 30, permitted = 35, ahead = 0, fields = {} } = {}) {
+async function shared({ requested = 30, permitted = 35, ahead = 0, headers = {} } = {}) {
   const world = new EdgeWorld({ edgeLeaseSeconds: requested });
   world.longLease = millis(permitted * 1_000);
   const first = world.newIsolate(ahead);
-  await world.copied(fields);
+  await world.copied(headers);
   return { world, first };
 }
 
@@ -134,7 +134,7 @@ describe("after a POST through one isolate", () => {
   });
 
   test("that isolate takes no lease that may be from before its change of a group", async () => {
-    const { world } = await shared({ ahead: 4_000, fields: { "cache-groups": '"news"' } });
+    const { world } = await shared({ ahead: 4_000, headers: { "cache-groups": '"news"' } });
     world.newIsolate();
     const change = { urls: [], groups: ["news"] };
     await world.change(change);

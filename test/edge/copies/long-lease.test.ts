@@ -9,10 +9,10 @@ import { EdgeWorld } from "../../fixtures/edge-world.ts";
 const LOST = "origin 200 referred";
 
 /** An edge with a copy, of a route that requests `requested` seconds, in a region whose hub permits `permitted`. */
-async function copied(requested: number, permitted: number | undefined, fields = {}): Promise<EdgeWorld> {
+async function copied(requested: number, permitted: number | undefined, headers = {}): Promise<EdgeWorld> {
   const world = new EdgeWorld({ edgeLeaseSeconds: requested });
   world.longLease = permitted === undefined ? undefined : millis(permitted * 1_000);
-  await world.copied(fields);
+  await world.copied(headers);
   return world;
 }
 

@@ -89,6 +89,6 @@ test.each<[string, string | undefined, string | undefined, string | undefined]>(
   ["the platform has left it alone", "gzip, deflate, br", undefined, "gzip, deflate, br"],
   ["a Worker in front has narrowed it", "identity", "gzip, br", "identity"],
   ["a Worker in front has removed it", undefined, "gzip, br", undefined],
-])("the client's own value is used behind the platform: %s", (_, field, original, expected) => {
-  expect(clientAcceptEncoding(field, original)).toBe(expected);
+])("the client's own value is used behind the platform: %s", (_, header, original, expected) => {
+  expect(clientAcceptEncoding(header, original)).toBe(expected);
 });

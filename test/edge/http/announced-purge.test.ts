@@ -2,14 +2,14 @@
 
 import { expect, test } from "vitest";
 import { ANNOUNCED_PATHS, announcedPurge } from "../../../edge/http/announced-purge.ts";
-import { fieldsOf } from "./exchange.ts";
+import { headersOf } from "./exchange.ts";
 
 const SITE = "https://blog.example";
 
 /** The paths of the purge. A prefix ends in an asterisk. */
 function purged(value: string, method = "PUT", status = 200): string[] | undefined {
-  const fields = fieldsOf({ "x-cache-invalidate": value });
-  const purge = announcedPurge(method, `${SITE}/ghost/api/admin/posts/1/`, { status, fields });
+  const headers = headersOf({ "x-cache-invalidate": value });
+  const purge = announcedPurge(method, `${SITE}/ghost/api/admin/posts/1/`, { status, headers });
   return purge && [...purge.urls, ...purge.prefixes.map((prefix) => `${prefix}*`)].map((url) => url.replace(SITE, ""));
 }
 

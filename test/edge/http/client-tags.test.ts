@@ -2,19 +2,23 @@
 
 import { expect, test } from "vitest";
 import { markForPlatform, tagForClient, withOriginTags } from "../../../edge/http/client-tags.ts";
-import { fieldsInEncoding, identityFields } from "../../../edge/http/compression.ts";
-import { evaluateConditions, notModifiedFields } from "../../../edge/http/validate.ts";
-import { fieldsOf } from "./exchange.ts";
+import { headersInEncoding, identityHeaders } from "../../../edge/http/compression.ts";
+import { evaluateConditions, notModifiedHeaders } from "../../../edge/http/validate.ts";
+import { headersOf } from "./exchange.ts";
 
 const MARKED = 'W/"v1~meridian"';
 /** As release 0.17.0 stores it. */
-const STORED = fieldsOf({ etag: 'W/"v1"', "content-encoding": "br", "meridian-internal-plain": "plain shared strong" });
-const forwarded = (fields: Record<string, string>) => Object.fromEntries(withOriginTags(fieldsOf(fields)));
+const STORED = headersOf({
+  etag: 'W/"v1"',
+  "content-encoding": "br",
+  "meridian-internal-plain": "plain shared strong",
+});
+const forwarded = (headers: Record<string, string>) => Object.fromEntries(withOriginTags(headersOf(headers)));
 
 test.each(['"v1"', 'W/"v1"', '"a, b"', '""', "bare", '"prime-meridian"', '"$1"'])("the origin gets %s back", (etag) => {
   for (const encoding of ["br", undefined] as const) {
-    const fields = fieldsInEncoding(identityFields(fieldsOf({ etag })), encoding);
-    const tag = tagForClient({ status: 200, fields }, fieldsOf({})) ?? "";
+    const headers = headersInEncoding(identityHeaders(headersOf({ etag })), encoding);
+    const tag = tagForClient({ status: 200, headers }, headersOf({})) ?? "";
     expect(tag === etag).toBe(encoding === undefined || etag.startsWith("W/"));
     expect(forwarded({ "if-match": tag, "if-none-match": `W/"x",${tag} , "y"`, if: `(<urn:a> [${tag}])` })).toEqual({
       "if-match": etag,
@@ -25,7 +29,7 @@ test.each(['"v1"', 'W/"v1"', '"a, b"', '""', "bare", '"prime-meridian"', '"$1"']
 });
 
 test("a response that an earlier release has stored gets the mark", () => {
-  expect(tagForClient({ status: 200, fields: STORED }, fieldsOf({}))).toBe(MARKED);
+  expect(tagForClient({ status: 200, headers: STORED }, headersOf({}))).toBe(MARKED);
 });
 
 test("a client may remove the W/", () => {
@@ -40,8 +44,8 @@ test("a compressed download is never resumed with the origin's bytes", () => {
 });
 
 test.each([MARKED, '"v1"'])("a 304 names the client's copy %s, from the cache and from the origin", (held) => {
-  for (const fields of [notModifiedFields(STORED), fieldsOf({ etag: '"v1"' })])
-    expect(tagForClient({ status: 304, fields }, fieldsOf({ "if-none-match": `"v0", ${held}` }))).toBe(held);
+  for (const headers of [notModifiedHeaders(STORED), headersOf({ etag: '"v1"' })])
+    expect(tagForClient({ status: 304, headers }, headersOf({ "if-none-match": `"v0", ${held}` }))).toBe(held);
 });
 
 test.each([
@@ -52,7 +56,9 @@ test.each([
   [{ "if-none-match": MARKED }, "not-modified"],
   [{ "if-none-match": 'W/"v1"' }, "not-modified"],
 ])("a read of a compressed response with %j: %s", (requestHeaders, expected) => {
-  expect(evaluateConditions(withOriginTags(fieldsOf(requestHeaders)), { status: 200, fields: STORED })).toBe(expected);
+  expect(evaluateConditions(withOriginTags(headersOf(requestHeaders)), { status: 200, headers: STORED })).toBe(
+    expected,
+  );
 });
 
 const STRONG = '"v1~meridian"';
@@ -71,8 +77,8 @@ test.each<[Record<string, string>, number, string, string]>([
 ])(
   "JSON with %j and status %i, for a client that accepts %s, reaches the platform as %s",
   (own, status, encodings, tag) => {
-    const fields = fieldsOf({ etag: '"v1"', "content-type": "application/json", ...own });
-    markForPlatform(fields, status, fieldsOf({ "accept-encoding": encodings }));
-    expect(fields.get("etag")).toBe(tag);
+    const headers = headersOf({ etag: '"v1"', "content-type": "application/json", ...own });
+    markForPlatform(headers, status, headersOf({ "accept-encoding": encodings }));
+    expect(headers.get("etag")).toBe(tag);
   },
 );

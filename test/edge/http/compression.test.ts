@@ -6,23 +6,23 @@ import { describe, expect, it, test } from "vitest";
 import { ENCODINGS } from "../../../edge/http/accept-encoding.ts";
 import {
   COMPRESS_TO_BYTES,
-  confirmedFields,
-  decodedFields,
-  fieldsInEncoding,
-  identityFields,
+  confirmedHeaders,
+  decodedHeaders,
+  headersInEncoding,
+  identityHeaders,
   isCompressible,
   mayEncode,
   originTag,
-  PLAIN_FIELD,
+  PLAIN_HEADER,
   plainMeta,
 } from "../../../edge/http/compression.ts";
-import type { Fields } from "../../../edge/http/fields.ts";
+import type { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { fieldsOf } from "./exchange.ts";
+import { headersOf } from "./exchange.ts";
 
 const TEXT = { "content-type": "text/html; charset=utf-8", "content-length": "5000" };
-const record = (fields: Fields): Record<string, string> =>
-  Object.fromEntries([...new Set([...fields].map(([name]) => name))].map((name) => [name, fields.get(name) ?? ""]));
+const record = (headers: HeadersList): Record<string, string> =>
+  Object.fromEntries([...new Set([...headers].map(([name]) => name))].map((name) => [name, headers.get(name) ?? ""]));
 
 describe("media types", () => {
   test.each<[string | undefined, boolean]>([
@@ -61,11 +61,11 @@ describe("a response may be encoded", () => {
     ["when it varies by other fields", 200, { vary: "Accept-Language" }],
     ["when a word only looks like no-transform", 200, { "cache-control": 'x="no-transform", max-age=1' }],
   ])("%s", (_name, status, extra) => {
-    expect(mayEncode({ status, fields: fieldsOf({ ...TEXT, ...extra }) })).toBe(true);
+    expect(mayEncode({ status, headers: headersOf({ ...TEXT, ...extra }) })).toBe(true);
   });
 
   test("if its length is not announced", () => {
-    expect(mayEncode({ status: 200, fields: fieldsOf({ "content-type": "text/html" }) })).toBe(true);
+    expect(mayEncode({ status: 200, headers: headersOf({ "content-type": "text/html" }) })).toBe(true);
   });
 
   test.each<[string, number, Record<string, string | string[]>]>([
@@ -83,12 +83,12 @@ describe("a response may be encoded", () => {
     ["when it varies by anything", 200, { vary: "*" }],
     ["when it is no text", 200, { "content-type": "image/png" }],
   ])("not %s", (_name, status, extra) => {
-    expect(mayEncode({ status, fields: fieldsOf({ ...TEXT, ...extra }) })).toBe(false);
+    expect(mayEncode({ status, headers: headersOf({ ...TEXT, ...extra }) })).toBe(false);
   });
 });
 
 describe("the headers of an encoded representation", () => {
-  const origin = fieldsOf({
+  const origin = headersOf({
     ...TEXT,
     etag: '"abc"',
     "last-modified": "Thu, 01 Jan 2026 00:00:00 GMT",
@@ -104,7 +104,7 @@ describe("the headers of an encoded representation", () => {
   const MARK = `plain shared strong file content-length=${origin.get("content-length")} accept-ranges=bytes`;
 
   it("name the encoding and what it varies by, weaken the tag, and omit everything about the plain bytes", () => {
-    expect(record(fieldsInEncoding(identityFields(origin), "br"))).toEqual({
+    expect(record(headersInEncoding(identityHeaders(origin), "br"))).toEqual({
       "content-type": "text/html; charset=utf-8",
       "content-encoding": "br",
       etag: 'W/"abc"',
@@ -112,19 +112,19 @@ describe("the headers of an encoded representation", () => {
       "accept-ranges": "none",
       vary: "Accept-Language, Accept-Encoding",
       "cache-tag": "a",
-      [PLAIN_FIELD]: MARK,
+      [PLAIN_HEADER]: MARK,
     });
   });
 
   it("are the origin's own for the identity variant, except for Vary", () => {
-    const { vary, [PLAIN_FIELD]: mark, ...rest } = record(identityFields(origin));
+    const { vary, [PLAIN_HEADER]: mark, ...rest } = record(identityHeaders(origin));
     const { vary: _vary, ...own } = record(origin);
     expect([rest, vary, mark]).toEqual([own, "Accept-Language, Accept-Encoding", MARK]);
   });
 
   it("name Accept-Encoding once, and share nothing, if the origin varies by it", () => {
-    const fields = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, vary: "accept-encoding" })), "gzip");
-    expect([fields.get("vary"), plainMeta(fields)]).toEqual([
+    const headers = headersInEncoding(identityHeaders(headersOf({ ...TEXT, vary: "accept-encoding" })), "gzip");
+    expect([headers.get("vary"), plainMeta(headers)]).toEqual([
       "accept-encoding",
       { shared: false, strong: false, file: false, encoding: "gzip" },
     ]);
@@ -140,25 +140,25 @@ describe("the headers of an encoded representation", () => {
   it("lead back to the origin's tag, strong or weak, and never have a strong one", () => {
     fc.assert(
       fc.property(tag, fc.constantFrom(...ENCODINGS), (etag, encoding) => {
-        const encoded = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, etag })), encoding);
+        const encoded = headersInEncoding(identityHeaders(headersOf({ ...TEXT, etag })), encoding);
         expect(encoded.get("etag")).toMatch(/^W\//);
         expect(originTag(encoded)).toBe(etag);
-        expect(decodedFields(encoded).get("etag")).toBe(etag);
+        expect(decodedHeaders(encoded).get("etag")).toBe(etag);
       }),
     );
   });
 
   it("keep the origin's tag on a body that we did not encode", () => {
-    expect(originTag(fieldsOf({ etag: 'W/"abc"', "content-encoding": "gzip" }))).toBe('W/"abc"');
+    expect(originTag(headersOf({ etag: 'W/"abc"', "content-encoding": "gzip" }))).toBe('W/"abc"');
   });
 
   it.each(["none", undefined])("offer no ranges after decoding if the origin's Accept-Ranges was %s", (said) => {
-    const plain = identityFields(fieldsOf({ ...TEXT, ...(said && { "accept-ranges": said }) }));
-    expect(decodedFields(fieldsInEncoding(plain, "br")).get("accept-ranges")).toBe(said);
+    const plain = identityHeaders(headersOf({ ...TEXT, ...(said && { "accept-ranges": said }) }));
+    expect(decodedHeaders(headersInEncoding(plain, "br")).get("accept-ranges")).toBe(said);
   });
 
   it("lose in decoding only what described the encoded bytes", () => {
-    const decoded = record(decodedFields(fieldsInEncoding(identityFields(origin), "zstd")));
+    const decoded = record(decodedHeaders(headersInEncoding(identityHeaders(origin), "zstd")));
     expect(decoded).not.toHaveProperty("content-encoding");
     expect(decoded).toMatchObject({ "accept-ranges": "bytes", "content-length": origin.get("content-length") });
     expect(decoded).toMatchObject({ etag: '"abc"', vary: "Accept-Language, Accept-Encoding", "cache-tag": "a" });
@@ -166,7 +166,7 @@ describe("the headers of an encoded representation", () => {
 });
 
 describe("a 304 of the origin", () => {
-  const stored = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, etag: '"abc"' })), "br");
+  const stored = headersInEncoding(identityHeaders(headersOf({ ...TEXT, etag: '"abc"' })), "br");
 
   test.each<[string, Record<string, string>, Record<string, string>]>([
     ["about the same version has our tag for it", { etag: '"abc"' }, { etag: 'W/"abc"' }],
@@ -175,12 +175,12 @@ describe("a 304 of the origin", () => {
     ["that says what it varies by does not end ours", { vary: "Origin" }, { vary: "Origin, Accept-Encoding" }],
     ["does not give ranges to what has none", { "accept-ranges": "bytes" }, {}],
   ])("%s", (_name, notModified, expected) => {
-    expect(record(confirmedFields(fieldsOf(notModified), stored))).toEqual(expected);
+    expect(record(confirmedHeaders(headersOf(notModified), stored))).toEqual(expected);
   });
 
   it("is unchanged if it confirms a body that the origin encoded itself", () => {
-    const notModified = fieldsOf({ etag: '"abc-gzip"', "accept-ranges": "bytes" });
-    expect(confirmedFields(notModified, fieldsOf({ etag: '"abc-gzip"', "content-encoding": "gzip" }))).toBe(
+    const notModified = headersOf({ etag: '"abc-gzip"', "accept-ranges": "bytes" });
+    expect(confirmedHeaders(notModified, headersOf({ etag: '"abc-gzip"', "content-encoding": "gzip" }))).toBe(
       notModified,
     );
   });

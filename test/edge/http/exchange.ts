@@ -3,7 +3,7 @@
 
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
 import { type Freshness, type Policy, policyOf, type StoredResponse } from "../../../edge/http/stored-response.ts";
 
@@ -14,12 +14,12 @@ export const NOW = epochMillis(Date.UTC(2026, 10, 21, 12, 0, 0));
 export const dateIn = (seconds: number): string => new Date(NOW + seconds * 1000).toUTCString();
 
 /** Headers from an object. An array gives several header lines. */
-export function fieldsOf(values: Readonly<Record<string, string | readonly string[]>>): Fields {
-  const fields = new Fields();
+export function headersOf(values: Readonly<Record<string, string | readonly string[]>>): HeadersList {
+  const headers = new HeadersList();
   for (const [name, value] of Object.entries(values)) {
-    for (const line of typeof value === "string" ? [value] : value) fields.append(name, line);
+    for (const line of typeof value === "string" ? [value] : value) headers.append(name, line);
   }
-  return fields;
+  return headers;
 }
 
 export type RouteOptions = Partial<Parameters<typeof routeSchema.parse>[0] & object> & Record<string, unknown>;
@@ -49,8 +49,8 @@ export function decide(
 ): StoreDecision {
   const { request = {}, method = "GET", status = 200, policy = POLICY, bornAt = NOW, personal } = options;
   return decideStore(
-    { method, url: options.url, fields: fieldsOf(request), ...(personal === undefined ? {} : { personal }) },
-    { status, fields: fieldsOf(response), bornAt, receivedAt: NOW },
+    { method, url: options.url, headers: headersOf(request), ...(personal === undefined ? {} : { personal }) },
+    { status, headers: headersOf(response), bornAt, receivedAt: NOW },
     policy,
   );
 }
@@ -70,13 +70,13 @@ export function refusalOf(...parameters: Parameters<typeof decide>): string {
 
 /** A stored response with these headers, generated at `NOW` and fresh for 60 s unless given otherwise. */
 export function storedWith(
-  fields: Readonly<Record<string, string | readonly string[]>> = {},
+  headers: Readonly<Record<string, string | readonly string[]>> = {},
   freshness: Partial<Freshness> = {},
   status = 200,
 ): StoredResponse {
   return {
     status,
-    fields: fieldsOf(fields),
+    headers: headersOf(headers),
     freshness: {
       bornAt: NOW,
       freshFor: millis(60_000),

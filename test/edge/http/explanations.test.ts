@@ -58,7 +58,7 @@ describe("RFC 9211: Cache-Status", () => {
 
 describe("RFC 9457 and RFC 9209: our own errors", () => {
   it("explain the error to people and programs, and are never cached", () => {
-    const { status, fields, body } = problem({
+    const { status, headers, body } = problem({
       status: 504,
       code: "origin-timeout",
       title: "Gateway timeout",
@@ -66,7 +66,7 @@ describe("RFC 9457 and RFC 9209: our own errors", () => {
       proxyError: "http_response_timeout",
     });
     expect(status).toBe(504);
-    expect(Object.fromEntries(fields)).toEqual({
+    expect(Object.fromEntries(headers)).toEqual({
       "content-type": "application/problem+json",
       "cache-control": "no-store",
       "meridian-error": "origin-timeout",
@@ -83,13 +83,13 @@ describe("RFC 9457 and RFC 9209: our own errors", () => {
 
   it("have no Proxy-Status if the failure is not between us and the origin", () => {
     expect(
-      problem({ status: 405, code: "method", title: "Method not allowed", detail: "No." }).fields.has("proxy-status"),
+      problem({ status: 405, code: "method", title: "Method not allowed", detail: "No." }).headers.has("proxy-status"),
     ).toBe(false);
   });
 
   it("have a Proxy-Status that parses", () => {
-    const { fields } = problem({ status: 502, code: "x", title: "x", detail: "x", proxyError: "connection_refused" });
-    expect(parseList(fields.get("proxy-status") ?? "")).toHaveLength(1);
+    const { headers } = problem({ status: 502, code: "x", title: "x", detail: "x", proxyError: "connection_refused" });
+    expect(parseList(headers.get("proxy-status") ?? "")).toHaveLength(1);
   });
 });
 

@@ -3,10 +3,10 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { loopOf, via, withoutHopByHop, withoutInternal } from "../../../edge/http/forwardable.ts";
-import { fieldsOf } from "./exchange.ts";
+import { headersOf } from "./exchange.ts";
 
-const namesAfter = (fields: Record<string, string | string[]>): string[] =>
-  [...withoutHopByHop(fieldsOf(fields))].map(([name]) => name);
+const namesAfter = (headers: Record<string, string | string[]>): string[] =>
+  [...withoutHopByHop(headersOf(headers))].map(([name]) => name);
 
 describe("RFC 9110 section 7.6.1: hop-by-hop headers", () => {
   test.each([
@@ -36,8 +36,8 @@ describe("RFC 9110 section 7.6.1: hop-by-hop headers", () => {
   );
 
   it("keeps all other headers unchanged, in order and with all lines", () => {
-    const fields = fieldsOf({ "set-cookie": ["a=1", "b=2"], "cache-control": "x" });
-    expect([...withoutHopByHop(fields)]).toEqual([...fields]);
+    const headers = headersOf({ "set-cookie": ["a=1", "b=2"], "cache-control": "x" });
+    expect([...withoutHopByHop(headers)]).toEqual([...headers]);
   });
 
   it("changes nothing the second time", () => {
@@ -47,7 +47,7 @@ describe("RFC 9110 section 7.6.1: hop-by-hop headers", () => {
     );
     fc.assert(
       fc.property(fc.array(line), (lines) => {
-        const once = withoutHopByHop(fieldsOf(Object.fromEntries(lines)));
+        const once = withoutHopByHop(headersOf(Object.fromEntries(lines)));
         expect([...withoutHopByHop(once)]).toEqual([...once]);
       }),
     );
@@ -55,8 +55,12 @@ describe("RFC 9110 section 7.6.1: hop-by-hop headers", () => {
 });
 
 it("internal headers are never forwarded", () => {
-  const fields = fieldsOf({ "Meridian-Internal-Context": "{}", "meridian-internal-x": "1", "meridian-region": "weur" });
-  expect([...withoutInternal(fields)]).toEqual([["meridian-region", "weur"]]);
+  const headers = headersOf({
+    "Meridian-Internal-Context": "{}",
+    "meridian-internal-x": "1",
+    "meridian-region": "weur",
+  });
+  expect([...withoutInternal(headers)]).toEqual([["meridian-region", "weur"]]);
 });
 
 describe("RFC 9110 section 7.6.3 and RFC 8586: our members", () => {

@@ -1,10 +1,10 @@
 // Which responses get a lifetime that their origin did not give: static files, and nothing that an application renders.
 
 import { describe, expect, test } from "vitest";
-import { decodedFields, fieldsInEncoding, identityFields } from "../../../edge/http/compression.ts";
+import { decodedHeaders, headersInEncoding, identityHeaders } from "../../../edge/http/compression.ts";
 import { predatesRequest } from "../../../edge/http/freshness.ts";
 import type { Freshness } from "../../../edge/http/stored-response.ts";
-import { dateIn, decide, fieldsOf, freshnessOf, NOW, policyWith, type RouteOptions } from "./exchange.ts";
+import { dateIn, decide, freshnessOf, headersOf, NOW, policyWith, type RouteOptions } from "./exchange.ts";
 
 type Sent = Record<string, string>;
 
@@ -14,14 +14,14 @@ const HTML = { ...DATED, "content-type": "text/html; charset=utf-8" };
 const hex = (number: number): string => number.toString(16);
 
 /** For how many seconds a response is fresh on a route with these lifetimes. */
-function freshSeconds(fields: Sent, ttl: object = {}, status = 200): number {
-  const decision = decide(fields, { policy: policyWith({ ttl }), status });
+function freshSeconds(headers: Sent, ttl: object = {}, status = 200): number {
+  const decision = decide(headers, { policy: policyWith({ ttl }), status });
   return decision.kind === "store" ? decision.freshness.freshFor / 1000 : 0;
 }
 
 /** Without settings, with `fileSeconds`, and with `defaultSeconds`. */
-const lifetimesOf = (fields: Sent): number[] =>
-  [{}, { fileSeconds: 300 }, { defaultSeconds: 60, fileSeconds: 300 }].map((ttl) => freshSeconds(fields, ttl));
+const lifetimesOf = (headers: Sent): number[] =>
+  [{}, { fileSeconds: 300 }, { defaultSeconds: 60, fileSeconds: 300 }].map((ttl) => freshSeconds(headers, ttl));
 
 describe("a static file gets a guessed lifetime", () => {
   test.each<[string, Sent]>([
@@ -33,21 +33,21 @@ describe("a static file gets a guessed lifetime", () => {
     ["an SVG image", { ...DATED, "content-type": "image/svg+xml" }],
     ["a script with a weak tag", { ...DATED, "content-type": "text/javascript", etag: 'W/"a"' }],
     ["a Word document", { ...DATED, "content-type": "application/vnd.openxmlformats-officedocument.document" }],
-  ])("%s", (_, fields) => {
-    expect(lifetimesOf(fields)).toEqual([100, 300, 60]);
+  ])("%s", (_, headers) => {
+    expect(lifetimesOf(headers)).toEqual([100, 300, 60]);
   });
 
-  test.each<Sent>([{}, { etag: '"a"' }])("without a date only from the route: an image with %j", (fields) => {
-    expect(lifetimesOf({ ...fields, "content-type": "image/png" })).toEqual([0, 300, 60]);
+  test.each<Sent>([{}, { etag: '"a"' }])("without a date only from the route: an image with %j", (headers) => {
+    expect(lifetimesOf({ ...headers, "content-type": "image/png" })).toEqual([0, 300, 60]);
   });
 
   test.each<Sent>([
     { ...HTML, "accept-ranges": "bytes" },
     { "content-type": "text/css", etag: '"a"' },
-  ])("in every encoding: %j", (fields) => {
-    const encoded = fieldsInEncoding(identityFields(fieldsOf(fields)), "br");
-    for (const stored of [encoded, decodedFields(encoded)]) {
-      expect(lifetimesOf(Object.fromEntries(stored))).toEqual(lifetimesOf(fields));
+  ])("in every encoding: %j", (headers) => {
+    const encoded = headersInEncoding(identityHeaders(headersOf(headers)), "br");
+    for (const stored of [encoded, decodedHeaders(encoded)]) {
+      expect(lifetimesOf(Object.fromEntries(stored))).toEqual(lifetimesOf(headers));
     }
   });
 
@@ -66,9 +66,9 @@ describe("assetSeconds", () => {
     { ...SCRIPT, etag: '"a"' },
     { ...SCRIPT, ...DATED, etag: 'W/"a"' },
     { ...DATED, "content-type": "text/css", etag: '"a"' },
-  ])("applies to a file with %j, in every encoding", (fields) => {
-    const encoded = Object.fromEntries(fieldsInEncoding(identityFields(fieldsOf(fields)), "br"));
-    for (const stored of [fields, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
+  ])("applies to a file with %j, in every encoding", (headers) => {
+    const encoded = Object.fromEntries(headersInEncoding(identityHeaders(headersOf(headers)), "br"));
+    for (const stored of [headers, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
   });
 
   test.each<[string, Sent, number?]>([
@@ -84,8 +84,8 @@ describe("assetSeconds", () => {
     ["a zero for shared caches", { ...ON_DISK, "cache-control": "s-maxage=0" }],
     ["a file with its own lifetime", { ...ON_DISK, "cache-control": "max-age=7" }],
     ["an error", ON_DISK, 404],
-  ])("changes nothing for %s", (_, fields, status = 200) => {
-    expect(freshSeconds(fields, { assetSeconds: 300 }, status)).toBe(freshSeconds(fields, {}, status));
+  ])("changes nothing for %s", (_, headers, status = 200) => {
+    expect(freshSeconds(headers, { assetSeconds: 300 }, status)).toBe(freshSeconds(headers, {}, status));
   });
 
   test("is not implied by the settings for files and pages", () => {
@@ -106,8 +106,8 @@ describe("what an application renders gets a lifetime only from defaultSeconds",
     ["a Turbo stream", { ...DATED, "content-type": "text/vnd.turbo-stream.html" }],
     ["a route's data", { ...DATED, "content-type": "text/x-script" }],
     ["an avatar from Express", { "content-type": "image/svg+xml", etag: 'W/"2a-Zm9vYmFy"' }],
-  ])("%s", (_, fields) => {
-    expect(lifetimesOf(fields)).toEqual([0, 0, 60]);
+  ])("%s", (_, headers) => {
+    expect(lifetimesOf(headers)).toEqual([0, 0, 60]);
   });
 });
 
@@ -184,8 +184,8 @@ test.each<[string, object, Sent, number]>([
   ["gives no lifetime where the route sets zero", { edgeSeconds: 0 }, { age: "500" }, 0],
   ["is ignored if it is no number", { edgeSeconds: 60 }, { age: "-500" }, 60],
   ["does not prolong the origin's lifetime", { defaultSeconds: 60 }, { age: "500", "cache-control": "max-age=9" }, 9],
-])("another cache's Age %s", (_, ttl, fields, seconds) => {
-  expect(freshSeconds({ ...HTML, ...fields }, ttl)).toBe(seconds);
+])("another cache's Age %s", (_, ttl, headers, seconds) => {
+  expect(freshSeconds({ ...HTML, ...headers }, ttl)).toBe(seconds);
 });
 
 test.each<[string, Sent, boolean]>([
@@ -198,6 +198,6 @@ test.each<[string, Sent, boolean]>([
   ],
   ["a response without a date of modification", {}, false],
 ])("%s (%j) predates its request: %s", (_, sent, predates) => {
-  const fields = fieldsOf({ date: dateIn(0), "content-type": "image/png", ...sent });
-  expect(predatesRequest({ status: 200, fields, bornAt: NOW })).toBe(predates);
+  const headers = headersOf({ date: dateIn(0), "content-type": "image/png", ...sent });
+  expect(predatesRequest({ status: 200, headers, bornAt: NOW })).toBe(predates);
 });

@@ -3,7 +3,7 @@
 
 import { describe, expect, it, test } from "vitest";
 import { invalidatedGroups, invalidatedUrls, isIdempotent, isSafe } from "../../../edge/http/invalidate.ts";
-import { fieldsOf } from "./exchange.ts";
+import { headersOf } from "./exchange.ts";
 
 const URL_ = "https://shop.example/a/b?x=1";
 
@@ -23,7 +23,7 @@ describe("RFC 9111 section 4.4: what a change invalidates", () => {
     ["OPTIONS", 200, []],
     ["QUERY", 200, []],
   ])("%s with %d", (method, status, expected) => {
-    expect(invalidatedUrls(method, status, URL_, fieldsOf({}))).toEqual(expected);
+    expect(invalidatedUrls(method, status, URL_, headersOf({}))).toEqual(expected);
   });
 
   test.each<[string, Record<string, string>, string[]]>([
@@ -37,7 +37,7 @@ describe("RFC 9111 section 4.4: what a change invalidates", () => {
     ["another port, not", { location: "https://shop.example:8443/c" }, []],
     ["no URL, not", { location: "https://[" }, []],
   ])("it also ends %s", (_name, response, expected) => {
-    expect(invalidatedUrls("POST", 201, URL_, fieldsOf(response))).toEqual([URL_, ...expected]);
+    expect(invalidatedUrls("POST", 201, URL_, headersOf(response))).toEqual([URL_, ...expected]);
   });
 });
 
@@ -53,7 +53,7 @@ describe("RFC 9875: which groups a change invalidates", () => {
     ["only the strings of a list", "POST", 200, '"a", b, 3', ["a"]],
     ["none of a list beyond the limit", "POST", 200, Array.from({ length: 33 }, (_, n) => `"${n}"`).join(", "), []],
   ])("%s", (_name, method, status, value, expected) => {
-    expect(invalidatedGroups(method, status, fieldsOf({ "cache-group-invalidation": value }))).toEqual(expected);
+    expect(invalidatedGroups(method, status, headersOf({ "cache-group-invalidation": value }))).toEqual(expected);
   });
 });
 

@@ -11,10 +11,10 @@ const RELOAD = { ...BROWSER, "if-none-match": '"1"' };
 function site(route: object, confirming: (nonce: string) => string) {
   const cdn: TwoTiers = new TwoTiers(route, (seen) => {
     const body = `${cdn.seen.length}`;
-    const fields = { "content-type": "text/html", "cache-control": "max-age=60", etag: '"1"' };
-    return seen.fields.has("if-none-match")
-      ? { status: 304, fields: { ...fields, [POLICY]: confirming(body) } }
-      : { fields: { ...fields, [POLICY]: policyWith(body) }, body };
+    const headers = { "content-type": "text/html", "cache-control": "max-age=60", etag: '"1"' };
+    return seen.headers.has("if-none-match")
+      ? { status: 304, headers: { ...headers, [POLICY]: confirming(body) } }
+      : { headers: { ...headers, [POLICY]: policyWith(body) }, body };
   });
   return cdn;
 }
@@ -29,7 +29,7 @@ test.each([
   await cdn.pass(61_000);
   const { text, response, cache } = await cdn.get("/", BROWSER);
   expect(cache).toContain("fwd-status=304");
-  expect(response.fields.get(POLICY)).toBe(policyWith(text));
+  expect(response.headers.get(POLICY)).toBe(policyWith(text));
 });
 
 test.each([
@@ -39,17 +39,17 @@ test.each([
   const cdn = site(route, policyWith);
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   const { status, response } = await cdn.get("/", RELOAD);
-  expect([status, response.fields.get(POLICY)]).toEqual([304, undefined]);
+  expect([status, response.headers.get(POLICY)]).toEqual([304, undefined]);
 });
 
 test("a 304 still updates a policy without a nonce", async () => {
   let policy = "script-src 'self'";
-  const cdn = new TwoTiers({}, ({ fields }) => ({
-    status: fields.has("if-none-match") ? 304 : 200,
-    fields: { "cache-control": "max-age=60", etag: '"1"', [POLICY]: policy },
+  const cdn = new TwoTiers({}, ({ headers }) => ({
+    status: headers.has("if-none-match") ? 304 : 200,
+    headers: { "cache-control": "max-age=60", etag: '"1"', [POLICY]: policy },
   }));
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   policy = "script-src 'none'";
   await cdn.pass(61_000);
-  expect((await cdn.get("/", RELOAD)).response.fields.get(POLICY)).toBe(policy);
+  expect((await cdn.get("/", RELOAD)).response.headers.get(POLICY)).toBe(policy);
 });

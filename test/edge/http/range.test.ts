@@ -9,9 +9,9 @@ import {
   readUnsatisfiedLength,
   selectRange,
 } from "../../../edge/http/range.ts";
-import { dateIn, fieldsOf } from "./exchange.ts";
+import { dateIn, headersOf } from "./exchange.ts";
 
-const STORED = { status: 200, fields: fieldsOf({ etag: '"a"', "last-modified": dateIn(-60), date: dateIn(0) }) };
+const STORED = { status: 200, headers: headersOf({ etag: '"a"', "last-modified": dateIn(-60), date: dateIn(0) }) };
 const whole: RangeSelection = { kind: "whole" };
 const part = (first: number, last: number): RangeSelection => ({ kind: "part", first, last });
 const unsatisfiable: RangeSelection = { kind: "unsatisfiable" };
@@ -85,8 +85,8 @@ describe("several ranges of a thousand bytes", () => {
     );
     fc.assert(
       fc.property(fc.array(member, { minLength: 1, maxLength: 32 }), (members) => {
-        const field = `bytes=${members.map(([a, b]) => `${a}-${b}`).join()}`;
-        const selection = selectRange(field, undefined, STORED, 1000);
+        const header = `bytes=${members.map(([a, b]) => `${a}-${b}`).join()}`;
+        const selection = selectRange(header, undefined, STORED, 1000);
         const chosen = selection.kind === "parts" ? selection.parts : selection.kind === "part" ? [selection] : [];
         const times = new Uint8Array(1000);
         for (const { first, last } of chosen)
@@ -121,7 +121,7 @@ describe("Content-Range", () => {
 });
 
 describe("RFC 9110 section 13.1.5: If-Range", () => {
-  const weak = { status: 200, fields: fieldsOf({ etag: 'W/"a"', "last-modified": dateIn(0), date: dateIn(0) }) };
+  const weak = { status: 200, headers: headersOf({ etag: 'W/"a"', "last-modified": dateIn(0), date: dateIn(0) }) };
   test.each<[string, string, typeof STORED, boolean]>([
     ["the same tag", '"a"', STORED, true],
     ["another tag", '"b"', STORED, false],
@@ -133,10 +133,10 @@ describe("RFC 9110 section 13.1.5: If-Range", () => {
     [
       "a date without a Date to judge it by",
       dateIn(-60),
-      { status: 200, fields: fieldsOf({ "last-modified": dateIn(-60) }) },
+      { status: 200, headers: headersOf({ "last-modified": dateIn(-60) }) },
       false,
     ],
-    ["nothing to compare with", '"a"', { status: 200, fields: fieldsOf({}) }, false],
+    ["nothing to compare with", '"a"', { status: 200, headers: headersOf({}) }, false],
     ["nonsense", "", STORED, false],
   ])("%s", (_name, ifRange, stored, holds) => {
     expect(selectRange("bytes=0-1", ifRange, stored, 10)).toEqual(holds ? part(0, 1) : whole);

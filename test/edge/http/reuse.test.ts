@@ -6,7 +6,7 @@ import { describe, expect, it, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { type Circumstances, decideReuse, onlyIfCached } from "../../../edge/http/reuse.ts";
 import type { Freshness } from "../../../edge/http/stored-response.ts";
-import { fieldsOf, NOW, POLICY, policyWith, storedWith } from "./exchange.ts";
+import { headersOf, NOW, POLICY, policyWith, storedWith } from "./exchange.ts";
 
 const CLIENT_FACING: Circumstances = { verdict: "alive", mayServeStale: true, policy: POLICY };
 
@@ -22,7 +22,7 @@ function reuse(
   const { freshness = {}, request = {}, method = "GET", ...circumstances } = options;
   return decideReuse(
     storedWith({}, freshness),
-    { method, fields: fieldsOf(request) },
+    { method, headers: headersOf(request) },
     epochMillis(NOW + ageSeconds * 1000),
     {
       ...CLIENT_FACING,
@@ -209,9 +209,9 @@ describe("RFC 9111 section 5.2.1: what the client demands", () => {
     const reloads: Record<string, string>[] = [{ "cache-control": "no-cache" }, { pragma: "no-cache" }];
     for (const request of reloads) expect(reuse(1, { request, policy }).kind).toBe("fresh");
     expect(reuse(65, { request: { "cache-control": "max-stale" }, policy }).kind).toBe("revalidate");
-    expect(onlyIfCached(fieldsOf({ "cache-control": "only-if-cached" }), policy)).toBe(false);
-    expect(onlyIfCached(fieldsOf({ "cache-control": "max-age=5, Only-If-Cached" }), POLICY)).toBe(true);
-    expect(onlyIfCached(fieldsOf({}), POLICY)).toBe(false);
+    expect(onlyIfCached(headersOf({ "cache-control": "only-if-cached" }), policy)).toBe(false);
+    expect(onlyIfCached(headersOf({ "cache-control": "max-age=5, Only-If-Cached" }), POLICY)).toBe(true);
+    expect(onlyIfCached(headersOf({}), POLICY)).toBe(false);
   });
 });
 

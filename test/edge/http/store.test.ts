@@ -289,10 +289,10 @@ describe("RFC 5861 and RFC 9111 section 4.2.4: windows in which a stale response
   test.each(["cache-control", "cdn-cache-control"])(
     "last as long as the route allows without a value in %s",
     (name) => {
-      const fields = { [name]: "s-maxage=60, stale-while-revalidate" };
-      expect(freshnessOf(fields).staleWhileRevalidateFor).toBe((7 * DAY - 60) * 1000);
+      const headers = { [name]: "s-maxage=60, stale-while-revalidate" };
+      expect(freshnessOf(headers).staleWhileRevalidateFor).toBe((7 * DAY - 60) * 1000);
       const limited = policyWith({ ttl: { maxStaleSeconds: 90 } });
-      expect(freshnessOf(fields, { policy: limited }).staleWhileRevalidateFor).toBe(90_000);
+      expect(freshnessOf(headers, { policy: limited }).staleWhileRevalidateFor).toBe(90_000);
     },
   );
 });
@@ -384,22 +384,22 @@ describe("properties", () => {
     "last-modified": fc.constantFrom("", dateIn(-1000)),
     expires: fc.constantFrom("", "0", dateIn(60)),
   });
-  const present = (fields: Record<string, string>): Record<string, string> =>
-    Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
+  const present = (headers: Record<string, string>): Record<string, string> =>
+    Object.fromEntries(Object.entries(headers).filter(([, value]) => value !== ""));
   const status = fc.constantFrom(200, 201, 302, 404, 503, 599);
 
-  const restrictions: [string, (fields: Record<string, string>) => Parameters<typeof decide>][] = [
-    ["private", (fields) => [{ ...fields, "cache-control": `${fields["cache-control"] ?? ""}, private` }]],
-    ["no-cache", (fields) => [{ ...fields, "cache-control": `${fields["cache-control"] ?? ""}, no-cache` }]],
-    ["Vary: *", (fields) => [{ ...fields, vary: "*" }]],
-    ["Set-Cookie", (fields) => [{ ...fields, "set-cookie": "a=b" }]],
-    ["a Cookie in the request", (fields) => [fields, { request: { cookie: "a=b" } }]],
+  const restrictions: [string, (headers: Record<string, string>) => Parameters<typeof decide>][] = [
+    ["private", (headers) => [{ ...headers, "cache-control": `${headers["cache-control"] ?? ""}, private` }]],
+    ["no-cache", (headers) => [{ ...headers, "cache-control": `${headers["cache-control"] ?? ""}, no-cache` }]],
+    ["Vary: *", (headers) => [{ ...headers, vary: "*" }]],
+    ["Set-Cookie", (headers) => [{ ...headers, "set-cookie": "a=b" }]],
+    ["a Cookie in the request", (headers) => [headers, { request: { cookie: "a=b" } }]],
   ];
   test.each(restrictions)("%s never makes a response storable", (_name, restrict) => {
     fc.assert(
-      fc.property(response, status, (fields, code) => {
-        const [restricted, options] = restrict(present(fields));
-        const before = decide(present(fields), { status: code }).kind;
+      fc.property(response, status, (headers, code) => {
+        const [restricted, options] = restrict(present(headers));
+        const before = decide(present(headers), { status: code }).kind;
         const now = decide(restricted, { ...options, status: code }).kind;
         expect(before === "refuse" && now === "store").toBe(false);
       }),
@@ -408,10 +408,10 @@ describe("properties", () => {
 
   it("no-store is never stored, unless must-understand overrides it", () => {
     fc.assert(
-      fc.property(response, status, (fields, code) => {
-        const value = fields["cache-control"];
+      fc.property(response, status, (headers, code) => {
+        const value = headers["cache-control"];
         fc.pre(!value.includes("must-understand"));
-        expect(refusalOf({ ...present(fields), "cache-control": `${value}, no-store` }, { status: code })).not.toBe(
+        expect(refusalOf({ ...present(headers), "cache-control": `${value}, no-store` }, { status: code })).not.toBe(
           "stored",
         );
       }),
@@ -420,8 +420,8 @@ describe("properties", () => {
 
   it("lifetimes and stale windows are never negative or longer than the retention, and forbid staleness completely or not at all", () => {
     fc.assert(
-      fc.property(response, status, fc.integer({ min: 0, max: 10 * DAY }), (fields, code, old) => {
-        const decision = decide(present(fields), { status: code, bornAt: epochMillis(NOW - old * 1000) });
+      fc.property(response, status, fc.integer({ min: 0, max: 10 * DAY }), (headers, code, old) => {
+        const decision = decide(present(headers), { status: code, bornAt: epochMillis(NOW - old * 1000) });
         if (decision.kind === "refuse") return;
         const { bornAt, freshFor, staleIfErrorFor, staleWhileRevalidateFor, mustRevalidate } = decision.freshness;
         for (const length of [freshFor, staleIfErrorFor, staleWhileRevalidateFor])
@@ -447,8 +447,8 @@ describe("properties", () => {
       "content-type",
     ];
     fc.assert(
-      fc.property(fc.dictionary(fc.constantFrom(...names), fc.string({ maxLength: 40 })), (fields) => {
-        expect(["store", "refuse"]).toContain(decide(fields).kind);
+      fc.property(fc.dictionary(fc.constantFrom(...names), fc.string({ maxLength: 40 })), (headers) => {
+        expect(["store", "refuse"]).toContain(decide(headers).kind);
       }),
     );
   });

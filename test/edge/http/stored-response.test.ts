@@ -5,11 +5,11 @@ import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { ageAt, bornAt } from "../../../edge/http/stored-response.ts";
-import { dateIn, fieldsOf, NOW, policyWith } from "./exchange.ts";
+import { dateIn, headersOf, NOW, policyWith } from "./exchange.ts";
 
 /** The age in seconds of a response that arrives at `NOW`, `delay` seconds after its request. */
-const ageOnArrival = (fields: Record<string, string | string[]>, delay = 0): number =>
-  (NOW - bornAt({ fields: fieldsOf(fields), requestAt: epochMillis(NOW - delay * 1000), responseAt: NOW })) / 1000;
+const ageOnArrival = (headers: Record<string, string | string[]>, delay = 0): number =>
+  (NOW - bornAt({ headers: headersOf(headers), requestAt: epochMillis(NOW - delay * 1000), responseAt: NOW })) / 1000;
 
 describe("RFC 9111 section 4.2.3: age on arrival", () => {
   test.each<[string, Record<string, string | string[]>, number, number]>([
@@ -21,8 +21,8 @@ describe("RFC 9111 section 4.2.3: age on arrival", () => {
     ["an Age and the time it took", { age: "10", date: dateIn(0) }, 2, 12],
     ["an Age beside a Date from a slow clock", { age: "10", date: dateIn(-3600) }, 2, 12],
     ["a clock set back during the exchange", {}, -5, 0],
-  ])("%s", (_name, fields, delay, expected) => {
-    expect(ageOnArrival(fields, delay)).toBe(expected);
+  ])("%s", (_name, headers, delay, expected) => {
+    expect(ageOnArrival(headers, delay)).toBe(expected);
   });
 
   test.each<[string | string[], number]>([
@@ -48,17 +48,17 @@ describe("RFC 9111 section 4.2.3: age on arrival", () => {
 
 describe("properties", () => {
   it("no response is born after it arrived, and no age is negative", () => {
-    const fields = fc.record({
+    const headers = fc.record({
       age: fc.oneof(fc.string(), fc.nat().map(String)),
       date: fc.oneof(fc.string(), fc.integer({ min: -99999, max: 99999 }).map(dateIn)),
     });
     fc.assert(
       fc.property(
-        fields,
+        headers,
         fc.integer({ min: -9999, max: 9999 }),
         fc.integer({ min: -9999, max: 9999 }),
         (values, delay, later) => {
-          const born = bornAt({ fields: fieldsOf(values), requestAt: epochMillis(NOW - delay), responseAt: NOW });
+          const born = bornAt({ headers: headersOf(values), requestAt: epochMillis(NOW - delay), responseAt: NOW });
           expect(born).toBeLessThanOrEqual(NOW);
           expect(ageAt(epochMillis(NOW + later), born)).toBeGreaterThanOrEqual(0);
         },

@@ -4,8 +4,8 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { hasTooManyTags, isControlField, MAX_TAGS, tagsOf } from "../../../edge/http/tags.ts";
-import { fieldsOf } from "./exchange.ts";
+import { hasTooManyTags, isControlHeader, MAX_TAGS, tagsOf } from "../../../edge/http/tags.ts";
+import { headersOf } from "./exchange.ts";
 
 describe("tags", () => {
   test.each<[string, Record<string, string | string[]>, string[]]>([
@@ -27,19 +27,19 @@ describe("tags", () => {
     ["no empty tag", { "cache-tag": ",, ,", "surrogate-key": "  ", "cache-groups": '""' }, []],
     ["no tag with a space, which no purge can name", { "cache-tag": "a b, c", "cache-groups": '"d e"' }, ["c"]],
     ["no tag beyond ASCII", { "cache-tag": "ä, b" }, ["b"]],
-  ])("are read: %s", (_name, fields, expected) => {
-    expect(tagsOf(fieldsOf(fields))).toEqual(expected);
+  ])("are read: %s", (_name, headers, expected) => {
+    expect(tagsOf(headersOf(headers))).toEqual(expected);
   });
 
   it("are as long as a purge may name, and not longer", () => {
     const longest = "x".repeat(LIMITS.tagCharacters);
-    expect(tagsOf(fieldsOf({ "cache-tag": `${longest},${longest}x` }))).toEqual([longest]);
+    expect(tagsOf(headersOf({ "cache-tag": `${longest},${longest}x` }))).toEqual([longest]);
   });
 
   it("are counted without duplicates, and more than the limit are reported", () => {
     const tags = Array.from({ length: MAX_TAGS }, (_, index) => `t${index}`);
-    expect(hasTooManyTags(fieldsOf({ "cache-tag": [...tags, ...tags].join(",") }))).toBe(false);
-    const more = fieldsOf({ "cache-tag": [...tags, "one-more"].join(",") });
+    expect(hasTooManyTags(headersOf({ "cache-tag": [...tags, ...tags].join(",") }))).toBe(false);
+    const more = headersOf({ "cache-tag": [...tags, "one-more"].join(",") });
     expect(hasTooManyTags(more)).toBe(true);
     expect(tagsOf(more)).toHaveLength(MAX_TAGS);
   });
@@ -47,15 +47,15 @@ describe("tags", () => {
   it("never make the parser throw, and each can be purged", () => {
     const name = fc.constantFrom("cache-tag", "surrogate-key", "edge-cache-tag", "cache-groups");
     fc.assert(
-      fc.property(fc.dictionary(name, fc.string()), (fields) => {
-        for (const tag of tagsOf(fieldsOf(fields))) expect(tag).toMatch(/^[!-+\--~]{1,1024}$/);
+      fc.property(fc.dictionary(name, fc.string()), (headers) => {
+        for (const tag of tagsOf(headersOf(headers))) expect(tag).toMatch(/^[!-+\--~]{1,1024}$/);
       }),
     );
   });
 });
 
 it("clients get no header that is meant only for this cache", () => {
-  const fields = fieldsOf({
+  const headers = headersOf({
     "cache-tag": "a",
     "edge-cache-tag": "a",
     "surrogate-key": "a",
@@ -66,7 +66,7 @@ it("clients get no header that is meant only for this cache", () => {
     "cache-groups": '"a"',
     "cache-control": "max-age=1",
   });
-  expect([...fields].map(([name]) => name).filter((name) => !isControlField(name))).toEqual([
+  expect([...headers].map(([name]) => name).filter((name) => !isControlHeader(name))).toEqual([
     "cdn-cache-control",
     "cache-groups",
     "cache-control",

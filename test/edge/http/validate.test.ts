@@ -8,9 +8,9 @@ import {
   conditionsOf,
   evaluateConditions,
   mergeNotModified,
-  notModifiedFields,
+  notModifiedHeaders,
 } from "../../../edge/http/validate.ts";
-import { dateIn, fieldsOf, storedWith } from "./exchange.ts";
+import { dateIn, headersOf, storedWith } from "./exchange.ts";
 
 type Values = Record<string, string | string[]>;
 
@@ -107,12 +107,12 @@ describe("RFC 9110 section 13.2.2: clients' conditions, in their order", () => {
     ["If-Unmodified-Since that is none", { "if-unmodified-since": "x" }, STORED, "proceed"],
     ["If-Unmodified-Since of what has no date", { "if-unmodified-since": dateIn(-61) }, {}, "proceed"],
   ])("%s", (_name, request, stored, expected) => {
-    expect(evaluateConditions(fieldsOf(request), storedWith(stored))).toBe(expected);
+    expect(evaluateConditions(headersOf(request), storedWith(stored))).toBe(expected);
   });
 
   test.each([301, 404, 500])("do not apply to a %d, which is not a success", (status) => {
     expect(
-      evaluateConditions(fieldsOf({ "if-none-match": '"a"', "if-match": '"b"' }), storedWith(STORED, {}, status)),
+      evaluateConditions(headersOf({ "if-none-match": '"a"', "if-match": '"b"' }), storedWith(STORED, {}, status)),
     ).toBe("proceed");
   });
 });
@@ -141,16 +141,19 @@ describe("RFC 9111 section 4.3.4: a 304 applies to the stored response", () => {
       true,
     ],
   ])("%s", (_name, stored, update, expected) => {
-    expect(appliesToStored(storedWith(stored), fieldsOf(update))).toBe(expected);
-    expect(appliesToStored(storedWith(stored), fieldsOf(update), "lenient")).toBe(true);
+    expect(appliesToStored(storedWith(stored), headersOf(update))).toBe(expected);
+    expect(appliesToStored(storedWith(stored), headersOf(update), "lenient")).toBe(true);
   });
 });
 
 describe("RFC 9111 section 3.2: what a 304 changes", () => {
   const merged = (stored: Values, update: Values): Values => {
-    const fields = mergeNotModified(storedWith(stored), { fields: fieldsOf(update) });
+    const headers = mergeNotModified(storedWith(stored), { headers: headersOf(update) });
     return Object.fromEntries(
-      [...fields].map(([name]) => [name, fields.all(name).length > 1 ? fields.all(name) : (fields.get(name) ?? "")]),
+      [...headers].map(([name]) => [
+        name,
+        headers.all(name).length > 1 ? headers.all(name) : (headers.get(name) ?? ""),
+      ]),
     );
   };
 
@@ -212,8 +215,8 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
 
   it("does not modify the stored response", () => {
     const stored = storedWith({ a: "old" });
-    mergeNotModified(stored, { fields: fieldsOf({ a: "new" }) });
-    expect(stored.fields.get("a")).toBe("old");
+    mergeNotModified(stored, { headers: headersOf({ a: "new" }) });
+    expect(stored.headers.get("a")).toBe("old");
   });
 
   it("changes nothing the second time", () => {
@@ -221,9 +224,9 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
     const values = fc.array(fc.tuple(name, fc.constantFrom("a", "b", "1")), { maxLength: 6 });
     fc.assert(
       fc.property(values, values, (before, update) => {
-        const fieldsFrom = (lines: [string, string][]) => fieldsOf(Object.fromEntries(lines));
-        const once = mergeNotModified({ fields: fieldsFrom(before) }, { fields: fieldsFrom(update) });
-        const twice = mergeNotModified({ fields: once }, { fields: fieldsFrom(update) });
+        const headersFrom = (lines: [string, string][]) => headersOf(Object.fromEntries(lines));
+        const once = mergeNotModified({ headers: headersFrom(before) }, { headers: headersFrom(update) });
+        const twice = mergeNotModified({ headers: once }, { headers: headersFrom(update) });
         expect([...twice].sort()).toEqual([...once].sort());
       }),
     );
@@ -232,8 +235,8 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
 
 describe("RFC 9110 section 15.4.5: the headers of our 304", () => {
   it("are all that may update a copy, and none about the missing bytes", () => {
-    const fields = notModifiedFields(
-      fieldsOf({
+    const headers = notModifiedHeaders(
+      headersOf({
         "cache-control": "max-age=60",
         "content-location": "/a",
         date: dateIn(0),
@@ -248,7 +251,7 @@ describe("RFC 9110 section 15.4.5: the headers of our 304", () => {
         "repr-digest": "x",
       }),
     );
-    expect([...fields].map(([name]) => name)).toEqual([
+    expect([...headers].map(([name]) => name)).toEqual([
       "cache-control",
       "content-location",
       "date",

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { candidateNames, normalizeSelecting, variantKey, varyOf } from "../../../edge/http/vary.ts";
-import { fieldsOf, routeOf } from "./exchange.ts";
+import { headersOf, routeOf } from "./exchange.ts";
 
 describe("RFC 9110 section 12.5.5: Vary", () => {
   test.each<[string | string[], string[] | "any"]>([
@@ -25,13 +25,13 @@ describe("RFC 9110 section 12.5.5: Vary", () => {
     ["Accept User-Agent", "any"],
     ['"Accept"', "any"],
   ])("%j", (value, expected) => {
-    expect(varyOf(fieldsOf({ vary: value }))).toEqual(
-      expected === "any" ? { kind: "any" } : { kind: "fields", names: expected },
+    expect(varyOf(headersOf({ vary: value }))).toEqual(
+      expected === "any" ? { kind: "any" } : { kind: "headers", names: expected },
     );
   });
 
   it("is empty if the header is absent", () => {
-    expect(varyOf(fieldsOf({}))).toEqual({ kind: "fields", names: [] });
+    expect(varyOf(headersOf({}))).toEqual({ kind: "headers", names: [] });
   });
 });
 
@@ -47,15 +47,15 @@ test.each<[string, string, (string | undefined)[]]>([
 ])(
   "an origin may vary its response by %s in %s, so each value is a variant and stays as it is",
   (_what, name, values) => {
-    const keys = values.map((value) => variantKey([name], fieldsOf(value === undefined ? {} : { [name]: value })));
+    const keys = values.map((value) => variantKey([name], headersOf(value === undefined ? {} : { [name]: value })));
     expect(new Set(keys).size).toBe(values.length);
     for (const value of values) if (value !== undefined) expect(normalizeSelecting(name, value)).toBe(value);
   },
 );
 
 describe("RFC 9111 section 4.1: a variant's key", () => {
-  const key = (fields: Record<string, string | string[]>, names = ["bar", "foo"]): string =>
-    variantKey(names, fieldsOf(fields));
+  const key = (headers: Record<string, string | string[]>, names = ["bar", "foo"]): string =>
+    variantKey(names, headersOf(headers));
 
   test.each<[string, Record<string, string | string[]>, Record<string, string | string[]>, boolean]>([
     ["the same values", { foo: "1", bar: "2" }, { bar: "2", foo: "1" }, true],
@@ -124,9 +124,9 @@ describe("properties", () => {
 
   it("normalizing is idempotent and never throws", () => {
     fc.assert(
-      fc.property(name, value, (field, text) => {
-        const once = normalizeSelecting(field, text);
-        expect(normalizeSelecting(field, once)).toBe(once);
+      fc.property(name, value, (header, text) => {
+        const once = normalizeSelecting(header, text);
+        expect(normalizeSelecting(header, once)).toBe(once);
       }),
       { numRuns: 2000 },
     );
@@ -134,10 +134,10 @@ describe("properties", () => {
 
   it("no two assignments of values to names share a key", () => {
     const plain = fc.string({ unit: fc.constantFrom("a", "b", ":", "=", "x"), maxLength: 4 });
-    const fields = fc.dictionary(fc.constantFrom("a", "b", "x"), plain);
+    const headers = fc.dictionary(fc.constantFrom("a", "b", "x"), plain);
     fc.assert(
-      fc.property(fields, fields, (left, right) => {
-        const same = variantKey(["a", "b", "x"], fieldsOf(left)) === variantKey(["a", "b", "x"], fieldsOf(right));
+      fc.property(headers, headers, (left, right) => {
+        const same = variantKey(["a", "b", "x"], headersOf(left)) === variantKey(["a", "b", "x"], headersOf(right));
         const equal = ["a", "b", "x"].every((each) => left[each] === right[each]);
         expect(same).toBe(equal);
       }),

@@ -5,7 +5,13 @@ import { expect, test } from "vitest";
 import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { countTop, REQUEST_GROUPS, RequestSums, WITHHELD_FIELDS, WithheldFields } from "../../../edge/observe/count.ts";
+import {
+  countTop,
+  REQUEST_GROUPS,
+  RequestSums,
+  WITHHELD_HEADERS,
+  WithheldHeaders,
+} from "../../../edge/observe/count.ts";
 import type { RecordedResponse } from "../../../edge/observe/record.ts";
 import { Sampler, TOP_REQUESTS } from "../../../edge/observe/sampler.ts";
 import { given, recorded } from "./recorded.ts";
@@ -43,7 +49,7 @@ test.each([
 ] as const)("the waits for an origin include %s", (_, status, outcome, by, accept, took, seconds) => {
   const counters = new Counters("test", "weur");
   const response = { ...given({ answered: { outcome, by } }), status, respondedAt: epochMillis(took) };
-  new RequestSums(counters).add(recorded({ arrivedAt: 0, fields: { accept } }, response));
+  new RequestSums(counters).add(recorded({ arrivedAt: 0, headers: { accept } }, response));
   expect(counters.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
@@ -54,7 +60,7 @@ test.each([
 ])("of clients that accept anything, they include %s", (_, status, type, seconds) => {
   const counters = new Counters("test", "weur");
   const response = { ...given({}, { "content-type": type }), status, respondedAt: epochMillis(9_000) };
-  new RequestSums(counters).add(recorded({ arrivedAt: 0, fields: { accept: "*/*" } }, response));
+  new RequestSums(counters).add(recorded({ arrivedAt: 0, headers: { accept: "*/*" } }, response));
   expect(counters.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
@@ -139,7 +145,7 @@ test("a request is counted under its URL in the key, its route and its tags, and
 });
 
 test("a withheld header is new once per route, and counted every time", () => {
-  const [counters, withheld] = [new Counters("test", "weur"), new WithheldFields()];
+  const [counters, withheld] = [new Counters("test", "weur"), new WithheldHeaders()];
   expect(withheld.count(counters, "pages", ["next-url", "rsc"])).toEqual(["next-url", "rsc"]);
   expect(withheld.count(counters, "pages", ["rsc"])).toEqual([]);
   expect(withheld.count(counters, "images", ["rsc"])).toEqual(["rsc"]);
@@ -151,12 +157,12 @@ test("a withheld header is new once per route, and counted every time", () => {
 });
 
 test("an origin that names more and more headers creates no more series", () => {
-  const [isolateCounters, withheld] = [new Counters("test", "weur"), new WithheldFields()];
-  const names = Array.from({ length: 3 * WITHHELD_FIELDS }, (_, index) => `x-${index}`);
-  expect(withheld.count(isolateCounters, "pages", names)).toEqual([...names.slice(0, WITHHELD_FIELDS), "other"]);
+  const [isolateCounters, withheld] = [new Counters("test", "weur"), new WithheldHeaders()];
+  const names = Array.from({ length: 3 * WITHHELD_HEADERS }, (_, index) => `x-${index}`);
+  expect(withheld.count(isolateCounters, "pages", names)).toEqual([...names.slice(0, WITHHELD_HEADERS), "other"]);
   expect(withheld.count(isolateCounters, "pages", ["x-0", ...names.slice(-3)])).toEqual([]);
   const { counters = {} } = isolateCounters.takeDeltas()?.deltas ?? {};
-  expect(Object.keys(counters)).toHaveLength(WITHHELD_FIELDS + 1);
+  expect(Object.keys(counters)).toHaveLength(WITHHELD_HEADERS + 1);
   expect(counters["meridian_vary_withheld_total|pages|other"]).toBe(2);
 });
 
@@ -167,7 +173,7 @@ test("every refused purge is counted under its method and URL, whatever the samp
     { method: "PURGE", url: "https://shop.example/a?b" },
     { method: "PURGE" },
     { method: "BAN" },
-    { method: "PURGE", fields: { "meridian-sent-method": "PURGEKEYS" } },
+    { method: "PURGE", headers: { "meridian-sent-method": "PURGEKEYS" } },
     { method: "TRACE" },
   ]) {
     countTop(tops, recorded(request), sampler);
@@ -189,9 +195,9 @@ test.each([
   ["private", []],
 ])("a miss with the cause %s counts the cookies %j, without their values", (cause, names) => {
   const tops: Tops = {};
-  const fields = { cookie: "_ga=secret; banner=secret; permutive-session=secret" };
+  const headers = { cookie: "_ga=secret; banner=secret; permutive-session=secret" };
   const missed = given({ cacheStatus: [`meridian-shard;fwd=miss;detail=${cause}`] });
-  countTop(tops, recorded({ fields }, missed), new Sampler());
+  countTop(tops, recorded({ headers }, missed), new Sampler());
   const counts = { requests: 1, causes: { [cause]: 1 }, before: 0 };
   expect(tops.cookies ?? {}).toEqual(Object.fromEntries(names.map((name) => [name, counts])));
   expect(JSON.stringify(tops)).not.toContain("secret");

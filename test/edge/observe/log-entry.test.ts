@@ -4,11 +4,11 @@ import { expect, test } from "vitest";
 import { logEntry } from "../../../edge/observe/log-entry.ts";
 import { recorded } from "./recorded.ts";
 
-const entryWith = (fields: Readonly<Record<string, string>>) =>
+const entryWith = (headers: Readonly<Record<string, string>>) =>
   JSON.parse(
     logEntry(
       { fields: ["path", "userAgent", "referer"] },
-      recorded({ url: "https://shop.example/a.jpg", fields }),
+      recorded({ url: "https://shop.example/a.jpg", headers }),
       "weur",
     ),
   );

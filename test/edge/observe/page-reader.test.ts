@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { unsized } from "../../../edge/body/source.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import {
   OPEN_READS,
   PAGE_BYTES,
@@ -30,9 +30,9 @@ function setUp() {
     const record = {
       request: {
         admitted: { url: `http://site.test/${path}`, route },
-        received: { method: "GET", fields: new Fields() },
+        received: { method: "GET", headers: new HeadersList() },
       },
-      response: { status: 200, respondedAt, given: { fields: Fields.from([["content-type", "text/html"]]) } },
+      response: { status: 200, respondedAt, given: { headers: HeadersList.from([["content-type", "text/html"]]) } },
       cause: () => "private",
     };
     return { body: reader.watch(record, unsized({ read, cancel: () => undefined }), (one) => verdicts.push(one)) };

@@ -105,9 +105,9 @@ test("no list has the secret of a link whose page has neither a hit nor a lifeti
   for (const method of ["GET", "POST", "PUT", "PURGE"])
     for (const status of [200, 302, 403, 500])
       for (const path of [`/${TOKEN}`, `/reset/${TOKEN}`, `/a?key=${TOKEN}`, `/shop;jsessionid=${TOKEN}`]) {
-        const fields = { referer: `https://shop.example${path}` };
+        const headers = { referer: `https://shop.example${path}` };
         for (const response of responses)
-          countTop(tops, recorded({ ...at(path), method, fields }, { ...response, status }), sampler);
+          countTop(tops, recorded({ ...at(path), method, headers }, { ...response, status }), sampler);
       }
   expect(Object.keys(tops)).toEqual(
     expect.arrayContaining(["urls", "missed", "misses", "writes", "refusals", "refused"]),
@@ -133,7 +133,7 @@ test.each([
   ["POST", "/cart", "text/html", 200, "text/html", "other"],
 ])("%s %s for %s, with the status %i and %s, counts as %s", (method, path, accept, status, type, content) => {
   const response = { ...given({}, type === undefined ? {} : { "content-type": type }), status };
-  expect(contentOf(recorded({ ...at(path), method, fields: { accept } }, response))).toBe(content);
+  expect(contentOf(recorded({ ...at(path), method, headers: { accept } }, response))).toBe(content);
 });
 
 test.each([301, 403, 429, 502])("an edge's own %i counts for its route, and evicts no URL from `top`", (status) => {

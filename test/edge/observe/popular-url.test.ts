@@ -16,13 +16,13 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { popularUrlOf, sharingOf } from "../../../edge/observe/popular-url.ts";
-import { fieldsToRepeat } from "../../../edge/request/repeatable.ts";
+import { headersToRepeat } from "../../../edge/request/repeatable.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { given, recorded, type SentRequest } from "./recorded.ts";
 
 const HIT = { answered: { outcome: "hit", by: "edge" } } as const;
-const ofHit = (request: SentRequest, fields: Record<string, string> = {}, status = 200) =>
-  popularUrlOf(recorded(request, { ...given(HIT, fields), status }), 1);
+const ofHit = (request: SentRequest, headers: Record<string, string> = {}, status = 200) =>
+  popularUrlOf(recorded(request, { ...given(HIT, headers), status }), 1);
 
 test.each([
   [["meridian-shard;fwd=uri-miss;fwd-status=200;stored"], true],
@@ -44,8 +44,8 @@ test("errors, temporary redirects, unsafe requests and overlong URLs do not coun
 });
 
 test("a URL counts as it is in the cache key, with its response's tags, type and immutability", () => {
-  const fields = { "content-type": "Text/CSS; charset=utf-8", "cache-control": "immutable", "surrogate-key": "A b" };
-  expect(ofHit({ url: "https://shop.example/caf%c3%a9?v=1&utm_source=mail" }, fields)).toEqual({
+  const headers = { "content-type": "Text/CSS; charset=utf-8", "cache-control": "immutable", "surrogate-key": "A b" };
+  expect(ofHit({ url: "https://shop.example/caf%c3%a9?v=1&utm_source=mail" }, headers)).toEqual({
     url: "https://shop.example/caf%c3%a9?v=1",
     variant: "accept-encoding:\n",
     requests: 1,
@@ -75,9 +75,9 @@ test.each<[string, Record<string, string>, Record<string, string>, object | unde
   ["/a", { cookie: "NEXT_LOCALE=de" }, PAGE, undefined],
   ["/keyed/a", { cookie: "currency=eur" }, PAGE, undefined],
   ["/keyed/a", { ...ANY, ...TABLET }, PAGE, { ...ANY, "user-agent": "Mozilla/5.0 (Tablet; Meridian)" }],
-])("a request for %s with %j that got %j is repeated with %j", (path, fields, response, repeated) => {
-  const variant = ofHit({ url: `https://shop.example${path}`, fields }, response)?.variant;
-  expect(variant === undefined ? undefined : fieldsToRepeat(variant)).toEqual(repeated);
+])("a request for %s with %j that got %j is repeated with %j", (path, headers, response, repeated) => {
+  const variant = ofHit({ url: `https://shop.example${path}`, headers }, response)?.variant;
+  expect(variant === undefined ? undefined : headersToRepeat(variant)).toEqual(repeated);
 });
 
 test.each<[Record<string, string>, string | undefined]>([
@@ -85,8 +85,8 @@ test.each<[Record<string, string>, string | undefined]>([
   [{ cookie: "group=b" }, "group"],
   [{ cookie: "beta=1" }, undefined],
   [{ "x-whole": "1" }, undefined],
-])("a request that %j sends to a route with conditions counts for the route %s", (fields, route) => {
-  const counted = ofHit({ url: "https://shop.example/when/a", fields });
+])("a request that %j sends to a route with conditions counts for the route %s", (headers, route) => {
+  const counted = ofHit({ url: "https://shop.example/when/a", headers });
   expect(counted && { route: counted.route }).toEqual(route && { route });
 });
 
@@ -168,10 +168,13 @@ test.each([
   [{ defaultSeconds: 300 }, { "content-type": "image/png" }, 1, 1],
   [{ defaultSeconds: 300 }, ON_DISK, 1, 2],
   [{ defaultSeconds: 300 }, {}, 2, 2],
-])("under %j, a page with %j is refilled from visit %i, and unmasked from visit %i", async (ttl, fields, ...visits) => {
-  const cdn = new TwoTiers({ ttl }, () => ({ fields: { ...PAGE, ...fields }, body: "<p>Confirmed" }));
-  for (const _ of [1, 2, 3]) await cdn.get("/confirm/7", { "user-agent": "Firefox" });
-  const refilled = cdn.records.findIndex((record) => popularUrlOf(record, 1));
-  const unmasked = cdn.records.findIndex((record) => sharingOf(record).isShared);
-  expect([refilled + 1, unmasked + 1]).toEqual(visits);
-});
+])(
+  "under %j, a page with %j is refilled from visit %i, and unmasked from visit %i",
+  async (ttl, headers, ...visits) => {
+    const cdn = new TwoTiers({ ttl }, () => ({ headers: { ...PAGE, ...headers }, body: "<p>Confirmed" }));
+    for (const _ of [1, 2, 3]) await cdn.get("/confirm/7", { "user-agent": "Firefox" });
+    const refilled = cdn.records.findIndex((record) => popularUrlOf(record, 1));
+    const unmasked = cdn.records.findIndex((record) => sharingOf(record).isShared);
+    expect([refilled + 1, unmasked + 1]).toEqual(visits);
+  },
+);

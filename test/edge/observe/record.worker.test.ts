@@ -9,7 +9,7 @@ import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evid
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { edgeCounters, sendAlong } from "../../../edge/observe/counters.worker.ts";
 import { RECORD_MILLIS, record } from "../../../edge/observe/record.worker.ts";
-import { COUNTS_FIELD } from "../../../edge/tier/wire.ts";
+import { COUNTS_HEADER } from "../../../edge/tier/wire.ts";
 import { given, recorded } from "./recorded.ts";
 
 beforeAll(() => void vi.useFakeTimers());
@@ -22,14 +22,14 @@ test.each([
   ["a local run does the same with a request of `doctor`", DOCTOR, "eeur", true, false],
   ["a local run advises on other requests", { "user-agent": "curl/8" }, "apac", true, true],
   ["a deployment advises on every request, so that no client can hide", { ...DOCTOR, ...LATENCY }, "enam", false, true],
-] as const)("%s", async (_, fields, region, isLocal, isAdvised) => {
+] as const)("%s", async (_, requestHeaders, region, isLocal, isAdvised) => {
   const config = compiledText({
     origins: { shop: { url: "https://shop.example" } },
     regions: { [region]: {} },
     routes: [{ name: "all", origin: "shop" }],
   });
   const env = { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
-  const { request, response } = recorded({ fields }, { ...given({}), region });
+  const { request, response } = recorded({ headers: requestHeaders }, { ...given({}), region });
   record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(Object.keys(edgeCounters(region).tops.urls ?? {})).toHaveLength(1);
@@ -40,7 +40,7 @@ test.each([
   });
   expect(evidence.requests).toBe(isAdvised ? 1 : 0);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
-  const { deltas } = JSON.parse(new Headers(headers).get(COUNTS_FIELD) ?? "") as MeterPush;
+  const { deltas } = JSON.parse(new Headers(headers).get(COUNTS_HEADER) ?? "") as MeterPush;
   const requests = Object.entries(deltas.counters).filter(([key]) => key.startsWith("meridian_requests_total"));
   expect(requests.map(([, count]) => count)).toEqual([1]);
 });

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { TIMER_LATE_MILLIS } from "../../../edge/observe/background.worker.ts";
 import { EXPORT_GATHERED_MILLIS } from "../../../edge/observe/exporter.worker.ts";
 import { RequestRecord } from "../../../edge/observe/record.ts";
@@ -49,7 +49,7 @@ function recordResponse(requestId: string, env = LOGGING): void {
   const waitUntil = (): void => {
     timers += 1;
   };
-  const received = { method: "GET", url: "https://shop.example/a", fields: new Fields() };
+  const received = { method: "GET", url: "https://shop.example/a", headers: new HeadersList() };
   const admitted = { kind: "refused", status: 404, code: "", title: "", detail: "", proxyError: "" } as const;
   const answered = { outcome: "refused", by: "none" } as const;
   record(

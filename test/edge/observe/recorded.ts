@@ -3,7 +3,7 @@
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import type { ResponseMeta } from "../../../edge/tier/wire.ts";
@@ -13,7 +13,7 @@ export interface SentRequest {
   readonly arrivedAt?: number;
   readonly method?: string;
   readonly url?: string;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly address?: string;
   readonly tailClients?: Config["tailClients"];
 }
@@ -39,7 +39,7 @@ const CONFIG = checked.config;
 export function recorded(request: SentRequest = {}, response: Partial<RecordedResponse> = {}): RequestRecord {
   const { requestId = "r", arrivedAt = 1, method = "GET", url = "https://shop.example/a" } = request;
   const { address = "203.0.113.77", tailClients = CONFIG.tailClients } = request;
-  const received = { method, url, fields: Fields.from(Object.entries(request.fields ?? {})) };
+  const received = { method, url, headers: HeadersList.from(Object.entries(request.headers ?? {})) };
   const cf = { connectingIp: address, country: "DE" };
   const place = { cf, assertedAddress: undefined, local: false, region: undefined, recordOf: () => undefined };
   const admitted = admit({ ...received, ...place, config: { ...CONFIG, tailClients } });
@@ -51,10 +51,10 @@ export function recorded(request: SentRequest = {}, response: Partial<RecordedRe
 }
 
 /** The parts of a response that came from a shard or an origin; by default a miss. */
-export function given(more: Partial<ResponseMeta>, fields: Readonly<Record<string, string>> = {}, took = 1) {
+export function given(more: Partial<ResponseMeta>, headers: Readonly<Record<string, string>> = {}, took = 1) {
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, ...more } as const;
   return {
     answered: meta.answered,
-    given: { fields: Fields.from(Object.entries(fields)), meta, took: millis(took) },
+    given: { headers: HeadersList.from(Object.entries(headers)), meta, took: millis(took) },
   };
 }

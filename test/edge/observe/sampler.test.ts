@@ -66,7 +66,7 @@ test("clients cannot have any number of requests traced, and do not displace Mer
   const count = (record: RequestRecord, now: number) =>
     Array.from({ length: 1_000 }, () => sampler.trace(record, 50, epochMillis(now))).filter(Boolean).length;
   const ofClient = (flags: string) =>
-    recorded({ requestId: "1", fields: { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}` } });
+    recorded({ requestId: "1", headers: { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}` } });
   expect(count(ofClient("01"), 0)).toBe(CLIENT_TRACES_BURST);
   expect(count(recordOf("1"), 0)).toBe(1_000);
   expect(count(ofClient("00"), 1_000)).toBe(0);

@@ -3,7 +3,7 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { mergeNotModified } from "../../../edge/http/validate.ts";
 import { throughHook } from "../../../edge/own-code/fetch-origin.worker.ts";
 import { createOriginClient } from "../../../origin/fetch.worker.ts";
@@ -28,7 +28,7 @@ function behind(hook, respond = () => new Response("tea"), settings = {}) {
     after,
     count: () => undefined,
   });
-  return { client, sent, get: (path, fields = []) => client.request({ method: "GET", path, fields }) };
+  return { client, sent, get: (path, headers = []) => client.request({ method: "GET", path, headers }) };
 }
 
 afterEach(() => vi.useRealTimers());
@@ -94,10 +94,10 @@ test("a hook that requests a range of its own gets the 206", async () => {
     const { status } = await next(new Request(request, { headers: { range: "bytes=-3" } }));
     return new Response(null, { headers: { "x-status": `${status}` } });
   };
-  const { fields } = await behind(hook, () => new Response("end", { status: 206 })).get("/a.zip", [
+  const { headers } = await behind(hook, () => new Response("end", { status: 206 })).get("/a.zip", [
     ["range", "bytes=0-9"],
   ]);
-  expect(fields).toContainEqual(["x-status", "206"]);
+  expect(headers).toContainEqual(["x-status", "206"]);
 });
 
 test("a body that the hook leaves half read is aborted", async () => {
@@ -134,11 +134,11 @@ test("what one 304 has changed still holds after the next", async () => {
     () => new Response(null, responses.shift()),
   );
   const revalidate = async (stored) =>
-    Fields.from(
-      (await client.request({ method: "GET", path: "/", fields: [["if-none-match", '"1"']], stored })).fields,
+    HeadersList.from(
+      (await client.request({ method: "GET", path: "/", headers: [["if-none-match", '"1"']], stored })).headers,
     );
   let stored = await revalidate();
-  while (responses.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await revalidate(stored) });
+  while (responses.length > 0) stored = mergeNotModified({ headers: stored }, { headers: await revalidate(stored) });
   expect(stored.get("cache-control")).toBe("max-age=5");
 });
 
@@ -147,6 +147,6 @@ test.for([
   ["PUT", "keeps", "*"],
 ])("a %s %s its conditions", async ([method, , condition]) => {
   const { client, sent } = behind((request, next) => next(request));
-  await client.request({ method, path: "/a", fields: [["if-none-match", "*"]] });
+  await client.request({ method, path: "/a", headers: [["if-none-match", "*"]] });
   expect(sent.map(({ headers }) => headers["if-none-match"])).toEqual([condition]);
 });

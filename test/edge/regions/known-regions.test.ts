@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
 import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
@@ -39,7 +39,7 @@ describe("round trips in production", () => {
     const admitted = admit({
       method: "GET",
       url: "https://shop.example/a",
-      fields: new Fields(),
+      headers: new HeadersList(),
       cf: { country: "FR", colo: "CDG" },
       assertedAddress: undefined,
       local: false,
@@ -67,13 +67,20 @@ describe("round trips in production", () => {
       now = epochMillis(now + took);
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(spent) } } as const;
-      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
       return { kind: "response", response: { ...response, meta, timings: {}, requestAt, responseAt: now } };
     };
     const admitted = fromParis();
     for (let count = 0; count <= TRIP_MEASURED_MILLIS / 1_000; count += 1) {
       now = epochMillis(now + 1_000);
-      const edgeRequest = { admitted, method: "GET", fields: new Fields(), requestId: "r", arrivedAt: now, ...serving };
+      const edgeRequest = {
+        admitted,
+        method: "GET",
+        headers: new HeadersList(),
+        requestId: "r",
+        arrivedAt: now,
+        ...serving,
+      };
       expect(await fetchFromRegions(edge, edgeRequest, { fetchFromShard: request })).toMatchObject({
         kind: "response",
       });

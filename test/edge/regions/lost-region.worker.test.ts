@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
@@ -42,7 +42,7 @@ class BusyIsolate {
       if (reached.kind !== "response") return { kind: "late" };
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(0) } } as const;
-      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
       return { kind: "response", response: { ...response, meta, timings: {}, requestAt, responseAt: this.#now() } };
     },
   };
@@ -68,11 +68,11 @@ class BusyIsolate {
   }
 
   async #visit(): Promise<void> {
-    const fields = new Fields();
+    const headers = new HeadersList();
     const arrival = {
       method: "GET",
       url: "https://shop.example/a",
-      fields,
+      headers,
       config,
       region: "weur",
       local: true,
@@ -80,7 +80,7 @@ class BusyIsolate {
     const admitted = admit({ ...arrival, cf: undefined, assertedAddress: undefined, recordOf: () => undefined });
     if (admitted.kind === "refused") throw new Error(admitted.detail);
     const sentAt = this.time.now;
-    const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: this.#now() };
+    const serving = { admitted, method: "GET", headers, requestId: "r", arrivedAt: this.#now() };
     const reply = await fetchFromRegions(this.#edge, serving, this.#ports);
     const region = reply.kind === "response" ? reply.region : undefined;
     this.clients.push({ sentAt, took: this.time.now - sentAt, region });

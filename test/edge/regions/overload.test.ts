@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
@@ -32,12 +32,12 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
       queued.set(region, before + 1);
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
-      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
       return { kind: "response", response: { ...response, meta, timings: {}, requestAt: now, responseAt: now } };
     },
   };
   const edges = REGIONS.map((region) => ({ region, isolate: new EdgeIsolate(() => now), sent: 0, refused: 0 }));
-  const fields = new Fields();
+  const headers = new HeadersList();
   for (let tick = 1; tick <= SECONDS * 100; tick += 1) {
     now = epochMillis(now + 10);
     for (const [region, count] of queued) queued.set(region, Math.max(0, count - CAPACITY / 100));
@@ -45,7 +45,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
       for (; edge.sent < (load[edge.region] * CAPACITY * tick) / 100; edge.sent += 1) {
         const arrival = {
           url: "https://shop.example/a",
-          fields,
+          headers,
           config,
           region: edge.region,
           local: true,
@@ -53,7 +53,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
         };
         const admitted = admit({ ...arrival, method: "GET", assertedAddress: undefined, recordOf: () => undefined });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
-        const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: now };
+        const serving = { admitted, method: "GET", headers, requestId: "r", arrivedAt: now };
         if ((await fetchFromRegions(edge.isolate, serving, ports)).kind === "refused") edge.refused += 1;
       }
     }

@@ -9,7 +9,7 @@ import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { contextOf } from "../../../edge/request/context.ts";
@@ -78,12 +78,12 @@ test("a request reaches no region outside its route's residency, and gets a 503 
           reached.add(region);
           return stateOf(region) !== "lost";
         };
-        const fields = Fields.from([["meridian-from", from]]);
-        const arrival = { method, url: "http://shop.test/a", fields, config, local: true, region: configured[0] };
+        const headers = HeadersList.from([["meridian-from", from]]);
+        const arrival = { method, url: "http://shop.test/a", headers, config, local: true, region: configured[0] };
         const place = { cf: undefined, assertedAddress: undefined, recordOf: () => undefined };
         const admitted = admit({ ...arrival, ...place });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
-        const serving = { admitted, method, fields, requestId: "r", arrivedAt: now };
+        const serving = { admitted, method, headers, requestId: "r", arrivedAt: now };
         const open = edge.regions.choicesFor(admitted).map(({ region }) => region);
         const ports = edgePorts(config, configured[0] ?? expect.unreachable(), {
           isAlive,
@@ -110,9 +110,9 @@ test("a request reaches no region outside its route's residency, and gets a 503 
           },
           health,
         );
-        const keyed = cacheKey({ url: admitted.url, fields, country: undefined }, admitted.route);
+        const keyed = cacheKey({ url: admitted.url, headers, country: undefined }, admitted.route);
         const context = contextOf(serving, "", millis(1_000));
-        await shard.fetch({ method, fields, keyed, context, vector: {} });
+        await shard.fetch({ method, headers, keyed, context, vector: {} });
       }
       expect([...reached].filter((region) => !residency.includes(region))).toEqual([]);
     }),
@@ -128,7 +128,7 @@ function replyOf(
     case "slow": {
       const answered = { outcome: "hit", by: "shard" } as const;
       const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
-      const response = { kind: "response", status: 200, fields: new Fields(), body: { kind: "none" } } as const;
+      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
       return { kind: "response", response: { ...response, ...times, meta, timings: {} } };
     }
     case "lost":

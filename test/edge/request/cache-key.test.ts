@@ -7,16 +7,16 @@ import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { probesOf, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { parsePrefixScope } from "../../../control-plane/purge/scope.ts";
-import { Fields } from "../../../edge/http/fields.ts";
-import { fieldsOfVariant, variantKey } from "../../../edge/http/vary.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
+import { headersOfVariant, variantKey } from "../../../edge/http/vary.ts";
 import { cacheKey, canonicalUrls, wholeTarget } from "../../../edge/request/cache-key.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 import type { KeyedContent } from "../../../edge/tier/wire.ts";
 
 const route = (rules: object = {}): Route => routeSchema.parse({ name: "pages", origin: "shop", ...rules });
 const keyed = (key: object): Route => route({ key });
-const key = (url: string, rule: Route, fields: [string, string][] = [], country?: string) =>
-  cacheKey({ url, fields: Fields.from(fields), ...(country !== undefined && { country }) }, rule);
+const key = (url: string, rule: Route, headers: [string, string][] = [], country?: string) =>
+  cacheKey({ url, headers: HeadersList.from(headers), ...(country !== undefined && { country }) }, rule);
 
 describe("the query follows the route's rules", () => {
   test.each([
@@ -99,13 +99,13 @@ describe("the key", () => {
   const url = "https://h.example/a";
 
   test("does not depend on headers that the route does not name", () => {
-    const fields: [string, string][] = [
+    const headers: [string, string][] = [
       ["accept", "text/html"],
       ["x-forwarded-host", "evil.example"],
       ["cookie", "session=1"],
       ["authorization", "Basic x"],
     ];
-    expect(key(url, route(), fields, "DE").key).toBe(key(url, route()).key);
+    expect(key(url, route(), headers, "DE").key).toBe(key(url, route()).key);
   });
 
   test.each([
@@ -319,7 +319,7 @@ describe("a request that is cached by its content", () => {
   const url = "https://h.example/search";
   const withContent = (content: Partial<KeyedContent>) => {
     const keyed = { method: "POST", digest: "ab", length: 1, ...content } as const;
-    return cacheKey({ url, fields: Fields.from([]), content: keyed }, route({ safePost: "always" })).key;
+    return cacheKey({ url, headers: HeadersList.from([]), content: keyed }, route({ safePost: "always" })).key;
   };
 
   test("has its method and the digest in its key", () => {
@@ -343,7 +343,7 @@ describe.each([
   ["cookie", "h3=secret0123456789", { cookies: ["h3"] }],
 ])("a credential in %s", (name, value, rules) => {
   const keyWith = (sent: string) => key("http://site.test/", keyed(rules), [[name, sent]]).key;
-  const variantWith = (sent: string) => variantKey([name], Fields.from([[name, sent]]));
+  const variantWith = (sent: string) => variantKey([name], HeadersList.from([[name, sent]]));
 
   test.each([
     ["key", keyWith],
@@ -356,7 +356,7 @@ describe.each([
   });
 
   test("is found again by the headers of its variant", () => {
-    expect(variantKey([name], fieldsOfVariant(variantWith(value)))).toBe(variantWith(value));
+    expect(variantKey([name], headersOfVariant(variantWith(value)))).toBe(variantWith(value));
   });
 });
 

@@ -5,14 +5,14 @@ import { describe, expect, test } from "vitest";
 import { conditionsSchema } from "../../../config/schema/conditions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { cacheKey, canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { meets } from "../../../edge/request/conditions.ts";
 
 const PHONE = "Mozilla/5.0 (iPhone) Mobile";
-const holds = (conditions: object, fields: Record<string, string>, country?: string): boolean =>
-  meets(conditionsSchema.parse(conditions), { fields: Fields.from(Object.entries(fields)), country });
+const holds = (conditions: object, headers: Record<string, string>, country?: string): boolean =>
+  meets(conditionsSchema.parse(conditions), { headers: HeadersList.from(Object.entries(headers)), country });
 
 describe("a condition", () => {
   test.each([
@@ -85,12 +85,12 @@ const configured = (...routes: object[]) => {
   return checked.config;
 };
 
-const requestFor = (config: ReturnType<typeof configured>, path: string, fields: Record<string, string>) => {
-  const given = Fields.from(Object.entries(fields));
+const requestFor = (config: ReturnType<typeof configured>, path: string, headers: Record<string, string>) => {
+  const given = HeadersList.from(Object.entries(headers));
   const admitted = admit({
     method: "GET",
     url: `http://h.example${path}`,
-    fields: given,
+    headers: given,
     cf: undefined,
     assertedAddress: undefined,
     local: true,
@@ -99,7 +99,7 @@ const requestFor = (config: ReturnType<typeof configured>, path: string, fields:
     config,
   });
   if (admitted.kind === "refused") throw new Error(admitted.code);
-  return { admitted, route: admitted.route.name, ...cacheKey({ url: admitted.url, fields: given }, admitted.route) };
+  return { admitted, route: admitted.route.name, ...cacheKey({ url: admitted.url, headers: given }, admitted.route) };
 };
 
 test("a request whose conditions are not met is left to the next route, and their responses are stored apart", () => {

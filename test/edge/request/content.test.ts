@@ -2,17 +2,17 @@
 
 import { describe, expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
-import { Fields } from "../../../edge/http/fields.ts";
-import { fieldsWithContent, keyedBytes, onlyReads } from "../../../edge/request/content.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
+import { headersWithContent, keyedBytes, onlyReads } from "../../../edge/request/content.ts";
 
 const route = (rules: object): Route => routeSchema.parse({ name: "api", origin: "api", ...rules });
-const JSON_FIELDS = { "content-type": "application/json; charset=utf-8" };
+const JSON_HEADERS = { "content-type": "application/json; charset=utf-8" };
 const bytes = (content: unknown): Uint8Array =>
   new TextEncoder().encode(typeof content === "string" ? content : JSON.stringify(content));
 
 describe("with safePost: graphql", () => {
-  const isQuery = (content: unknown, fields: Record<string, string> = JSON_FIELDS): boolean =>
-    onlyReads("POST", route({ safePost: "graphql" }), Fields.from(Object.entries(fields)), bytes(content));
+  const isQuery = (content: unknown, headers: Record<string, string> = JSON_HEADERS): boolean =>
+    onlyReads("POST", route({ safePost: "graphql" }), HeadersList.from(Object.entries(headers)), bytes(content));
 
   test.each<[string, unknown]>([
     ["a short query", { query: "{ products { name } }" }],
@@ -37,19 +37,19 @@ describe("with safePost: graphql", () => {
     ["an empty batch", []],
     ["nothing", ""],
     ["a text that is not JSON", "{ products }"],
-    ["a compressed request", { query: "{ a }" }, { ...JSON_FIELDS, "content-encoding": "gzip" }],
+    ["a compressed request", { query: "{ a }" }, { ...JSON_HEADERS, "content-encoding": "gzip" }],
     ["a form, which may have files", { query: "{ a }" }, { "content-type": "multipart/form-data" }],
-  ])("%s may change something", (_, content, fields) => {
-    expect(isQuery(content, fields)).toBe(false);
+  ])("%s may change something", (_, content, headers) => {
+    expect(isQuery(content, headers)).toBe(false);
   });
 });
 
 test("the digest is of the content, its type and its encoding", () => {
-  const of = (fields: Record<string, string>, content: string) =>
-    new TextDecoder().decode(keyedBytes(Fields.from(Object.entries(fields)), bytes(content)));
-  const all = [of({}, "a"), of(JSON_FIELDS, "a"), of({ "content-encoding": "br" }, "a"), of({}, "b"), of({}, "")];
+  const of = (headers: Record<string, string>, content: string) =>
+    new TextDecoder().decode(keyedBytes(HeadersList.from(Object.entries(headers)), bytes(content)));
+  const all = [of({}, "a"), of(JSON_HEADERS, "a"), of({ "content-encoding": "br" }, "a"), of({}, "b"), of({}, "")];
   expect(new Set(all).size).toBe(5);
-  expect(of({ ...JSON_FIELDS, accept: "*/*" }, "a")).toBe(of(JSON_FIELDS, "a"));
+  expect(of({ ...JSON_HEADERS, accept: "*/*" }, "a")).toBe(of(JSON_HEADERS, "a"));
 });
 
 describe("the cache gets the headers of a request", () => {
@@ -58,7 +58,7 @@ describe("the cache gets the headers of a request", () => {
     ...{ range: "bytes=0-1", "if-range": '"1"', "if-none-match": '"1"', "if-match": '"2"' },
   };
   const namesFor = (method: string, rules: object): string[] =>
-    [...fieldsWithContent(method, route(rules), Fields.from(Object.entries(sent)))].map(([name]) => name);
+    [...headersWithContent(method, route(rules), HeadersList.from(Object.entries(sent)))].map(([name]) => name);
 
   test("without ranges, and without the conditions of a POST", () => {
     expect(namesFor("POST", {})).toEqual(["authorization", "content-type"]);
@@ -71,7 +71,7 @@ describe("the cache gets the headers of a request", () => {
   ])("with a checked token in %s, if that is in the key", (name, value, where, key) => {
     const jwt = { issuer: "https://login.example", audience: "api", keys: "https://login.example/keys", ...where };
     const forwarded = (rules: object) =>
-      fieldsWithContent("POST", route({ actions: { jwt }, ...rules }), Fields.from([[name, value]])).get(name);
+      headersWithContent("POST", route({ actions: { jwt }, ...rules }), HeadersList.from([[name, value]])).get(name);
     expect([forwarded({ key }), forwarded({})]).toEqual([value, undefined]);
   });
 

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { cookiesIn, roleOf } from "../../../edge/request/cookies.ts";
 
-const rolesOf = (field: string, settings: object = {}) =>
-  cookiesIn([field]).map((cookie) => roleOf(cookie, routeSchema.parse({ name: "a", origin: "a", ...settings })));
+const rolesOf = (header: string, settings: object = {}) =>
+  cookiesIn([header]).map((cookie) => roleOf(cookie, routeSchema.parse({ name: "a", origin: "a", ...settings })));
 
 test.each([
   ["session", "PHPSESSID JSESSIONID sessionid connect.sid _shop_session laravel_session SSESS0a1b __session"],

@@ -1,7 +1,7 @@
 // The four device classes, for the User-Agents of real browsers and crawlers.
 
 import { expect, test } from "vitest";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { deviceOf } from "../../../edge/request/device.ts";
 
 const WEBKIT = "AppleWebKit/537.36 (KHTML, like Gecko)";
@@ -75,8 +75,8 @@ test.each([
   ["only a hint", undefined, "?1", "mobile"],
   ["a hint that is none", undefined, "yes", "desktop"],
 ])("%s", (_, agent, hint, expected) => {
-  const fields = new Fields();
-  if (agent !== undefined) fields.append("user-agent", agent);
-  if (hint !== undefined) fields.append("sec-ch-ua-mobile", hint);
-  expect(deviceOf(fields)).toBe(expected);
+  const headers = new HeadersList();
+  if (agent !== undefined) headers.append("user-agent", agent);
+  if (hint !== undefined) headers.append("sec-ch-ua-mobile", hint);
+  expect(deviceOf(headers)).toBe(expected);
 });

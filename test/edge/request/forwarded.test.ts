@@ -5,12 +5,12 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { actionsOf } from "../../../edge/action/route-actions.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { candidateNames, variantKey } from "../../../edge/http/vary.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
-import { withoutRemoved } from "../../../edge/request/field-rules.ts";
-import { configuredFields, type ForwardInput, forwardedFields } from "../../../edge/request/forwarded.ts";
-import { isPersonal } from "../../../edge/request/keyed-fields.ts";
+import { configuredHeaders, type ForwardInput, forwardedHeaders } from "../../../edge/request/forwarded.ts";
+import { withoutRemoved } from "../../../edge/request/header-rules.ts";
+import { isPersonal } from "../../../edge/request/keyed-headers.ts";
 import { originPath } from "../../../edge/request/rewrite.ts";
 
 const route = (rules: object = {}): Route => routeSchema.parse({ name: "pages", origin: "shop", ...rules });
@@ -18,8 +18,8 @@ type Lines = readonly (readonly [string, string])[];
 
 const forward = (lines: Lines, rule: Route, changes: Partial<ForwardInput> = {}): [string, string][] =>
   [
-    ...forwardedFields({
-      request: Fields.from(lines),
+    ...forwardedHeaders({
+      request: HeadersList.from(lines),
       route: rule,
       client: { address: "203.0.113.9", country: "DE", scheme: "https", host: "shop.example" },
       requestId: "5f0c8a2be1d94c7fa3b6e2d81c0947aa",
@@ -247,22 +247,22 @@ describe("poisoning through unkeyed input is impossible", () => {
             { lines: [...shared, ...mine], client: me },
             { lines: [...shared, ...yours], client: you },
           ].map((request) => {
-            const fields = withoutRemoved(Fields.from(request.lines), actionsOf(rule)?.removed ?? []);
+            const headers = withoutRemoved(HeadersList.from(request.lines), actionsOf(rule)?.removed ?? []);
             const input = {
               url: `${request.client.scheme}://${request.client.host}/a?b=1`,
-              fields,
+              headers,
               ...(request.client.country && { country: request.client.country }),
             };
             const { key, forwardPath } = cacheKey(input, rule);
             const { client } = request;
             const names = [...candidateNames(rule), ...selecting].sort();
             return {
-              personal: isPersonal(fields, rule),
-              class: `${key}\n${variantKey(names, fields)}`,
-              seen: [["path", originPath(rule, forwardPath)], ...forward([...fields], rule, { client, selecting })] as [
-                string,
-                string,
-              ][],
+              personal: isPersonal(headers, rule),
+              class: `${key}\n${variantKey(names, headers)}`,
+              seen: [
+                ["path", originPath(rule, forwardPath)],
+                ...forward([...headers], rule, { client, selecting }),
+              ] as [string, string][],
             };
           });
           const [one, other] = requests as [(typeof requests)[0], (typeof requests)[0]];
@@ -500,20 +500,20 @@ describe("a request is personal", () => {
     ["nor with an empty Cookie", [["cookie", " ; "]], false],
     ["nor without either", [["x-a", "1"]], false],
   ] as [string, Lines, boolean][])("%s", (_, lines, personal) => {
-    expect(isPersonal(Fields.from(lines), rule)).toBe(personal);
+    expect(isPersonal(HeadersList.from(lines), rule)).toBe(personal);
   });
 });
 
 test("a route names for a bucket what it sets, adds or has in its key, but never a visitor's Amazon header", () => {
   const request = { set: { "x-team": "web" }, add: { "x-amz-request-payer": "requester" } };
   const sent = ["referer", "x-amz-checksum-mode", "x-amz-request-payer", "x-other"];
-  const fields = configuredFields({
-    request: Fields.from(sent.map((name) => [name, "visitor"] as const)),
+  const headers = configuredHeaders({
+    request: HeadersList.from(sent.map((name) => [name, "visitor"] as const)),
     route: route({ key: { headers: ["Referer", "X-Amz-Checksum-Mode"] }, actions: { request } }),
     client: { scheme: "https", host: "shop.example" },
     requestId: "5f0c8a2be1d94c7fa3b6e2d81c0947aa",
     originHost: "origin.example",
     loop: "meridian",
   });
-  expect(Object.fromEntries(fields)).toEqual({ referer: "visitor", ...request.set, ...request.add });
+  expect(Object.fromEntries(headers)).toEqual({ referer: "visitor", ...request.set, ...request.add });
 });

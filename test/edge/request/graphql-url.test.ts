@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { scopeHash } from "../../../control-plane/purge/recent-purges.ts";
 import { copyOf } from "../../../edge/copies/copy.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { hasGraphqlQuery } from "../../../edge/request/graphql-url.ts";
 import type { CopyGrant } from "../../../edge/tier/wire.ts";
@@ -38,17 +38,17 @@ test.each([
 });
 
 describe("a server that refuses possible forgeries", () => {
-  function server({ fields }: Seen): Said {
-    const isSafe = ["content-type", "apollo-require-preflight"].some((name) => fields.has(name));
-    const body = `${fields.get("accept")}`;
-    return isSafe ? { fields: { "cache-control": "max-age=60, public" }, body } : { status: 400, body: "forgery" };
+  function server({ headers }: Seen): Said {
+    const isSafe = ["content-type", "apollo-require-preflight"].some((name) => headers.has(name));
+    const body = `${headers.get("accept")}`;
+    return isSafe ? { headers: { "cache-control": "max-age=60, public" }, body } : { status: 400, body: "forgery" };
   }
 
   test.each([PERSISTED, WRITTEN])("has hits for %s, and still refuses them", async (path) => {
     const world = new TwoTiers({}, server);
-    for (const fields of [CLIENT, { ...BROWSER, "apollo-require-preflight": "true" }]) {
-      await world.get(path, fields);
-      expect((await world.get(path, fields)).cache).toContain("meridian-shard;hit");
+    for (const headers of [CLIENT, { ...BROWSER, "apollo-require-preflight": "true" }]) {
+      await world.get(path, headers);
+      expect((await world.get(path, headers)).cache).toContain("meridian-shard;hit");
     }
     expect((await world.get(path, BROWSER)).status).toBe(400);
   });
@@ -65,7 +65,7 @@ test.each([
   ["a search", {}, "/search?query=shoes"],
   ["a page whose key lacks the query", { key: { query: "none" } }, WRITTEN],
 ])("%s is stored once for all values of Accept", async (_, route, path) => {
-  const world = new TwoTiers(route, () => ({ fields: FRESH }));
+  const world = new TwoTiers(route, () => ({ headers: FRESH }));
   await world.get(path, { ...BROWSER, accept: "text/html" });
   expect((await world.get(path, { ...BROWSER, accept: "text/html,*/*" })).cache).toContain("meridian-shard;hit");
 });
@@ -108,8 +108,8 @@ describe("a stored query", () => {
   });
 
   test("has a copy that matches the purge of its URL as a shard of release 0.7.0 lists it", () => {
-    const keyed = cacheKey({ url: `${SITE}/graphql?query=%7Ba%7D&b=1`, fields: new Fields() }, routeOf());
-    const response = { status: 200, fields: new Fields(), body: new Uint8Array(), segments: undefined };
+    const keyed = cacheKey({ url: `${SITE}/graphql?query=%7Ba%7D&b=1`, headers: new HeadersList() }, routeOf());
+    const response = { status: 200, headers: new HeadersList(), body: new Uint8Array(), segments: undefined };
     const { scopes } = copyOf(keyed, response, { stamp: {} } as CopyGrant, NOW);
     expect(scopes).toContain(scopeHash("url", `${SITE}/graphql?b=1&query=%7Ba%7D`));
   });

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {
   CLIENT_HANDSHAKE_ATTEMPTS,
@@ -15,7 +15,7 @@ import {
 
 const NOW = epochMillis(0);
 const from = (client: number, protocol = "chat", key = "page"): Handshake =>
-  handshakeOf(key, "https://site.test/", Fields.from([["sec-websocket-protocol", protocol]]), `192.0.2.${client}`);
+  handshakeOf(key, "https://site.test/", HeadersList.from([["sec-websocket-protocol", protocol]]), `192.0.2.${client}`);
 const CROWD = Array.from({ length: 100 }, (_, client) => from(client));
 
 /** The handshakes that are sent if all arrive at once. Without a status, the origin never responds. */

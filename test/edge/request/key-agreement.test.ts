@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { configSchema, type Route } from "../../../config/schema/schema.ts";
 import { NO_BODY } from "../../../edge/body/source.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { keyRulesOf } from "../../../edge/request/cache-key.ts";
 import {
   isForOtherKeys,
@@ -26,7 +26,7 @@ const UNGRANTED = { v: 1, hasSameKeyRules: false } as ResponseMeta;
 function requestOf(rules: object, more: object = {}): TierRequest {
   const keyRules = { hop: "from-edge", hash: keyRulesOf(configWith(rules).routes[0] as Route) };
   const context = { tier: "shard", route: "pages", keyRules, ...more } as RequestContext;
-  return { method: "GET", fields: new Fields(), context };
+  return { method: "GET", headers: new HeadersList(), context };
 }
 
 function taken(request: TierRequest, meta: ResponseMeta, status = 200) {

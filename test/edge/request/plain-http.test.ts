@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { isCertificateChallenge, secureUrlOf } from "../../../edge/request/plain-http.ts";
 
@@ -24,7 +24,7 @@ test.each([
   const admitted = admit({
     method: "GET",
     url: `${scheme}://www.example.com/`,
-    fields: Fields.from(visitor === undefined ? [] : [["cf-visitor", JSON.stringify({ scheme: visitor })]]),
+    headers: HeadersList.from(visitor === undefined ? [] : [["cf-visitor", JSON.stringify({ scheme: visitor })]]),
     cf: undefined,
     assertedAddress: undefined,
     local,

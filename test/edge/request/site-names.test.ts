@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import type { Origin, Route } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { type NamedRequest, nameForClient, nameSite, presentAsSameOrigin } from "../../../edge/request/site-names.ts";
 
 const SITE = "https://www.site.test";
@@ -30,10 +30,10 @@ function named({ origin, route, scheme = "https", method = "GET", target = "/ask
   return { config, route: config.routes[1] as Route, origin: config.origins.app as Origin, site, method, target };
 }
 
-function changed(lines: Lines, change: (fields: Fields) => void): Lines {
-  const fields = Fields.from(Object.entries(lines));
-  change(fields);
-  return Object.fromEntries(fields);
+function changed(lines: Lines, change: (headers: HeadersList) => void): Lines {
+  const headers = HeadersList.from(Object.entries(lines));
+  change(headers);
+  return Object.fromEntries(headers);
 }
 const response = (lines: Lines, given?: Given): Lines => changed(lines, (all) => nameSite(all, 302, named(given)));
 const rewriting = (from: string, to: string): Given => ({
@@ -100,8 +100,12 @@ describe("a response", () => {
   });
 
   const delivered = (lines: Lines, url: string, origin: string): Lines =>
-    changed(lines, (fields) =>
-      nameForClient(fields, { url, fields: Fields.from([["origin", origin]]) }, { ...named(), host: "www.site.test" }),
+    changed(lines, (headers) =>
+      nameForClient(
+        headers,
+        { url, headers: HeadersList.from([["origin", origin]]) },
+        { ...named(), host: "www.site.test" },
+      ),
     );
 
   test("keeps a client on its alias", () => {
@@ -122,7 +126,7 @@ describe("a response", () => {
 
 describe("a request", () => {
   const request = (lines: Lines, given?: Given): Lines =>
-    changed(lines, (fields) => presentAsSameOrigin(fields, named({ method: "POST", ...given })));
+    changed(lines, (headers) => presentAsSameOrigin(headers, named({ method: "POST", ...given })));
 
   test.each([SITE, "https://alias.test"])("from a page of %s has one name in all headers", (from) => {
     const forwarded = "for=192.0.2.1;host=www.site.test;proto=https";

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { redirectOf, redirectRules } from "../../../edge/action/redirect.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { type Admitted, admit } from "../../../edge/request/admit.ts";
 import { canonicalUrls, keyOfAdmitted } from "../../../edge/request/cache-key.ts";
 import { originPath } from "../../../edge/request/rewrite.ts";
@@ -31,8 +31,8 @@ describe.each([
   ["a route with residency", { mode: "bypass", residency: ["weur"] }],
 ])("on %s", (_route, route) => {
   test.each(SPELLINGS)("each of %j gets the origin's response to it, shared or private", async (spellings) => {
-    for (const fields of [PUBLIC, { "cache-control": "private" }]) {
-      const world = new TwoTiers(route, ({ path }) => ({ fields, body: path }));
+    for (const headers of [PUBLIC, { "cache-control": "private" }]) {
+      const world = new TwoTiers(route, ({ path }) => ({ headers, body: path }));
       for (const target of [...spellings, ...spellings, ...spellings]) {
         expect((await world.get(target, BROWSER)).text).toBe(target);
       }
@@ -42,7 +42,7 @@ describe.each([
 
 test.each(SPELLINGS)("each of %j is stored, and one purge invalidates them all", async (spellings) => {
   let version = "old";
-  const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: version }));
+  const world = new TwoTiers({}, () => ({ headers: PUBLIC, body: version }));
   const texts = async (): Promise<Set<string>> => {
     const seen = new Set<string>();
     for (const target of [...spellings, ...spellings]) seen.add((await world.get(target, BROWSER)).text);
@@ -63,7 +63,7 @@ function admitted(target: string, routes: readonly object[] = [{ name: "all", or
   const admission = admit({
     method: "GET",
     url: `http://www.site.test${target}`,
-    fields: new Fields(),
+    headers: new HeadersList(),
     cf: undefined,
     assertedAddress: undefined,
     local: true,
@@ -76,7 +76,7 @@ function admitted(target: string, routes: readonly object[] = [{ name: "all", or
 }
 
 const keyOf = (target: string, key: object = {}) =>
-  keyOfAdmitted(admitted(target, [{ name: "all", origin: "shop", key }]), new Fields());
+  keyOfAdmitted(admitted(target, [{ name: "all", origin: "shop", key }]), new HeadersList());
 
 test.each([
   ["/a/../b/%2e/c%7e", "/b/c%7e"],

@@ -21,8 +21,8 @@ test.each([
 test("a shard that does not store its shield's head reads the segments from the shield for its client", async () => {
   const origin = new LargeOrigin(4 * MiB + 1);
   const [world, shield] = [new ShardWorld(), new ShardWorld()];
-  const read = (from: ShardWorld, fields: Record<string, string>, context = {}) =>
-    untilDoneBehind(from, shield, origin, from.send("/a", fields, context).then(bodyOf));
+  const read = (from: ShardWorld, headers: Record<string, string>, context = {}) =>
+    untilDoneBehind(from, shield, origin, from.send("/a", headers, context).then(bodyOf));
   await read(new ShardWorld(), {});
 
   // After two changes a shard no longer stores an object in segments.

@@ -113,7 +113,7 @@ describe("a large object that a shard has served", () => {
     async (how) => {
       const { world, origin, near, download } = site();
       world.dataCentre.ignoresDeletions = true;
-      origin.fields = { etag: '"same"' };
+      origin.headers = { etag: '"same"' };
       await near();
       origin.version = 2;
       if (how === "change") await world.change();
@@ -215,8 +215,8 @@ describe("a download whose later segments belong to a shard with a full disk", (
     const segment: typeof world.owners.segment = async (request) =>
       request.context.segment?.index === 0 ? world.owners.segment(request) : SEGMENT_FAILURES.noStorage;
     const invocation = { segmentOwners: () => ({ ...world.owners, segment }), fetchFromOrigin: world.heldUpstream };
-    const begin = async (fields = {}) => {
-      const reply = await untilDone(world, origin, world.reply(fields, { invocation }));
+    const begin = async (headers = {}) => {
+      const reply = await untilDone(world, origin, world.reply(headers, { invocation }));
       if (reply.kind !== "response") throw new Error(reply.code);
       return untilDone(world, origin, taken(reply.response as TierResponse));
     };

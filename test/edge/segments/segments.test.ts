@@ -14,7 +14,7 @@ import {
   wholeSegmentsIn,
 } from "../../../edge/segments/segments.ts";
 import { SEGMENT_TAG_CHARACTERS } from "../../../edge/sharing/ranges.ts";
-import { fieldsOf } from "../http/exchange.ts";
+import { headersOf } from "../http/exchange.ts";
 
 const set = (total: number, size: number) => ({ total, size, etag: '"1"', variant: "", tags: [] });
 const SIZE = SEGMENT_BYTES;
@@ -71,21 +71,21 @@ describe("the segments of a set", () => {
 });
 
 describe("an object is stored in segments", () => {
-  const fields = { etag: '"1"', "accept-ranges": "bytes" };
+  const headers = { etag: '"1"', "accept-ranges": "bytes" };
   const listed = { variant: "", tags: [] };
   test.each<[string, Record<string, string>, number | undefined, string[], boolean]>([
-    ["beyond the threshold", fields, 101, [], true],
-    ["not at it", fields, 100, [], false],
-    ["not of unknown length", fields, undefined, [], false],
+    ["beyond the threshold", headers, 101, [], true],
+    ["not at it", headers, 100, [], false],
+    ["not of unknown length", headers, undefined, [], false],
     ["not without a tag", { "accept-ranges": "bytes" }, 101, [], false],
-    ["not with a weak tag", { ...fields, etag: 'W/"1"' }, 101, [], false],
-    ["not with a tag without quotes", { ...fields, etag: "1" }, 101, [], false],
+    ["not with a weak tag", { ...headers, etag: 'W/"1"' }, 101, [], false],
+    ["not with a tag without quotes", { ...headers, etag: "1" }, 101, [], false],
     ["also where nothing is said of ranges", { etag: '"1"' }, 101, [], true],
-    ["not where ranges are said not to be served", { ...fields, "accept-ranges": "none" }, 101, [], false],
-    ["not where only ranges of another unit are", { ...fields, "accept-ranges": "lines" }, 101, [], false],
-    ["not with more tags than travel along", fields, 101, ["x".repeat(SEGMENT_TAG_CHARACTERS)], false],
+    ["not where ranges are said not to be served", { ...headers, "accept-ranges": "none" }, 101, [], false],
+    ["not where only ranges of another unit are", { ...headers, "accept-ranges": "lines" }, 101, [], false],
+    ["not with more tags than travel along", headers, 101, ["x".repeat(SEGMENT_TAG_CHARACTERS)], false],
   ])("%s", (_name, values, total, tags, expected) => {
-    expect(segmentSetOf(fieldsOf(values), total, 100, { ...listed, tags }) !== undefined).toBe(expected);
+    expect(segmentSetOf(headersOf(values), total, 100, { ...listed, tags }) !== undefined).toBe(expected);
   });
 });
 
@@ -100,7 +100,7 @@ describe("a response is the segment", () => {
     ["not with the whole", 200, { etag: '"1"' }, false],
     ["not without saying where it lies", 206, { etag: '"1"' }, false],
   ])("%s", (_name, status, values, expected) => {
-    expect(isSegment({ status, fields: fieldsOf(values) }, segment)).toBe(expected);
+    expect(isSegment({ status, headers: headersOf(values) }, segment)).toBe(expected);
   });
 });
 

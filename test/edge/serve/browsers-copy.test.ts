@@ -17,8 +17,8 @@ test.each([
   [{ pageSeconds: 300 }, { "accept-ranges": "bytes" }, BY_DATE, 304],
   [{ pageSeconds: 300 }, { "cache-control": "max-age=60" }, BY_DATE, 304],
   [{ defaultSeconds: 300 }, { "content-type": "application/rss+xml" }, BY_DATE, 304],
-])("under %j, a page with %j responds to %j with %i", async (ttl, fields, conditions, status) => {
-  const cdn = new TwoTiers({ ttl }, () => ({ fields: { ...PAGE, ...fields }, body: "<p>Guest" }));
+])("under %j, a page with %j responds to %j with %i", async (ttl, headers, conditions, status) => {
+  const cdn = new TwoTiers({ ttl }, () => ({ headers: { ...PAGE, ...headers }, body: "<p>Guest" }));
   const edge = cdn.newEdge();
   for (const _ of [1, 2, 3, 4]) await cdn.get("/", BROWSER, "GET", { edge });
   for (const [tier, from] of Object.entries({ edge: { edge }, shard: {} })) {
@@ -31,13 +31,13 @@ test.each([
   [{ edgeSeconds: 300 }, ["0", "7"]],
   [{}, ["7200", "7207"]],
 ])("under %j, two hours in a host's cache give a first visit and a hit the ages %j", async (ttl, ages) => {
-  const fields = { "content-type": "text/css", "cache-control": "max-age=86400", age: "7200", date: DATE };
-  const cdn = new TwoTiers({ ttl }, () => ({ fields }));
+  const headers = { "content-type": "text/css", "cache-control": "max-age=86400", age: "7200", date: DATE };
+  const cdn = new TwoTiers({ ttl }, () => ({ headers }));
   for (const age of ages) {
     const { response } = await cdn.get("/a.css", BROWSER);
     const { request } = cdn.records.at(-1);
     const ports = { record: () => undefined };
-    const sent = deliver(request, request, { ...response, kind: "response" }, cdn.newEdge(), ports).fields;
+    const sent = deliver(request, request, { ...response, kind: "response" }, cdn.newEdge(), ports).headers;
     expect([sent.get("age"), sent.get("date") === DATE]).toEqual([age, ttl.edgeSeconds === undefined]);
     await cdn.pass(7_000);
   }

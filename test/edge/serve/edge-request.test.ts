@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { addMillis, millis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
@@ -31,13 +31,13 @@ async function declined(route, more = {}) {
     readVersion: async () => config,
     ...more,
   });
-  const received = { method: "GET", url: "http://site.test/a", fields: Fields.from([["cookie", "basket=1"]]) };
+  const received = { method: "GET", url: "http://site.test/a", headers: HeadersList.from([["cookie", "basket=1"]]) };
   return { served: await serveAt(new EdgeIsolate(() => now), ports, received), calls };
 }
 
 test("a request that no shard can handle yet goes to the origin whole", async () => {
   const { calls } = await declined({});
-  const sent = calls.origin.map(({ context, fields }) => [context.passes, fields.get("cookie")]);
+  const sent = calls.origin.map(({ context, headers }) => [context.passes, headers.get("cookie")]);
   expect(sent).toEqual([[true, "basket=1"]]);
 });
 
@@ -66,7 +66,14 @@ test("a request begins again under each new version, but only four times", async
 test("an open breaker's error that arrives after its lease does not send the request to the origin", async () => {
   const cacheStatus = ["meridian-shard;fwd=miss;detail=origin-breaker-open"];
   const meta = { v: 1, answered: { outcome: "error", by: "none" }, cacheStatus, validFor: 1_000, timings: {} };
-  const response = { status: 503, fields: new Fields(), body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
+  const response = {
+    status: 503,
+    headers: new HeadersList(),
+    body: { kind: "none" },
+    meta,
+    requestAt: 0,
+    responseAt: 0,
+  };
   const { served, calls } = await declined({}, { fetchFromShard: async () => ({ kind: "response", response }) });
   expect([served, calls.origin]).toMatchObject([{ response: { status: 503 } }, []]);
 });
@@ -77,8 +84,8 @@ test.each([
 ])("a 403 with %j from a shard of an earlier release causes %i requests from the edge", async (sent, requests) => {
   const cacheStatus = ["meridian-shard;fwd=uri-miss;fwd-status=403;detail=private"];
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
-  const fields = Fields.from(Object.entries(sent));
-  const response = { status: 403, fields, body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
+  const headers = HeadersList.from(Object.entries(sent));
+  const response = { status: 403, headers, body: { kind: "none" }, meta, requestAt: 0, responseAt: 0 };
   const { calls } = await declined({}, { fetchFromShard: async () => ({ kind: "response", response }) });
   expect(calls.origin).toHaveLength(requests);
 });
@@ -95,7 +102,7 @@ test.each(["GET", "POST"])("a %s probes a lost region, and does not wait for the
     fetchFromOrigin: async () => NO_ORIGIN,
     waitUntil: (work) => void background.push(work),
   });
-  await serveAt(edge, ports, { method, url: "http://site.test/a", fields: new Fields() });
+  await serveAt(edge, ports, { method, url: "http://site.test/a", headers: new HeadersList() });
   expect([...edge.regions.health.unhealthy(edge.now())]).toEqual(["weur"]);
   probe.resolve(true);
   await Promise.all(background);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { ORIGIN_ERRORS } from "../../../config/runtime/explain/errors.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { fallbackOf, troubleOf } from "../../../edge/serve/fallback.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -24,6 +24,6 @@ test.each([
   ["POST", undefined, "challenged", false],
   ["POST", "a form", "challenged", false],
 ])("a %s with the body %s goes to the origin if its shard was %s: %s", (method, upload, trouble, goes) => {
-  const serving = { admitted: { config, route: config.routes[0] }, method, upload, fields: new Fields() };
+  const serving = { admitted: { config, route: config.routes[0] }, method, upload, headers: new HeadersList() };
   expect(fallbackOf(serving, trouble) !== undefined).toBe(goes);
 });

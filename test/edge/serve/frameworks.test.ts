@@ -4,12 +4,12 @@
 import { describe, expect, test } from "vitest";
 import { FRAMEWORK_NAMES, FRAMEWORKS } from "../../../config/schema/frameworks.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { SITES, type Site, type Visit } from "../../fixtures/framework-sites.ts";
 import { type Got, TwoTiers } from "../../fixtures/two-tiers.ts";
 
-const bySite = ({ respond }: Site, { path, fields }: Visit): string | undefined =>
-  respond({ method: "GET", path, fields: Fields.from(Object.entries(fields)) }).body;
+const bySite = ({ respond }: Site, { path, headers }: Visit): string | undefined =>
+  respond({ method: "GET", path, headers: HeadersList.from(Object.entries(headers)) }).body;
 
 /** All ordered pairs of visits, then each visit once more. Returns the responses that differ from the site's own. */
 async function everyPair(site: Site, route: object): Promise<{ got: Got; wanted: string | undefined }[]> {
@@ -18,7 +18,7 @@ async function everyPair(site: Site, route: object): Promise<{ got: Got; wanted:
     for (const other of site.visits) {
       const world = new TwoTiers(route, site.respond);
       for (const each of [one, other, one, other]) {
-        all.push({ got: await world.get(each.path, each.fields), wanted: bySite(site, each) });
+        all.push({ got: await world.get(each.path, each.headers), wanted: bySite(site, each) });
       }
     }
   }
@@ -36,11 +36,13 @@ describe.each(FRAMEWORK_NAMES)("a %s site", (framework) => {
   });
 
   test("with its preset is served from the cache wherever that is correct", async () => {
-    for (const { path, fields } of site.visits) {
+    for (const { path, headers } of site.visits) {
       const world = new TwoTiers({ framework }, site.respond);
-      await world.get(path, fields);
-      const { cache } = await world.get(path, fields);
-      const passes = FRAMEWORKS[framework].bypassCookies.some((name) => fields.cookie?.includes(name.replace("*", "")));
+      await world.get(path, headers);
+      const { cache } = await world.get(path, headers);
+      const passes = FRAMEWORKS[framework].bypassCookies.some((name) =>
+        headers.cookie?.includes(name.replace("*", "")),
+      );
       expect(cache).toContain(passes ? "detail=bypass-cookie" : "meridian-shard;hit");
     }
   });
@@ -49,7 +51,7 @@ describe.each(FRAMEWORK_NAMES)("a %s site", (framework) => {
 test.each(["next", "inertia", "htmx"] as const)(
   "a %s site behind the default configuration is right, or the client is told",
   async (framework) => {
-    const site = { ...SITES[framework], visits: SITES[framework].visits.filter(({ fields }) => !fields.cookie) };
+    const site = { ...SITES[framework], visits: SITES[framework].visits.filter(({ headers }) => !headers.cookie) };
     for (const { got, wanted } of await everyPair(site, {})) {
       const isTold = got.cache.includes("vary-withheld");
       expect(got.text === wanted || isTold).toBe(true);

@@ -10,14 +10,14 @@ const requestWith = (headers: Record<string, string>, method = "GET") =>
   new Request("https://shop.example/", { method, headers });
 
 function failure(more: object = {}): Response {
-  const { status, fields, body } = problem({
+  const { status, headers, body } = problem({
     status: 502,
     code: "origin-down",
     detail: "<b>refused</b>",
     proxyError: "connection_refused",
     ...more,
   });
-  return new Response(body, { status, headers: [...fields, ["meridian-request-id", "5f0c"]] as [string, string][] });
+  return new Response(body, { status, headers: [...headers, ["meridian-request-id", "5f0c"]] as [string, string][] });
 }
 
 test.each([

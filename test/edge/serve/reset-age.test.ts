@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { COLLAPSED_AT_EDGE, VERSION_CHANGED_AT_EDGE } from "../../../edge/http/cache-status.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { deliver } from "../../../edge/serve/deliver.ts";
 import { resetAge } from "../../../edge/serve/response-headers.ts";
 import { type Said, TwoTiers } from "../../fixtures/two-tiers.ts";
@@ -11,9 +11,9 @@ const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
 const LONG = "max-age=60, s-maxage=3600, stale-while-revalidate=600";
 
 /** Both tiers have seen a page two minutes ago. */
-async function site(control: string, route: object = {}, { status = 200, fields: more }: Said = {}) {
-  const fields = { "content-type": "text/html", "cache-control": control, etag: '"a"', "surrogate-key": "a", ...more };
-  const cdn = new TwoTiers({ resetAge: true, ...route }, () => ({ status, fields, body: "<p>Tea" }));
+async function site(control: string, route: object = {}, { status = 200, headers: more }: Said = {}) {
+  const headers = { "content-type": "text/html", "cache-control": control, etag: '"a"', "surrogate-key": "a", ...more };
+  const cdn = new TwoTiers({ resetAge: true, ...route }, () => ({ status, headers, body: "<p>Tea" }));
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   await cdn.pass(120_000);
   return cdn;
@@ -22,11 +22,11 @@ async function site(control: string, route: object = {}, { status = 200, fields:
 async function visit(cdn: TwoTiers, requestHeaders = {}, edge = cdn.newEdge()) {
   const { response } = await cdn.get("/", { ...BROWSER, ...requestHeaders }, "GET", { edge });
   const { request } = cdn.records.at(-1);
-  const { status, fields } = deliver(request, request, { ...response, kind: "response" }, edge, {
+  const { status, headers } = deliver(request, request, { ...response, kind: "response" }, edge, {
     record: () => undefined,
   });
-  const ageByDate = (cdn.shard.now - Date.parse(fields.get("date"))) / 1_000;
-  return { status, age: fields.get("age"), ageByDate, by: response.meta.answered.by };
+  const ageByDate = (cdn.shard.now - Date.parse(headers.get("date"))) / 1_000;
+  return { status, age: headers.get("age"), ageByDate, by: response.meta.answered.by };
 }
 
 test.each([
@@ -52,8 +52,8 @@ test.each([
   ["a hit without the setting", LONG, { resetAge: undefined }, {}],
   ["an expired page", "max-age=60, stale-while-revalidate=600", {}, {}],
   ["a cached 404", LONG, {}, { status: 404 }],
-  ["a private page", "private, max-age=600", {}, { fields: { age: "120" } }],
-  ["a bypassed page", LONG, { mode: "bypass" }, { fields: { age: "120" } }],
+  ["a private page", "private, max-age=600", {}, { headers: { age: "120" } }],
+  ["a bypassed page", LONG, { mode: "bypass" }, { headers: { age: "120" } }],
 ])("%s keeps its age", async (_, control, route, said) => {
   expect(await visit(await site(control, route, said))).toMatchObject({ age: "120" });
 });
@@ -77,8 +77,8 @@ test.each([
   [['meridian-shard;fwd=uri-miss;stored;ttl=60;key="/a;ttl=-1"'], "0"],
   [['meridian-shard;fwd=uri-miss;key="/a;ttl=1"'], "120"],
 ])("the metadata that earlier releases send suffices: %j gives the age %s", (cacheStatus, age) => {
-  const fields = Fields.from([["age", "120"]]);
+  const headers = HeadersList.from([["age", "120"]]);
   const meta = { v: 1, answered: { outcome: "miss", by: "shield" }, cacheStatus, timings: {} };
-  resetAge(fields, { status: 200, meta }, 0);
-  expect(fields.get("age")).toBe(age);
+  resetAge(headers, { status: 200, meta }, 0);
+  expect(headers.get("age")).toBe(age);
 });

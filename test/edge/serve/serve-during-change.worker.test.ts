@@ -7,7 +7,7 @@ import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";
 import { serve } from "../../../edge/serve/serve.worker.ts";
-import { FACTS_FIELD } from "../../../edge/tier/wire.ts";
+import { META_HEADER } from "../../../edge/tier/wire.ts";
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -25,7 +25,7 @@ test("an upload waits for the version of which a cached page's shard has just to
   const answered = { outcome: "hit", by: "shard" };
   const meta = { v: 1, answered, cacheStatus: [], timings: {}, version: NEW_VERSION.version };
   const shard = async (url: string) => {
-    if (url.endsWith("/request")) return new Response("", { headers: { [FACTS_FIELD]: JSON.stringify(meta) } });
+    if (url.endsWith("/request")) return new Response("", { headers: { [META_HEADER]: JSON.stringify(meta) } });
     if (!url.endsWith("/version")) return Response.json({ v: 1 });
     events.push("asked for the version");
     return Response.json(await told.promise);

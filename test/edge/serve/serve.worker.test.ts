@@ -7,7 +7,7 @@ import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";
 // Compiled here, where no timeout applies.
 import "../../../edge/serve/serve.worker.ts";
-import { FACTS_FIELD, OTHER_RELEASE_STATUS } from "../../../edge/tier/wire.ts";
+import { META_HEADER, OTHER_RELEASE_STATUS } from "../../../edge/tier/wire.ts";
 
 const originsAt = (host: string) => ({ shop: { url: `https://${host}` } });
 const routes = [{ name: "pages", origin: "shop", mode: "bypass" } as const];
@@ -101,7 +101,7 @@ function useShards(host: string, route: object, versionOf = (): string => `weur.
     if (pathname !== "/request") return Response.json({ v: 1, version, content: { settings, kept: {} } });
     const answered = { outcome: "miss", by: "origin" };
     const meta = { v: 1, answered, cacheStatus: [], timings: {}, personal: true, version };
-    return new Response(`page ${++pages}`, { headers: { [FACTS_FIELD]: JSON.stringify(meta) } });
+    return new Response(`page ${++pages}`, { headers: { [META_HEADER]: JSON.stringify(meta) } });
   };
   env = { ...env, SHARD: { getByName: () => ({ fetch: shard }) } } as unknown as Environment;
 }

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { Cancellation } from "../../../edge/body/in-flight.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
@@ -23,9 +23,9 @@ function send(world: ShardWorld, path: string, { method = "GET", cookie = "" } =
     ring: "test",
   } as const;
   const rest = { vector: {}, client, requestId: "0".repeat(32), budgetMillis: millis(10_000), visited: [] };
-  const fields = Fields.from(cookie === "" ? [] : [["cookie", cookie]]);
+  const headers = HeadersList.from(cookie === "" ? [] : [["cookie", cookie]]);
   const response = world.shard.handle(
-    { method, fields, context: { ...context, ...rest } },
+    { method, headers, context: { ...context, ...rest } },
     gone,
   ) as Promise<TierResponse>;
   return { gone, response };

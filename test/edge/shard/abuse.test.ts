@@ -16,9 +16,9 @@ describe("a shared fill", () => {
     const all = tenants.map((tenant) => world.send("/a", { "x-tenant": tenant }));
     const first = await world.only();
     const pipe = first.stream(200, { ...FRESH, vary: "x-tenant" });
-    pipe.write(`for ${first.request.fields.get("x-tenant")}`);
+    pipe.write(`for ${first.request.headers.get("x-tenant")}`);
     const second = await world.only();
-    second.respond(200, { ...FRESH, vary: "x-tenant" }, `for ${second.request.fields.get("x-tenant")}`);
+    second.respond(200, { ...FRESH, vary: "x-tenant" }, `for ${second.request.headers.get("x-tenant")}`);
     pipe.end();
     expect(await Promise.all((await Promise.all(all)).map(textOf))).toEqual(tenants.map((tenant) => `for ${tenant}`));
   });
@@ -198,7 +198,7 @@ describe("validators", () => {
     } as const;
     confirming.respond(304, { ...FRESH, etag: '"same"' }, "", { meta });
     const again = await world.only();
-    expect(again.request.fields.has("if-none-match")).toBe(false);
+    expect(again.request.headers.has("if-none-match")).toBe(false);
     again.respond(200, { ...FRESH, etag: '"same"' }, "new", { meta });
     expect(await textOf(await response)).toBe("new");
   });

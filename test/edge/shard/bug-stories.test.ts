@@ -73,9 +73,9 @@ class TwoTiers {
   }
 
   /** Stores a page in both tiers. */
-  async store(fields: Record<string, string>, body: string): Promise<void> {
+  async store(headers: Record<string, string>, body: string): Promise<void> {
     const first = this.shard.send("/a");
-    (await this.origin()).respond(200, fields, body);
+    (await this.origin()).respond(200, headers, body);
     expect(await textOf(await first)).toBe(body);
     await this.settle();
   }
@@ -131,7 +131,7 @@ test("304 merging with a purged body: a date that two versions share brings the 
   await tiers.pass(1_500);
   const again = tiers.shard.send("/a");
   const question = await tiers.origin();
-  expect(question.request.fields.has("if-modified-since")).toBe(true);
+  expect(question.request.headers.has("if-modified-since")).toBe(true);
   tiers.purgeAtShard(TAG);
   tiers.tellShield();
   question.respond(304, dated);
@@ -172,11 +172,11 @@ test("three hundred unrelated purges during three hundred cold requests for one 
 });
 
 /** Responds to all origin requests until there are no more. At least one is expected. */
-async function respondToAll(tiers: TwoTiers, body: string, fields: Record<string, string>): Promise<void> {
+async function respondToAll(tiers: TwoTiers, body: string, headers: Record<string, string>): Promise<void> {
   await tiers.settle();
   expect(tiers.shield.requests).not.toHaveLength(0);
   for (let round = 0; round < 4 && tiers.shield.requests.length > 0; round += 1) {
-    for (const call of tiers.shield.requests.splice(0)) call.respond(200, fields, body);
+    for (const call of tiers.shield.requests.splice(0)) call.respond(200, headers, body);
     await tiers.settle();
   }
 }

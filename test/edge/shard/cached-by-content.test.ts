@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import { MiB, millis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { OtherShards } from "../../../edge/ring/own-ring.ts";
 import { OwnRing } from "../../../edge/ring/own-ring.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
@@ -24,7 +24,7 @@ function post(world: ShardWorld, text: string, cancelled?: AbortSignal): Promise
     content: keyed,
   };
   return world.shard.handle(
-    { method: "GET", fields: new Fields(), context, content },
+    { method: "GET", headers: new HeadersList(), context, content },
     cancelled,
   ) as Promise<TierResponse>;
 }
@@ -42,7 +42,7 @@ test("a fill and a refresh in the background send the content, and other content
   await world.pass(61_000);
   expect(await textOf(await post(world, "red"))).toBe("red");
   const { request } = await world.only();
-  expect([contentOf(request), request.fields.get("if-none-match")]).toEqual(["red", '"1"']);
+  expect([contentOf(request), request.headers.get("if-none-match")]).toEqual(["red", '"1"']);
 });
 
 test("the content is counted until its fill ends, even if no request waits for it", async () => {

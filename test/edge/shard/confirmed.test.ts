@@ -18,7 +18,7 @@ async function revalidating() {
   await world.pass(1_500);
   const again = world.send("/page");
   const call = await world.only();
-  expect(call.request.fields.has("if-modified-since")).toBe(true);
+  expect(call.request.headers.has("if-modified-since")).toBe(true);
   return { world, again, call };
 }
 
@@ -27,7 +27,7 @@ test("a 304 does not confirm a body that a purge known only to the shield has in
   const seen = world.purge({ kind: "everything" });
   call.respond(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
-  expect(fetched.request.fields.has("if-modified-since")).toBe(false);
+  expect(fetched.request.headers.has("if-modified-since")).toBe(false);
   fetched.respond(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
   expect(await textOf(await again)).toBe("new");
   world.push();
@@ -40,7 +40,7 @@ test("if the shard cannot learn the shield's purges, it fetches the object again
   world.hubReachable = false;
   call.respond(304, DATED, "", { meta: { ...META, seen, vector: seen } });
   const fetched = await world.only();
-  expect(fetched.request.fields.has("if-modified-since")).toBe(false);
+  expect(fetched.request.headers.has("if-modified-since")).toBe(false);
   fetched.respond(200, DATED, "new", { meta: { ...META, seen, vector: seen } });
   expect(await textOf(await again)).toBe("new");
 });

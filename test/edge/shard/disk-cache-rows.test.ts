@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { addMillis, bytes, epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { policyOf } from "../../../edge/http/stored-response.ts";
 import { variantKey } from "../../../edge/http/vary.ts";
 import { DiskCache } from "../../../edge/shard/disk-cache/disk-cache.ts";
@@ -23,11 +23,11 @@ const [route] = new ShardWorld().config.routes;
 if (route === undefined) throw new Error("no route");
 const POLICY = policyOf(route, 60);
 
-const fieldsOf = (language: string): Fields => Fields.from([["accept-language", language]]);
+const headersOf = (language: string): HeadersList => HeadersList.from([["accept-language", language]]);
 
 /** Where a response to a request for this language belongs. */
 function rowKeyOf(key: string, vary: readonly string[], language: string): RowKey {
-  return { key, url: URL, vary, variant: variantKey(vary, fieldsOf(language)) };
+  return { key, url: URL, vary, variant: variantKey(vary, headersOf(language)) };
 }
 
 /** The first of `en-0`, `en-1`, ... for which `is` holds. */
@@ -80,7 +80,7 @@ class World {
 
   /** The index of the response that a request gets. */
   find(key: string, language: string): number | undefined {
-    const lookup = { key, url: URL, fields: fieldsOf(language), policy: POLICY };
+    const lookup = { key, url: URL, headers: headersOf(language), policy: POLICY };
     return this.#diskCache.find(lookup, PURGE_STATE)?.entry.body?.[0];
   }
 }

@@ -5,7 +5,7 @@ import { describe, expect, test, vi } from "vitest";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { policyOf } from "../../../edge/http/stored-response.ts";
 import {
   DISK_CACHE_BATCH_BYTES,
@@ -28,17 +28,23 @@ async function fetched(
   world: ShardWorld,
   path: string,
   body: string,
-  fields = {},
+  headers = {},
   requestHeaders = {},
 ): Promise<TierResponse> {
   const response = world.send(path, requestHeaders);
-  (await world.only()).respond(200, { ...FRESH, ...fields }, body);
+  (await world.only()).respond(200, { ...FRESH, ...headers }, body);
   return response;
 }
 
 /** Fetches a page and requests it again, so that it is written. */
-async function written(world: ShardWorld, path: string, body: string, fields = {}, requestHeaders = {}): Promise<void> {
-  await fetched(world, path, body, fields, requestHeaders);
+async function written(
+  world: ShardWorld,
+  path: string,
+  body: string,
+  headers = {},
+  requestHeaders = {},
+): Promise<void> {
+  await fetched(world, path, body, headers, requestHeaders);
   await world.pass(1_000);
   await world.send(path, requestHeaders);
 }
@@ -97,11 +103,11 @@ describe("after a restart", () => {
     [304, "one"],
   ])("a page is fresh that a prefetch has renewed after a soft purge, with status %i", async (status, text) => {
     const world = await new ShardWorld().busy();
-    const fields = { "cache-control": "max-age=600, stale-while-revalidate=600", etag: '"1"' };
-    await written(world, "/a", "one", fields);
+    const headers = { "cache-control": "max-age=600, stale-while-revalidate=600", etag: '"1"' };
+    await written(world, "/a", "one", headers);
     await world.pass(1_000);
     const response = world.send("/a", {}, { ...PREFETCH, vector: world.purge({ kind: "everything" }, "soft") });
-    (await world.only()).respond(status, fields, status === 200 ? text : undefined);
+    (await world.only()).respond(status, headers, status === 200 ? text : undefined);
     expect((await response).meta.answered.outcome).not.toBe("stale");
     await world.pass(1_000);
     expect(await stored(restarted(world), "/a")).toBe(text);
@@ -167,9 +173,9 @@ describe("after a restart", () => {
 
   test("a large object that was requested once is served from its segments, until its tag is purged", async () => {
     const film = "film ".repeat(MiB);
-    const fields = { etag: '"1"', "cache-tag": "films" };
+    const headers = { etag: '"1"', "cache-tag": "films" };
     const world = new ShardWorld();
-    expect(await textOf(await fetched(world, "/film", film, fields))).toBe(film);
+    expect(await textOf(await fetched(world, "/film", film, headers))).toBe(film);
     await world.settle();
     const again = restarted(world);
     expect(await textOf(await again.send("/film", { range: "bytes=3000000-3000008" }))).toBe(
@@ -228,7 +234,13 @@ describe("after a restart", () => {
     const [route] = again.config.routes;
     if (route === undefined) throw new Error("no route");
     const url = "http://site.test/a";
-    const segment = { key: "a", url, target: purgeTarget(url, []), fields: new Fields(), policy: policyOf(route, 60) };
+    const segment = {
+      key: "a",
+      url,
+      target: purgeTarget(url, []),
+      headers: new HeadersList(),
+      policy: policyOf(route, 60),
+    };
     expect(again.diskCache.has(segment, again.purgeState)).toBe(false);
     expect(again.diskCache.variantsOf(segment)).toEqual([]);
   });
@@ -257,11 +269,11 @@ describe("an older response does not return", () => {
     ["a HEAD with another tag", "HEAD", 200, { ...FRESH, etag: '"2"' }],
     ["a HEAD that forbids storing it", "HEAD", 200, { "cache-control": "private", etag: '"1"' }],
     ["a confirmation with a shorter lifetime", "GET", 304, { "cache-control": "max-age=1", etag: '"1"' }],
-  ])("after %s", async (_, method, status, fields) => {
+  ])("after %s", async (_, method, status, headers) => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one", { etag: '"1"' });
     const reload = world.send("/a", RELOAD, {}, method);
-    (await world.only()).respond(status, fields, method === "HEAD" || status === 304 ? "" : "two");
+    (await world.only()).respond(status, headers, method === "HEAD" || status === 304 ? "" : "two");
     await reload;
     expect(await stored(restarted(world), "/a")).toBe("fetch");
   });

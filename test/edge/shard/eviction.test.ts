@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { DiskCache } from "../../../edge/shard/disk-cache/disk-cache.ts";
 import { ByRecency } from "../../../edge/shard/disk-cache/eviction-policy.ts";
 import { Frequencies } from "../../../edge/shard/disk-cache/frequencies.ts";
@@ -60,11 +60,11 @@ class Shard {
     const body = { byteLength: size, buffer: { byteLength: size }, slice: () => body };
     const entry = plainEntry(body);
     const freshness = { ...entry.response.freshness, bornAt: this.now, freshFor: ttl, staleIfErrorFor: 1_000 * HOUR };
-    const response = { status: 200, fields: Fields.from(Object.entries(headers)), freshness };
+    const response = { status: 200, headers: HeadersList.from(Object.entries(headers)), freshness };
     const target = purgeTargetOf(url, response);
-    if (this.disk.find({ ...rowKey, policy, target, fields: new Fields() }, this) !== undefined) return true;
+    if (this.disk.find({ ...rowKey, policy, target, headers: new HeadersList() }, this) !== undefined) return true;
     // A segment's row has none of its file's headers.
-    const stored = objectBytes === undefined ? response : { ...response, fields: new Fields() };
+    const stored = objectBytes === undefined ? response : { ...response, headers: new HeadersList() };
     const fetched = { ...entry, response: stored, objectBytes, target, seen: this.purges.vector };
     this.store.put(rowKey, fetched, { policy, tier: "shard" });
     this.disk.write();

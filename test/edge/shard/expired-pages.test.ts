@@ -10,18 +10,18 @@ const TTL = { pageSeconds: 300, pageStaleSeconds: 3_600 };
 const MINUTE = 60_000;
 
 /** Both tiers have stored "old" so many minutes ago. The origin now responds with `next`. */
-async function storedAgo(minutes: number, fields: Said["fields"] = HTML, ttl: object = TTL, next: Said = {}) {
-  let said: Said = { fields, body: "<p>old" };
+async function storedAgo(minutes: number, headers: Said["headers"] = HTML, ttl: object = TTL, next: Said = {}) {
+  let said: Said = { headers, body: "<p>old" };
   const cdn = new TwoTiers({ ttl, clientCacheControl: "except-reload" }, () => said);
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   await cdn.pass(minutes * MINUTE);
-  said = { fields, body: "<p>new", ...next };
+  said = { headers, body: "<p>new", ...next };
   cdn.seen.length = 0;
   return cdn;
 }
 
-async function twoVisits(cdn: TwoTiers, fields = {}) {
-  const pages = [await cdn.get("/", { ...BROWSER, ...fields }), await cdn.get("/", BROWSER)];
+async function twoVisits(cdn: TwoTiers, headers = {}) {
+  const pages = [await cdn.get("/", { ...BROWSER, ...headers }), await cdn.get("/", BROWSER)];
   return pages.map(({ text }) => text.replace("<p>", ""));
 }
 
@@ -37,8 +37,8 @@ describe.each([
 
   test.each([[HTML], [{ ...HTML, "cache-control": "public, max-age=0, must-revalidate" }]])(
     "an expired page with %j is served once more, and refreshed by one request",
-    async (fields) => {
-      const cdn = await visited(64, fields);
+    async (headers) => {
+      const cdn = await visited(64, headers);
       expect(await twoVisits(cdn)).toEqual(["old", "new"]);
       expect(cdn.seen).toHaveLength(1);
     },
@@ -57,8 +57,8 @@ describe.each([
     ["a page without the setting", 6, HTML, { pageSeconds: 300 }],
     ["a page with the origin's lifetime", 6, { ...HTML, "cache-control": "max-age=300" }, TTL],
     ["JSON", 6, { "content-type": "application/json" }, { ...TTL, defaultSeconds: 300 }],
-  ])("%s is not served stale", async (_, minutes, fields, ttl) => {
-    expect(await twoVisits(await visited(minutes, fields, ttl))).toEqual(["new", "new"]);
+  ])("%s is not served stale", async (_, minutes, headers, ttl) => {
+    expect(await twoVisits(await visited(minutes, headers, ttl))).toEqual(["new", "new"]);
   });
 
   test("a hard reload gets the new page", async () => {
@@ -69,10 +69,10 @@ describe.each([
     ["breaks off", { rest: () => Promise.reject(new Error("reset")) }],
     ["stalls", { rest: () => new Promise<never>(() => undefined) }],
     ["is empty", { body: "" }],
-    ["is empty and has no type", { body: "", fields: {} }],
+    ["is empty and has no type", { body: "", headers: {} }],
     [
       "ends within its compressed bytes",
-      { body: gzipSync("<p>new").subarray(0, 14), fields: { ...HTML, "content-encoding": "gzip" } },
+      { body: gzipSync("<p>new").subarray(0, 14), headers: { ...HTML, "content-encoding": "gzip" } },
     ],
     ["has only a message", { body: "No database" }],
   ])("a refresh that %s leaves the page in place, and costs one request", async (_, next) => {
@@ -97,7 +97,7 @@ describe.each([
   test.each([
     [9, 300, { body: "" }, "old"],
     [10, 300, { body: "" }, ""],
-    [10, 300, { body: "", fields: {} }, ""],
+    [10, 300, { body: "", headers: {} }, ""],
     [10, 300, { body: "No notice" }, "No notice"],
     [6, 0, { body: "" }, ""],
     [30, 1_800, { body: "" }, "old"],
@@ -129,7 +129,7 @@ describe.each([
   });
 
   test.each([
-    ["private", { fields: { ...HTML, "cache-control": "private" } }],
+    ["private", { headers: { ...HTML, "cache-control": "private" } }],
     ["deleted", { status: 404 }],
     ["a form", { body: 'new<input type="hidden" name="csrf" value="1">' }],
   ])("a page that has become %s is served only once more", async (_, next) => {

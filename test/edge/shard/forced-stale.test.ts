@@ -6,19 +6,19 @@ import { type Said, TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
 const TTL = { staleIfErrorSeconds: 3_600, staleWhileRevalidateSeconds: 600, forceStaleIfError: true };
-const DOWN = { status: 503, fields: {}, body: "down" };
+const DOWN = { status: 503, headers: {}, body: "down" };
 
 /** An edge and both tiers have stored "old" so many seconds ago. The origin now responds with `next`. */
 async function storedAgo(seconds: number, control: string, next: Said, ttl: object = {}, status = 200) {
-  const fields = { "content-type": "text/html", "cache-control": control, "surrogate-key": "a" };
-  let said: Said = { status, fields: { ...fields, etag: '"old"' }, body: "<p>old" };
+  const headers = { "content-type": "text/html", "cache-control": control, "surrogate-key": "a" };
+  let said: Said = { status, headers: { ...headers, etag: '"old"' }, body: "<p>old" };
   const cdn = new TwoTiers({ ttl: { ...TTL, ...ttl } }, () => said);
   const edge = cdn.newEdge();
   const visit = async (more = {}) =>
     (await cdn.get("/", { ...BROWSER, ...more }, "GET", { edge })).text.replace("<p>", "");
   for (const _ of [1, 2, 3, 4]) await visit();
   await cdn.pass(seconds * 1_000);
-  said = { fields, body: "<p>new", ...next };
+  said = { headers, body: "<p>new", ...next };
   return { cdn, visit };
 }
 
@@ -35,9 +35,9 @@ describe.each(["s-maxage=60", "max-age=60, must-revalidate", "max-age=60, proxy-
 
   test.each([{}, { "cache-control": "max-stale" }])(
     "a healthy origin is contacted for a client with %j",
-    async (fields) => {
+    async (headers) => {
       const { visit } = await storedAgo(70, control, {});
-      expect(await visit(fields)).toBe("new");
+      expect(await visit(headers)).toBe("new");
     },
   );
 });
@@ -96,15 +96,15 @@ test.each([
   [11, "old"],
 ])("an origin that takes %i seconds shows %j, and its response is stored", async (seconds, text) => {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ttl: TTL }] });
-  const fields = { "cache-control": "s-maxage=60" };
+  const headers = { "cache-control": "s-maxage=60" };
   const first = world.send("/a");
-  (await world.only()).respond(200, fields, "old");
+  (await world.only()).respond(200, headers, "old");
   await textOf(await first);
   await world.pass(70_000);
   const second = world.send("/a");
   const refresh = await world.only();
   await world.pass(seconds * 1_000);
-  refresh.respond(200, fields, "new");
+  refresh.respond(200, headers, "new");
   await world.settle();
   expect([await textOf(await second), await textOf(await world.send("/a"))]).toEqual([text, "new"]);
 });

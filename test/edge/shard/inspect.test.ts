@@ -3,8 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
-import { identityFields } from "../../../edge/http/compression.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { identityHeaders } from "../../../edge/http/compression.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { WHOLE_BYTES } from "../../../edge/segments/segments.ts";
 import type { Inspection } from "../../../edge/shard/inspect.ts";
@@ -12,13 +12,13 @@ import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "news" };
 
-async function stored(world: ShardWorld, path: string, fields = {}, requestHeaders = {}): Promise<void> {
+async function stored(world: ShardWorld, path: string, headers = {}, requestHeaders = {}): Promise<void> {
   const response = world.send(path, requestHeaders);
-  (await world.only()).respond(200, { ...FRESH, ...fields }, "text");
+  (await world.only()).respond(200, { ...FRESH, ...headers }, "text");
   await response;
 }
 
-async function inspected(world: ShardWorld, path: string, fields: Record<string, string> = {}): Promise<Inspection> {
+async function inspected(world: ShardWorld, path: string, headers: Record<string, string> = {}): Promise<Inspection> {
   const context = {
     v: 1,
     tier: "shard",
@@ -32,7 +32,11 @@ async function inspected(world: ShardWorld, path: string, fields: Record<string,
     budgetMillis: millis(1_000),
     visited: [],
   } as const;
-  const found = await world.shard.inspect({ method: "GET", fields: Fields.from(Object.entries(fields)), context });
+  const found = await world.shard.inspect({
+    method: "GET",
+    headers: HeadersList.from(Object.entries(headers)),
+    context,
+  });
   await world.settle();
   expect(world.requests).toEqual([]);
   return found ?? expect.unreachable();
@@ -66,10 +70,10 @@ test.each([
   [WHOLE_BYTES + 1, {}, "large"],
   [1, { "cache-groups": '"news"' }, "groups"],
   [1, { "cache-control": "max-age=5, must-revalidate" }, "short-lived"],
-])("of a body of %i bytes with %j, the reason against the disk is %s", async (length, fields, memoryOnly) => {
+])("of a body of %i bytes with %j, the reason against the disk is %s", async (length, headers, memoryOnly) => {
   const world = new ShardWorld();
   const response = world.send("/a");
-  (await world.only()).respond(200, { ...FRESH, ...fields }, "x".repeat(length));
+  (await world.only()).respond(200, { ...FRESH, ...headers }, "x".repeat(length));
   await response;
   await world.pass(1_000);
   const tiers = memoryOnly === undefined ? ["memory", "disk"] : ["memory"];
@@ -185,7 +189,7 @@ describe("the result of a lookup", () => {
 
   test("says whether the response can be made from one in another encoding", async () => {
     const world = new ShardWorld();
-    const plain = Object.fromEntries(identityFields(Fields.from([["content-type", "text/html"]])));
+    const plain = Object.fromEntries(identityHeaders(HeadersList.from([["content-type", "text/html"]])));
     await stored(world, "/a", plain);
     const requestHeaders = { "accept-encoding": "br" };
     expect(await inspected(world, "/a", requestHeaders)).toMatchObject({

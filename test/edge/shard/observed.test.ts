@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { Observed, TRACED_CHARACTERS, TRACED_HITS } from "../../../edge/shard/observed.ts";
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import type { Answered, RequestContext } from "../../../edge/tier/wire.ts";
@@ -29,11 +29,11 @@ function release(
     visited: [],
     ...over,
   };
-  const request: TierRequest = { method: "GET", fields: Fields.from([["cookie", "secret"]]), context };
+  const request: TierRequest = { method: "GET", headers: HeadersList.from([["cookie", "secret"]]), context };
   const member = outcome === "hit" ? "meridian-shard;hit;ttl=9" : "meridian-shard;fwd=uri-miss;detail=private";
   const response: TierResponse = {
     status: 200,
-    fields: Fields.from([["set-cookie", "secret"]]),
+    headers: HeadersList.from([["set-cookie", "secret"]]),
     body: { kind: "none" },
     meta: {
       v: 1,

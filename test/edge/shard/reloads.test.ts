@@ -26,13 +26,13 @@ describe("a reload", () => {
 
   test.each([RELOAD, { pragma: "no-cache" }, { "cache-control": "min-fresh=9999" }])(
     "with %j just after another waits for a revalidation of its own",
-    async (fields) => {
+    async (headers) => {
       const world = await stored();
-      const first = world.send("/page", fields);
+      const first = world.send("/page", headers);
       (await world.only()).respond(304, versioned(1));
       await first;
       await world.pass(1);
-      const second = world.send("/page", fields);
+      const second = world.send("/page", headers);
       await world.settle();
       await world.pass(RELOAD_PAUSE_MILLIS - 2);
       expect(world.requests).toEqual([]);

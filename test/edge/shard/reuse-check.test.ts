@@ -5,7 +5,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { FetchResult } from "../../../edge/shard/fetch/flight.ts";
 import { type ShardRequest, shardRequestOf } from "../../../edge/shard/request/shard-request.ts";
@@ -27,7 +27,7 @@ function begin() {
     purgeState,
     now: () => world.now,
   });
-  const requestFor = (fields: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
+  const requestFor = (headers: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
     const context = {
       v: 1,
       tier: "shard",
@@ -41,7 +41,7 @@ function begin() {
       budgetMillis: millis(1_000),
       visited: [],
     } as const;
-    const request = { method: "GET", fields: Fields.from(Object.entries(fields)), context };
+    const request = { method: "GET", headers: HeadersList.from(Object.entries(headers)), context };
     const route = config.routes.find(({ name }) => name === "pages") ?? expect.unreachable();
     const leaseState = { kind: "leased" } as const;
     return { ...shardRequestOf(config, { request, route, leaseState, arrivedAt: world.now }), ...over };
@@ -50,7 +50,7 @@ function begin() {
     kind: "entry",
     response: {
       status: 200,
-      fields: new Fields(),
+      headers: new HeadersList(),
       freshness: {
         bornAt: world.now,
         freshFor: millis(60_000),

@@ -8,7 +8,7 @@ import { validate } from "../../../config/schema/validate.ts";
 import { configOfVersion, settingsText } from "../../../config/version/settings.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { IsolatePurgeState } from "../../../edge/shard/purges/isolate-purge-state.ts";
@@ -106,7 +106,7 @@ class ShardOfVersions {
   #for(version: VersionId, url: string) {
     const handledUnder = { region: "enam", version };
     const context = { v: 1, tier: "shard", url, vector: {}, handledUnder } as unknown as TierRequest["context"];
-    return this.versions.for({ method: "GET", fields: new Fields(), context });
+    return this.versions.for({ method: "GET", headers: new HeadersList(), context });
   }
 }
 
@@ -278,7 +278,7 @@ test("a purge from before a change of versions matches responses under the keys 
   await shard.handle("v8");
   const route = shard.known.get("v8")?.config.routes[0];
   if (route === undefined) throw new Error("no route");
-  const target = purgeTarget(cacheKey({ url, fields: new Fields() }, route).url, []);
+  const target = purgeTarget(cacheKey({ url, headers: new HeadersList() }, route).url, []);
   expect(target.url).toBe("https://h.example/a");
   expect(shard.purges.verdict(target, {})).toBe("hard");
   expect(shard.purges.verdict(purgeTarget(url, []), {})).toBe("hard");

@@ -119,7 +119,7 @@ describe("storing and coalescing", () => {
     await world.settle();
     expect(world.requests).toHaveLength(2);
     for (const call of world.requests.splice(0))
-      call.respond(200, FRESH, call.request.fields.has("cookie") ? "mine" : "ours");
+      call.respond(200, FRESH, call.request.headers.has("cookie") ? "mine" : "ours");
     expect(await textOf(await personal)).toBe("mine");
     expect(await textOf(await other)).toBe("ours");
     await world.settle();
@@ -229,7 +229,7 @@ describe("purges", () => {
       world.push();
       void world.send("/a");
       const { request } = await world.only();
-      expect(request.fields.get("if-none-match")).toBe(order.length === 1 ? '"1"' : undefined);
+      expect(request.headers.get("if-none-match")).toBe(order.length === 1 ? '"1"' : undefined);
     }
   });
 
@@ -256,9 +256,9 @@ describe("purges", () => {
     "a request joins the fetch after an overtaken 304, although a flight between two purges %s",
     async (state) => {
       const world = new ShardWorld();
-      const fields = { "cache-control": "max-age=1, stale-while-revalidate=60", etag: '"1"' };
+      const headers = { "cache-control": "max-age=1, stale-while-revalidate=60", etag: '"1"' };
       const first = world.send("/a");
-      (await world.only()).respond(200, fields, "old");
+      (await world.only()).respond(200, headers, "old");
       await first;
       await world.pass(2_000);
       await world.send("/a");
@@ -267,15 +267,15 @@ describe("purges", () => {
       world.push();
       await world.send("/a");
       const between = await world.only();
-      if (state === "has ended") between.respond(304, fields);
+      if (state === "has ended") between.respond(304, headers);
       await world.settle();
       world.purge(URL_A);
       world.push();
-      slow.respond(304, fields);
+      slow.respond(304, headers);
       const repetition = await world.only();
 
       const late = world.send("/a");
-      if (state !== "has ended") between.respond(304, fields);
+      if (state !== "has ended") between.respond(304, headers);
       await world.settle();
       expect(world.requests).toHaveLength(0);
       repetition.respond(200, FRESH, "new");
@@ -291,12 +291,12 @@ describe("purges", () => {
     await world.pass(400_000);
     const second = world.send("/a");
     const revalidation = await world.only();
-    expect(revalidation.request.fields.get("if-none-match")).toBe('"1"');
+    expect(revalidation.request.headers.get("if-none-match")).toBe('"1"');
     world.purge(URL_A);
     world.push();
     revalidation.respond(304, { etag: '"1"' });
     const refetch = await world.only();
-    expect(refetch.request.fields.has("if-none-match")).toBe(false);
+    expect(refetch.request.headers.has("if-none-match")).toBe(false);
     refetch.respond(200, FRESH, "new");
     // The first fetch has the vector from the beginning of the flight. The second one includes the purge, so its
     // response is released.
@@ -442,7 +442,7 @@ describe("what a stored response can serve", () => {
     expect([head.status, head.body.kind]).toEqual([200, "none"]);
     expect((await world.send("/a", { "if-none-match": '"1"' })).status).toBe(304);
     const part = await world.send("/a", { range: "bytes=2-4" });
-    expect([part.status, part.fields.get("content-range"), await textOf(part)]).toEqual([206, "bytes 2-4/10", "234"]);
+    expect([part.status, part.headers.get("content-range"), await textOf(part)]).toEqual([206, "bytes 2-4/10", "234"]);
     expect((await world.send("/a", { range: "bytes=10-" })).status).toBe(416);
   });
 
@@ -451,7 +451,7 @@ describe("what a stored response can serve", () => {
     const request = world.send("/a", { range: "bytes=3-6" });
     const call = await world.only();
     // The shard requests one segment, which all requests for a part of the object can share.
-    expect(call.request.fields.get("range")).toBe("bytes=0-1048575");
+    expect(call.request.headers.get("range")).toBe("bytes=0-1048575");
     const pipe = call.stream(200, { ...FRESH, etag: '"1"' }, 10);
     const response = await request;
     pipe.write("01234");

@@ -8,10 +8,10 @@ const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 const KIND = { "cache-control": "max-age=600, stale-while-revalidate=60", etag: '"1"' };
 const STRICT = { "cache-control": "max-age=600, must-revalidate", etag: '"1"' };
 
-async function softlyPurged(fields: Record<string, string>): Promise<ShardWorld> {
+async function softlyPurged(headers: Record<string, string>): Promise<ShardWorld> {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).respond(200, fields, "old");
+  (await world.only()).respond(200, headers, "old");
   await first;
   await world.settle();
   world.purge(URL_A, "soft");
@@ -27,7 +27,7 @@ test("a hundred later requests are served stale at once, and one of them refresh
   expect(await textOf(stale[0] as (typeof stale)[0])).toBe("old");
 
   const refresh = await world.only();
-  expect(refresh.request.fields.get("if-none-match")).toBe('"1"');
+  expect(refresh.request.headers.get("if-none-match")).toBe('"1"');
   refresh.respond(200, { ...KIND, etag: '"2"' }, "new");
   await world.settle();
   const [after] = await crowd(world);
@@ -54,16 +54,16 @@ test("a failed refresh leaves it stale, and the next request tries again", async
   await world.settle();
   const again = await world.send("/a");
   expect([again.meta.answered.outcome, await textOf(again)]).toEqual(["stale", "old"]);
-  expect((await world.only()).request.fields.get("if-none-match")).toBe('"1"');
+  expect((await world.only()).request.headers.get("if-none-match")).toBe('"1"');
 });
 
 test.each([
   ["must be revalidated", STRICT, {}],
   ["is at the shield", KIND, { tier: "shield" }],
-] as const)("what %s is fetched first, once for all who wait", async (_, fields, context) => {
-  const world = await softlyPurged(fields);
+] as const)("what %s is fetched first, once for all who wait", async (_, headers, context) => {
+  const world = await softlyPurged(headers);
   const waiting = Promise.all(Array.from({ length: 100 }, () => world.send("/a", {}, context)));
-  (await world.only()).respond(200, { ...fields, etag: '"2"' }, "new");
+  (await world.only()).respond(200, { ...headers, etag: '"2"' }, "new");
   const responses = await waiting;
   expect(responses.filter(({ meta }) => meta.answered.outcome === "stale")).toEqual([]);
   expect(await textOf(responses[99] as (typeof responses)[0])).toBe("new");

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { policyOf } from "../../../edge/http/stored-response.ts";
 import {
   type AfterFetch,
@@ -20,18 +20,18 @@ import { asFill, visitorOf } from "../../../edge/sharing/visitor.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const [route = expect.unreachable()] = new TwoTiers({}, () => ({})).shard.config.routes;
-const head = (status: number, fields: Record<string, string> = {}) => ({
+const head = (status: number, headers: Record<string, string> = {}) => ({
   status,
-  fields: Fields.from(Object.entries(fields)),
+  headers: HeadersList.from(Object.entries(headers)),
 });
-const visitorWith = (fields: Record<string, string>) =>
-  visitorOf(Fields.from(Object.entries(fields)), { url: "http://site.test/news" }, route);
+const visitorWith = (headers: Record<string, string>) =>
+  visitorOf(HeadersList.from(Object.entries(headers)), { url: "http://site.test/news" }, route);
 
 const BOB: Waiter = {
   visitor: visitorWith({ "user-agent": "Firefox" }),
   policy: policyOf(route, 86_400),
   waits: [],
-  request: { method: "GET", fields: new Fields() },
+  request: { method: "GET", headers: new HeadersList() },
   sender: "bob",
   isLeader: false,
   isWhole: false,
@@ -146,9 +146,9 @@ test.each<[string, Fills, SharingDecision]>([
 test.each<[string, Record<string, string>, AfterFetch]>([
   ["takes a fill's response that may answer her", {}, TAKE],
   ["sends her own request if the fill's response varies by everything", { vary: "*" }, OWN_REQUEST],
-])("under sameForAll, Ann %s", (_, fields, expected) => {
+])("under sameForAll, Ann %s", (_, headers, expected) => {
   const visitor = { ...BARE.visitor, isVouchedFor: true };
-  const fetched = { ...OF_HEAD, response: head(200, fields) };
+  const fetched = { ...OF_HEAD, response: head(200, headers) };
   expect(decideUnstored(NOTHING_KNOWN, { ...BOB, ...ANN, ...HEAD, visitor }, fetched, epochMillis(0))).toEqual(
     expected,
   );

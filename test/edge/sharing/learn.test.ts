@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { policyOf } from "../../../edge/http/stored-response.ts";
 import { AGREEING_AFTER_DIFFERENCE, AGREEING_VALUES, hashedTrait } from "../../../edge/sharing/comparisons.ts";
 import { decide } from "../../../edge/sharing/decide.ts";
@@ -19,7 +19,7 @@ const policy = policyOf(route, maxRetentionSeconds);
 
 const visitorWith = (cookie?: string) =>
   visitorOf(
-    Fields.from(cookie ? [["cookie", cookie]] : []),
+    HeadersList.from(cookie ? [["cookie", cookie]] : []),
     { url: "http://site.test/a", client: { address: "192.0.2.1" } },
     route,
   );

@@ -1,16 +1,16 @@
 // Which private requests wait at the origin's limiter, once their URL has been as slow as a long poll.
 
 import { expect, test } from "vitest";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { GUESTS } from "../../../edge/sharing/hit-for-pass.ts";
 import { needsLimiter } from "../../../edge/sharing/limited.ts";
-import { navigationFields } from "../../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../../fixtures/browser-headers.ts";
 
 test.each([
   ["a crawler's request still waits", { "user-agent": "ExampleBot/1.0", accept: "*/*" }, true],
-  ["a guest's page still waits", navigationFields(), true],
+  ["a guest's page still waits", navigationHeaders(), true],
   ["an app's call does not wait", { "user-agent": "okhttp/4.12.0", accept: "*/*" }, false],
-])("after a slow private response, %s at the limiter", (_, fields, waits) => {
+])("after a slow private response, %s at the limiter", (_, headers, waits) => {
   const known = { markers: [{ group: GUESTS, weight: "held", isHtml: true, isConfirmed: true }] };
-  expect(needsLimiter(known, { wants: "page", traits: [] }, Fields.from(Object.entries(fields)), 0)).toBe(waits);
+  expect(needsLimiter(known, { wants: "page", traits: [] }, HeadersList.from(Object.entries(headers)), 0)).toBe(waits);
 });

@@ -1,23 +1,23 @@
 // Responses without a TTL: a captcha is each visitor's own, and a crowd at an unchanged file collapses.
 
 import { describe, expect, test } from "vitest";
-import { subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { subresourceHeaders, withCookie } from "../../fixtures/browser-headers.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 
-const GUEST = subresourceFields("image", 1);
+const GUEST = subresourceHeaders("image", 1);
 const VISITORS = { guests: () => GUEST, members: (n) => withCookie(GUEST, `PHPSESSID=m${n}`) };
 const IMAGE = { "content-type": "image/png", "cache-control": "public, max-age=0, must-revalidate" };
 const ASSETS = { ttl: { assetSeconds: 300 } };
 const ROUTES = [{}, ASSETS, { forward: "all" }, { forward: "all", ...ASSETS }];
 
 /** A site whose response has the version that `versionOf` gives for each request's number. */
-function siteWith(route, versionOf, fieldsOf = (version) => ({ ...IMAGE, etag: `"${version}"` })) {
+function siteWith(route, versionOf, headersOf = (version) => ({ ...IMAGE, etag: `"${version}"` })) {
   const world = new TwoTiers(route, (request) => {
     const body = `${versionOf(world.seen.length, request)}`;
-    const fields = fieldsOf(body);
-    return fields.etag && request.fields.get("if-none-match") === fields.etag
-      ? { status: 304, fields }
-      : { fields, body };
+    const headers = headersOf(body);
+    return headers.etag && request.headers.get("if-none-match") === headers.etag
+      ? { status: 304, headers }
+      : { headers, body };
   });
   return world;
 }
@@ -33,8 +33,8 @@ describe.each(ROUTES)("on a route with %j", (route) => {
       ["a strong tag", undefined],
       ["no validator", () => ({ "content-type": "image/png", "cache-control": "max-age=0" })],
       ["only a weak tag", (version) => ({ "content-type": "application/json", etag: `W/"${version}"` })],
-    ])("each get their own response with %s", async (_, fieldsOf) => {
-      const world = siteWith(route, (number) => number, fieldsOf);
+    ])("each get their own response with %s", async (_, headersOf) => {
+      const world = siteWith(route, (number) => number, headersOf);
       const texts = [...(await crowd(world, visitor)), ...(await crowd(world, visitor))];
       expect(new Set(texts.map(Number)).size).toBe(24);
     });
@@ -66,7 +66,7 @@ describe.each(ROUTES)("on a route with %j", (route) => {
 });
 
 test("a member's captcha is made with that member's session", async () => {
-  const world = siteWith({}, (number, { fields }) => `${fields.get("cookie")}#${number}`);
+  const world = siteWith({}, (number, { headers }) => `${headers.get("cookie")}#${number}`);
   const sessions = (await crowd(world, VISITORS.members)).map((text) => /=m(\d+)/.exec(text)?.[1]);
   expect(sessions).toEqual(Array.from({ length: 12 }, (_, n) => `${n}`));
 });

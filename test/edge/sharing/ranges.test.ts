@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { once } from "../../../edge/body/body-parts.ts";
 import { UNCONFIRMED_MILLIS } from "../../../edge/shard/fetch/part-fill.ts";
-import { fetchFields } from "../../fixtures/browser-fields.ts";
+import { fetchHeaders } from "../../fixtures/browser-headers.ts";
 import { type PendingRequest, streamed } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 
@@ -15,7 +15,7 @@ const RANGES = 10;
 const RANGE_BYTES = 16 * KiB;
 const REQUESTED_BYTES = RANGES * RANGE_BYTES;
 const [HOUR, NO_LIFETIME] = ["public, max-age=3600", "public, max-age=0"];
-const BROWSER = { ...fetchFields(), "accept-encoding": "identity" };
+const BROWSER = { ...fetchHeaders(), "accept-encoding": "identity" };
 const DATE = { "last-modified": "Mon, 01 Dec 2025 10:00:00 GMT" };
 
 /** The validators of an origin's response with this number. */
@@ -68,25 +68,25 @@ class FileSite {
     return { ...this.#cost };
   }
 
-  async get(fields: Record<string, string> = {}) {
+  async get(headers: Record<string, string> = {}) {
     await this.tiers.pass(1000);
-    return this.tiers.get("/land.pmtiles", { ...BROWSER, ...fields }, "GET", { address: "192.0.2.1" });
+    return this.tiers.get("/land.pmtiles", { ...BROWSER, ...headers }, "GET", { address: "192.0.2.1" });
   }
 
-  #respond({ request: { fields: requestHeaders }, respond, respondWith }: PendingRequest): void {
+  #respond({ request: { headers: requestHeaders }, respond, respondWith }: PendingRequest): void {
     const validators = this.validators(++this.#serial);
-    const fields = { "content-type": "application/octet-stream", "cache-control": this.#control, ...validators };
-    const names = (field: string) => Object.values(validators).includes(requestHeaders.get(field) ?? "");
+    const headers = { "content-type": "application/octet-stream", "cache-control": this.#control, ...validators };
+    const names = (header: string) => Object.values(validators).includes(requestHeaders.get(header) ?? "");
     this.#cost.requests += 1;
     if (!this.ignoresConditions && names(requestHeaders.has("if-none-match") ? "if-none-match" : "if-modified-since")) {
-      respond(304, fields);
+      respond(304, headers);
       return;
     }
     const range = requestHeaders.has("if-range") && !names("if-range") ? undefined : requestHeaders.get("range");
     const [first = 0, last = this.#file.length] = range?.match(/\d+/g)?.map(Number) ?? [];
     const body = this.#file.subarray(first, last + 1);
     const where = `bytes ${first}-${first + body.length - 1}/${this.hidesLength ? "*" : this.#file.length}`;
-    const all = { ...fields, "content-length": `${body.length}`, ...(range && { "content-range": where }) };
+    const all = { ...headers, "content-length": `${body.length}`, ...(range && { "content-range": where }) };
     this.#cost.bytes += body.length;
     respondWith(range ? 206 : 200, all, once(body), body.length);
   }
@@ -184,7 +184,7 @@ describe("a stored file without a lifetime", () => {
     const site = new FileSite(MEDIUM, "weak", NO_LIFETIME);
     await site.read();
     site.validators = () => ({ ...DATE, etag: 'W/"2"' });
-    expect((await site.get({ range: "bytes=0-9" })).response.fields.get("etag")).toBe('W/"2"');
+    expect((await site.get({ range: "bytes=0-9" })).response.headers.get("etag")).toBe('W/"2"');
     await site.tiers.pass(UNCONFIRMED_MILLIS);
     await site.read();
     expect(await site.read()).toEqual({ requests: RANGES, bytes: 0 });

@@ -10,10 +10,10 @@ const CROWD = Array.from({ length: 12 }, (_, number) => `192.0.2.${number + 1}`)
 /** A URL that was cached and purged. From then on, the addresses in `limited` get a 429 with these headers. */
 async function purged(limited: Set<string>, refusal: Record<string, string> = {}): Promise<TwoTiers> {
   let isLimiting = false;
-  const cdn = new TwoTiers({}, ({ fields }) =>
-    isLimiting && limited.has(fields.get("x-forwarded-for") ?? "fills")
-      ? { status: 429, fields: refusal }
-      : { body: "[]", fields: { "content-type": "application/json", "cache-control": "public, max-age=600" } },
+  const cdn = new TwoTiers({}, ({ headers }) =>
+    isLimiting && limited.has(headers.get("x-forwarded-for") ?? "fills")
+      ? { status: 429, headers: refusal }
+      : { body: "[]", headers: { "content-type": "application/json", "cache-control": "public, max-age=600" } },
   );
   await inTurn(cdn);
   cdn.purge({ kind: "everything" });
@@ -25,9 +25,9 @@ async function purged(limited: Set<string>, refusal: Record<string, string> = {}
 const atOnce = (cdn: TwoTiers, edge?: EdgeIsolate): Promise<Got[]> =>
   Promise.all(CROWD.map((address) => cdn.get("/a", {}, "GET", { address, edge })));
 
-async function inTurn(cdn: TwoTiers, method = "GET", fields = {}): Promise<Got[]> {
+async function inTurn(cdn: TwoTiers, method = "GET", headers = {}): Promise<Got[]> {
   const all: Got[] = [];
-  for (const address of CROWD.slice(0, 5)) all.push(await cdn.get("/a", fields, method, { address }));
+  for (const address of CROWD.slice(0, 5)) all.push(await cdn.get("/a", headers, method, { address }));
   return all;
 }
 

@@ -4,9 +4,9 @@
 import { describe, expect, test } from "vitest";
 import type { Route } from "../../../config/schema/schema.ts";
 import { isCredential } from "../../../edge/http/credentials.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
-import { clientFieldsOf } from "../../../edge/request/client-fields.ts";
+import { clientHeadersOf } from "../../../edge/request/client-headers.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
 import { type From, type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
 
@@ -20,8 +20,8 @@ type Sent = Record<string, string>;
 
 /** An origin whose body is the value of one header. */
 const by =
-  (name: string, fields: Sent) =>
-  (seen: Seen): Said => ({ fields, body: seen.fields.get(name) ?? "nobody" });
+  (name: string, headers: Sent) =>
+  (seen: Seen): Said => ({ headers, body: seen.headers.get(name) ?? "nobody" });
 
 const routeOf = (route: object): Route => new TwoTiers(route, () => ({})).shard.config.routes[0] as Route;
 
@@ -30,7 +30,7 @@ async function atOnce(world: TwoTiers, clients: readonly (readonly [Sent, From?]
   // While the shard has a lease, requests join in the order of their arrival.
   await world.get("/other");
   world.seen.length = 0;
-  const all = await Promise.all(clients.map(([fields, from]) => world.get(path, fields, method, from)));
+  const all = await Promise.all(clients.map(([headers, from]) => world.get(path, headers, method, from)));
   return all.map(({ status, text }) => `${status} ${text}`.trim());
 }
 
@@ -45,7 +45,7 @@ describe("the headers that Meridian sets for each client", () => {
     [{ ...ALL, actions }, ["cdn-loop", "via", "meridian-country", "x-land", "x-kind", "x-from"]],
     [{ ...ALL, actions, key: { country: true, device: true } }, ["cdn-loop", "via", "x-from"]],
   ])("on the route %j are those of the address and the trace, and %j", (route, more) => {
-    expect([...clientFieldsOf(routeOf(route))].sort()).toEqual([...ADDRESS, ...more].sort());
+    expect([...clientHeadersOf(routeOf(route))].sort()).toEqual([...ADDRESS, ...more].sort());
   });
 
   describe.each([
@@ -85,16 +85,16 @@ describe("the headers that Meridian sets for each client", () => {
     test("in a 304, the stored response is not confirmed for others", async () => {
       let varies = false;
       const world = new TwoTiers(route, (seen) => {
-        if (!varies) return { fields: { ...FRESH, etag: '"a"' }, body: "for all" };
-        return { ...origin(seen), status: seen.fields.has("if-none-match") ? 304 : 200 };
+        if (!varies) return { headers: { ...FRESH, etag: '"a"' }, body: "for all" };
+        return { ...origin(seen), status: seen.headers.has("if-none-match") ? 304 : 200 };
       });
       await world.get("/a");
       varies = true;
       const reload = { "cache-control": "no-cache" };
       expect((await world.get("/a", reload, "GET", { country: "DE" })).text).toBe("DE");
-      const keyed = cacheKey({ url: URL, fields: new Fields() }, routeOf(route));
+      const keyed = cacheKey({ url: URL, headers: new HeadersList() }, routeOf(route));
       const stored = [world.shard, world.shield].flatMap(({ store }) => store.variantsOf(keyed));
-      expect(stored.filter(({ entry }) => entry.response.fields.has("vary"))).toEqual([]);
+      expect(stored.filter(({ entry }) => entry.response.headers.has("vary"))).toEqual([]);
     });
   });
 
@@ -109,21 +109,21 @@ describe("the headers that Meridian sets for each client", () => {
   });
 
   test("are reported as withheld, and the URL is shared again once its origin stops naming them", async () => {
-    let fields: Sent = { ...PUBLIC, vary: "X-Forwarded-For" };
-    const world = new TwoTiers({}, () => ({ fields }));
+    let headers: Sent = { ...PUBLIC, vary: "X-Forwarded-For" };
+    const world = new TwoTiers({}, () => ({ headers }));
     expect((await world.get("/a")).response.meta.withheld).toEqual(["x-forwarded-for"]);
-    fields = PUBLIC;
+    headers = PUBLIC;
     await world.get("/a");
     await world.get("/a");
     expect((await world.get("/a")).cache).toContain(HIT);
   });
 
   test("make a response that an earlier release has stored count as absent", async () => {
-    const world = new TwoTiers({}, () => ({ fields: PUBLIC }));
+    const world = new TwoTiers({}, () => ({ headers: PUBLIC }));
     await world.get("/a");
-    const keyed = cacheKey({ url: URL, fields: new Fields() }, routeOf({}));
+    const keyed = cacheKey({ url: URL, headers: new HeadersList() }, routeOf({}));
     const { entry } = world.shard.store.variantsOf(keyed)[0] ?? expect.unreachable();
-    entry.response.fields.set("vary", "Meridian-Country");
+    entry.response.headers.set("vary", "Meridian-Country");
     expect((await world.get("/a")).cache).toContain("meridian-shard;fwd=vary-miss");
   });
 });
@@ -136,8 +136,8 @@ describe("an API key on a route that forwards everything", () => {
     [{ ...FRESH, vary: "X-Api-Key" }],
     [{ ...PUBLIC, vary: "X-Api-Key" }],
     [{ "last-modified": "Mon, 01 Jan 2001 00:00:00 GMT" }],
-  ])("gets its own response, which nobody else gets: %j", async (fields) => {
-    const world = new TwoTiers(ALL, by("x-api-key", fields));
+  ])("gets its own response, which nobody else gets: %j", async (headers) => {
+    const world = new TwoTiers(ALL, by("x-api-key", headers));
     expect(await atOnce(world, KEYS)).toEqual(["200 k1", "200 k2", "200 k3"]);
     expect((await world.get("/a")).text).toBe("nobody");
     expect((await world.get("/a", { "x-api-key": "k4" })).text).toBe("k4");
@@ -154,10 +154,10 @@ describe("an API key on a route that forwards everything", () => {
     [ALL, FRESH],
     [{ ...ALL, storePersonal: "explicit" }, PUBLIC],
     [{ ...ALL, storePersonal: "explicit" }, FRESH],
-  ])("travels as Authorization does, on the route %j with %j", async (route, fields) => {
+  ])("travels as Authorization does, on the route %j with %j", async (route, headers) => {
     const [withKey, withToken] = await Promise.all(
       ["x-api-key", "authorization"].map(async (name) => {
-        const world = new TwoTiers(route, () => ({ fields, body: "page" }));
+        const world = new TwoTiers(route, () => ({ headers, body: "page" }));
         const statuses: string[] = [];
         for (const sent of [{ [name]: "a" }, { [name]: "b" }, {}, { [name]: "c" }])
           statuses.push((await world.get("/a", sent as Sent)).cache);
@@ -185,7 +185,7 @@ describe("an API key on a route that forwards everything", () => {
   test.each(["cmcd-session", "x-playback-session-id", "x-csrf-token", "idempotency-key", "x-request-id"])(
     "is not %s, whose clients share a fill",
     async (name) => {
-      const world = new TwoTiers(ALL, () => ({ fields: FRESH }));
+      const world = new TwoTiers(ALL, () => ({ headers: FRESH }));
       await atOnce(world, [[{ [name]: "1" }], [{ [name]: "2" }]]);
       expect(world.values(name)).toEqual(["1"]);
     },
@@ -195,11 +195,11 @@ describe("an API key on a route that forwards everything", () => {
 describe("an error", () => {
   const from = (host: number): From => ({ address: `192.0.2.${host}` });
   const refusing =
-    (name: string, value: string | undefined, status: number, fields: Sent = {}) =>
+    (name: string, value: string | undefined, status: number, headers: Sent = {}) =>
     (seen: Seen): Said =>
-      seen.fields.get(name) === value
-        ? { status, fields, body: "refused" }
-        : { fields: { "cache-control": "private" } };
+      seen.headers.get(name) === value
+        ? { status, headers, body: "refused" }
+        : { headers: { "cache-control": "private" } };
 
   describe.each([429, 500])("with the status %i", (status) => {
     test.each(["GET", "HEAD"])("reaches only the variant for which it was made: %s", async (method) => {
@@ -230,7 +230,7 @@ describe("an error", () => {
       async (vary, route) => {
         const name = vary.toLowerCase();
         const world = new TwoTiers(route, (seen) =>
-          seen.fields.get(name) === "good" ? {} : { status, fields: { vary }, body: "refused" },
+          seen.headers.get(name) === "good" ? {} : { status, headers: { vary }, body: "refused" },
         );
         const clients = ["bad", "good", "good"].map((value) => [{ [name]: value }] as const);
         expect(await atOnce(world, clients)).toEqual([`${status} refused`, "200", "200"]);
@@ -239,7 +239,7 @@ describe("an error", () => {
   });
 
   test.each([{}, ALL])("of the quota for anonymous callers reaches no key holder, on the route %j", async (route) => {
-    const world = new TwoTiers(route, (seen) => (seen.fields.get("x-api-key") === "good" ? {} : { status: 429 }));
+    const world = new TwoTiers(route, (seen) => (seen.headers.get("x-api-key") === "good" ? {} : { status: 429 }));
     const clients = ["spent", "good", "good"].map((key) => [{ "x-api-key": key }] as const);
     expect(await atOnce(world, clients)).toEqual(["429", "200", "200"]);
   });
@@ -253,8 +253,8 @@ describe("an error", () => {
     [503, { vary: "X-Api-Key, Accept-Language" }, {}, "x-api-key", 2],
     [503, { vary: "Authorization" }, {}, "authorization", 2],
   ])("%i with %j for all, on the route %j, is shared by 30 clients with their own %s: %i requests", async (...row) => {
-    const [status, fields, route, name, requests] = row;
-    const world = new TwoTiers(route, () => ({ status, fields }));
+    const [status, headers, route, name, requests] = row;
+    const world = new TwoTiers(route, () => ({ status, headers }));
     const clients = Array.from({ length: 30 }, (_, index) => [{ [name]: `${index}` }, from(index)] as const);
     expect(new Set(await atOnce(world, clients))).toEqual(new Set([`${status}`]));
     expect(world.seen).toHaveLength(requests);
@@ -262,7 +262,7 @@ describe("an error", () => {
 });
 
 describe("release 0.4.0, on a route that forwards everything", () => {
-  const keyOn = (route: object) => cacheKey({ url: URL, fields: new Fields() }, routeOf(route)).key;
+  const keyOn = (route: object) => cacheKey({ url: URL, headers: new HeadersList() }, routeOf(route)).key;
 
   test("stored its responses under other keys, and those of other routes under the same", () => {
     expect(keyOn({})).toBe("1227ao6hky7a3 http://site.test/a");
@@ -270,7 +270,7 @@ describe("release 0.4.0, on a route that forwards everything", () => {
   });
 
   test("has shields whose responses are not stored", async () => {
-    const world = new TwoTiers(ALL, () => ({ fields: FRESH }));
+    const world = new TwoTiers(ALL, () => ({ headers: FRESH }));
     const fetchFromShield = world.shard.upstream ?? expect.unreachable();
     world.shard.upstream = async (request) => {
       const result = await fetchFromShield(request);

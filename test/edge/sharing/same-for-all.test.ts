@@ -1,24 +1,24 @@
 // A route with `sameForAll`: the first request is the fill, and a wrong word gives nobody a member's response.
 
 import { describe, expect, test } from "vitest";
-import { FILL_AGENT } from "../../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
 import { checkRoutes } from "../../../config/schema/validate-routes.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
-import { navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
+import { navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const WORD = { sameForAll: true };
 const PAGE = { "content-type": "text/html", "cache-control": "max-age=60" };
-const { cookie: _, ...GUEST } = navigationFields(1);
+const { cookie: _, ...GUEST } = navigationHeaders(1);
 const member = (name: string) => ({ ...GUEST, cookie: `session=${name}` });
-const senderOf = ({ fields }: Seen) =>
-  fields.get("cookie") ?? fields.get("authorization") ?? fields.get("x-api-key") ?? "guest";
+const senderOf = ({ headers }: Seen) =>
+  headers.get("cookie") ?? headers.get("authorization") ?? headers.get("x-api-key") ?? "guest";
 
 /** An origin that names each request's sender, so the word is wrong. */
-const siteWith = (fields = {}, route = {}) =>
-  new TwoTiers({ ...WORD, ...route }, (seen) => ({ fields: { ...PAGE, ...fields }, body: senderOf(seen) }));
+const siteWith = (headers = {}, route = {}) =>
+  new TwoTiers({ ...WORD, ...route }, (seen) => ({ headers: { ...PAGE, ...headers }, body: senderOf(seen) }));
 
 async function inTurn(world: TwoTiers, ...visitors: Record<string, string>[]) {
   const texts: string[] = [];
@@ -38,7 +38,7 @@ describe.each([
   test("the first request is a fill from the key alone, and the next are hits", async () => {
     const world = siteWith();
     expect(await inTurn(world, visitor, GUEST, member("bob"), visitor)).toEqual(Array(4).fill("guest"));
-    expect(world.seen.map(({ fields }) => fields.get("user-agent"))).toEqual([FILL_AGENT]);
+    expect(world.seen.map(({ headers }) => headers.get("user-agent"))).toEqual([FILL_AGENT]);
   });
 
   test("a crowd costs one request", async () => {
@@ -49,19 +49,19 @@ describe.each([
 
   test.each([{ "cache-control": "private" }, { "set-cookie": "id=new" }, { vary: "Cookie, Authorization" }])(
     "%j still holds",
-    async (fields) => {
+    async (headers) => {
       const [name = "guest"] = Object.values(own);
       const visitors = [visitor, GUEST, member("bob"), visitor, GUEST];
       const expected = [name, "guest", "session=bob", name, "guest"];
-      expect(await inTurn(siteWith(fields), ...visitors)).toEqual(expected);
-      const world = siteWith(fields);
+      expect(await inTurn(siteWith(headers), ...visitors)).toEqual(expected);
+      const world = siteWith(headers);
       expect(await Promise.all(visitors.map(async (one) => (await world.get("/a", one)).text))).toEqual(expected);
     },
   );
 });
 
 test("a file that replaces a cached 404 is fetched once", async () => {
-  const world = new TwoTiers(WORD, () => ({ status: world.seen.length > 1 ? 200 : 404, fields: PAGE }));
+  const world = new TwoTiers(WORD, () => ({ status: world.seen.length > 1 ? 200 : 404, headers: PAGE }));
   await inTurn(world, GUEST);
   await world.pass(61_000);
   await inTurn(world, GUEST, GUEST, GUEST);
@@ -69,16 +69,16 @@ test("a file that replaces a cached 404 is fetched once", async () => {
 });
 
 test("Vary holds for a HEAD, whose response is not stored", async () => {
-  const fields = { ...PAGE, vary: "X-Tenant" };
-  const world = new TwoTiers(WORD, (seen) => ({ status: seen.fields.has("x-tenant") ? 200 : 404, fields }));
+  const headers = { ...PAGE, vary: "X-Tenant" };
+  const world = new TwoTiers(WORD, (seen) => ({ status: seen.headers.has("x-tenant") ? 200 : 404, headers }));
   expect((await world.get("/a", { ...GUEST, "x-tenant": "7" }, "HEAD")).response.status).toBe(200);
 });
 
 /** Gives each request without the cookie `id` a new one, and shows its value. */
-const beginningSessions = (fields) =>
+const beginningSessions = (headers) =>
   new TwoTiers(WORD, (seen) => {
-    const cookie = seen.fields.get("cookie");
-    return { fields: { ...PAGE, ...fields, ...(!cookie && { "set-cookie": "id=new" }) }, body: cookie ?? "id=new" };
+    const cookie = seen.headers.get("cookie");
+    return { headers: { ...PAGE, ...headers, ...(!cookie && { "set-cookie": "id=new" }) }, body: cookie ?? "id=new" };
   });
 
 test.each(["text/html", "application/json"])("%s that begins a session is not shared with members", async (type) => {
@@ -101,10 +101,10 @@ describe("a known balancer's cookie", () => {
 
   /** Sets `cookies` for each request that has none. */
   function balanced(type: string, cookies: string[], route = {}) {
-    const fields = { ...PAGE, "content-type": type };
+    const headers = { ...PAGE, "content-type": type };
     return new TwoTiers({ ...WORD, ...route }, (seen) => ({
-      fields,
-      cookies: seen.fields.has("cookie") ? [] : cookies,
+      headers,
+      cookies: seen.headers.has("cookie") ? [] : cookies,
       body: senderOf(seen),
     }));
   }
@@ -141,17 +141,17 @@ test("bypassCookies still hold", async () => {
 });
 
 test.each(["accept-language", "user-agent", "x-tenant"])("Vary: %s still holds", async (name) => {
-  const world = new TwoTiers(WORD, ({ fields }) => ({ fields: { ...PAGE, vary: name }, body: fields.get(name) }));
+  const world = new TwoTiers(WORD, ({ headers }) => ({ headers: { ...PAGE, vary: name }, body: headers.get(name) }));
   const values = ["de", "fr", "de", "fr"];
   expect(await inTurn(world, ...values.map((value) => ({ ...member(value), [name]: value })))).toEqual(values);
 });
 
 test("another site gets a bucket's CORS headers, which a fill without Origin lacks", async () => {
   const cors = { "access-control-allow-origin": "*", vary: "Origin" };
-  const world = new TwoTiers(WORD, ({ fields }) => ({ fields: { ...PAGE, ...(fields.has("origin") && cors) } }));
+  const world = new TwoTiers(WORD, ({ headers }) => ({ headers: { ...PAGE, ...(headers.has("origin") && cors) } }));
   await world.get("/a", GUEST);
   const { response } = await world.get("/a", { ...GUEST, origin: "https://other.test" });
-  expect(response.fields.get("access-control-allow-origin")).toBe("*");
+  expect(response.headers.get("access-control-allow-origin")).toBe("*");
 });
 
 test.each([
@@ -160,9 +160,9 @@ test.each([
 ])("an image %s", async (_, route, versions) => {
   const world = new TwoTiers({ ...WORD, ...route }, () => {
     const body = `${world.seen.length}`;
-    return { fields: { "content-type": "image/png", "cache-control": "public, max-age=0", etag: `"${body}"` }, body };
+    return { headers: { "content-type": "image/png", "cache-control": "public, max-age=0", etag: `"${body}"` }, body };
   });
-  const got = await Promise.all(Array.from({ length: 6 }, () => world.get("/a.png", subresourceFields("image", 1))));
+  const got = await Promise.all(Array.from({ length: 6 }, () => world.get("/a.png", subresourceHeaders("image", 1))));
   expect(new Set(got.map(({ text }) => text)).size).toBe(versions);
 });
 
@@ -175,7 +175,7 @@ const configWith = (rules: object) =>
 
 test("what was stored on the word is not found without it", () => {
   const keyWith = (rules: object) =>
-    cacheKey({ url: "https://a.test/", fields: new Fields() }, configWith(rules).routes[0]).key;
+    cacheKey({ url: "https://a.test/", headers: new HeadersList() }, configWith(rules).routes[0]).key;
   expect(keyWith(WORD)).not.toBe(keyWith({}));
   expect(keyWith({ sameForAll: false })).toBe(keyWith({}));
 });

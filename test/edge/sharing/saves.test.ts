@@ -3,10 +3,10 @@
 import { describe, expect, test } from "vitest";
 import { pagesTag } from "../../../control-plane/purge/purge-target.ts";
 import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
-import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { navigationHeaders, withCookie } from "../../fixtures/browser-headers.ts";
 import { type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
 
-const GUEST = navigationFields(1);
+const GUEST = navigationHeaders(1);
 const PUBLIC = { "content-type": "text/html", "cache-control": "public, max-age=300" };
 
 const countedIn = (cdn: TwoTiers) => Object.values(cdn.shard.tops.cookies ?? {}).map(({ causes }) => causes);
@@ -17,7 +17,7 @@ describe.each(["hard", "soft"] as const)("after a save with a %s purge", (severi
     let [bodyOf, visitors] = [(_: Seen): string => "old", 0];
     const cdn = new TwoTiers({}, (seen) => ({
       status: bodyOf(seen) === "down" ? 502 : 200,
-      fields: PUBLIC,
+      headers: PUBLIC,
       body: bodyOf(seen),
     }));
     async function visit(times: number) {
@@ -25,7 +25,7 @@ describe.each(["hard", "soft"] as const)("after a save with a %s purge", (severi
       cdn.seen.length = 0;
       for (let turn = 0; turn < times; turn += 1)
         texts.add((await cdn.get("/a", withCookie(GUEST, `notice=${++visitors}`))).text);
-      return { texts: [...texts], compared: cdn.seen.filter(({ fields }) => fields.has("cookie")).length };
+      return { texts: [...texts], compared: cdn.seen.filter(({ headers }) => headers.has("cookie")).length };
     }
     for (const _ of [1, 2, 3]) await cdn.get("/a", GUEST);
     await visit(earlier);
@@ -41,7 +41,7 @@ describe.each(["hard", "soft"] as const)("after a save with a %s purge", (severi
   });
 
   test("an edit is not counted against a cookie if the next fill fails", async () => {
-    const { cdn, visit } = await saved(0, ({ fields }) => (fields.has("cookie") ? "new" : "down"));
+    const { cdn, visit } = await saved(0, ({ headers }) => (headers.has("cookie") ? "new" : "down"));
     await visit(1);
     expect(countedIn(cdn)).toEqual([{ unknown: 1 }]);
   });
@@ -52,7 +52,7 @@ describe.each(["hard", "soft"] as const)("after a save with a %s purge", (severi
   });
 
   test.each([0, AGREEING_VALUES])("a new paywall is noticed, although %i values had agreed", async (earlier) => {
-    const { cdn, visit } = await saved(earlier, ({ fields }) => (fields.has("cookie") ? "whole" : "teaser"));
+    const { cdn, visit } = await saved(earlier, ({ headers }) => (headers.has("cookie") ? "whole" : "teaser"));
     expect((await visit(1)).texts).not.toContain("teaser");
     expect(await visit(15)).toEqual({ texts: ["whole"], compared: 15 });
     expect((await cdn.get("/a", GUEST)).text).toBe("teaser");

@@ -1,17 +1,17 @@
 // Routes with Authorization in their key, in front of an API that refuses requests without a token.
 
 import { describe, expect, test } from "vitest";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, followed, printed } from "../advice/owner.ts";
 
 const api =
   (control: string) =>
-  ({ fields }: Seen): Said => {
-    const body = /^Bearer (ann|bob)-secret\.*$/.exec(fields.get("authorization") ?? "")?.[1];
+  ({ headers }: Seen): Said => {
+    const body = /^Bearer (ann|bob)-secret\.*$/.exec(headers.get("authorization") ?? "")?.[1];
     if (body === undefined) return { status: 401, body: "refused" };
-    return { body, fields: { "content-type": "application/json", "cache-control": control, vary: "Authorization" } };
+    return { body, headers: { "content-type": "application/json", "cache-control": control, vary: "Authorization" } };
   };
 
 async function read(cdn: TwoTiers, token?: string): Promise<string> {
@@ -20,8 +20,8 @@ async function read(cdn: TwoTiers, token?: string): Promise<string> {
 
 test.each(["Authorization", "X-Api-Key"])("the advice for an origin that requires %s brings hits", async (name) => {
   async function visited(routes: object): Promise<TwoTiers> {
-    const cdn = new TwoTiers(routes, ({ fields }) =>
-      fields.has(name.toLowerCase()) ? { fields: { "cache-control": "public, max-age=60" } } : { status: 401 },
+    const cdn = new TwoTiers(routes, ({ headers }) =>
+      headers.has(name.toLowerCase()) ? { headers: { "cache-control": "public, max-age=60" } } : { status: 401 },
     );
     for (let round = 0; round < 8; round += 1) await cdn.get("/a", { "user-agent": "app", [name]: "secret" });
     return cdn;
@@ -54,8 +54,8 @@ describe.each(["key", "all"])("with forward: %s", (forward) => {
   test("neither the key nor the variant holds the token", async () => {
     const cdn = new TwoTiers(route, api("max-age=60"));
     await read(cdn, "ann-secret");
-    const fields = Fields.from([["authorization", "Bearer ann-secret"]]);
-    const keyed = cacheKey({ url: "http://site.test/a", fields }, cdn.shard.config.routes[0]);
+    const headers = HeadersList.from([["authorization", "Bearer ann-secret"]]);
+    const keyed = cacheKey({ url: "http://site.test/a", headers }, cdn.shard.config.routes[0]);
     const variants = [cdn.shard, cdn.shield].flatMap(({ store }) => store.variantsOf(keyed));
     expect(variants).toHaveLength(2);
     expect(JSON.stringify([keyed, variants])).not.toContain("secret");

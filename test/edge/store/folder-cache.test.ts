@@ -1,7 +1,7 @@
 // The local run's records stay within their limits, and a miss costs no call. The folder is a fake, and time is set by hand.
 
 import { describe, expect, it } from "vitest";
-import { FolderCache, LOCAL_STORE, SIZE_FIELD } from "../../../edge/store/folder-cache.worker.ts";
+import { FolderCache, LOCAL_STORE, SIZE_HEADER } from "../../../edge/store/folder-cache.worker.ts";
 
 Object.assign(LOCAL_STORE, { records: 3, bytes: 25 });
 
@@ -18,7 +18,7 @@ function folder() {
   }
   const cache = new FolderCache({ fetch }, () => state.time);
   const put = (url: string, text = url) =>
-    cache.put(url, new Response(text, { headers: { "cache-control": "max-age=2", [SIZE_FIELD]: `${text.length}` } }));
+    cache.put(url, new Response(text, { headers: { "cache-control": "max-age=2", [SIZE_HEADER]: `${text.length}` } }));
   const get = async (url: string) => (await cache.match(url))?.text();
   return { files, state, cache, put, get };
 }
@@ -57,6 +57,6 @@ describe("the local run's store", () => {
     await put("a");
     state.isFull = true;
     for (const name of "ab") await expect(put(name, "longer")).rejects.toThrow("500");
-    expect([(await cache.match("a"))?.headers.get(SIZE_FIELD), await get("b")]).toEqual(["1", undefined]);
+    expect([(await cache.match("a"))?.headers.get(SIZE_HEADER), await get("b")]).toEqual(["1", undefined]);
   });
 });

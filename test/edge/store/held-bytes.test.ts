@@ -7,7 +7,7 @@ import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { bytes, epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 
@@ -21,7 +21,7 @@ const liveBytes = (): number => {
   return heapUsed + arrayBuffers;
 };
 
-const FIELDS: readonly (readonly [string, string])[] = [
+const HEADERS: readonly (readonly [string, string])[] = [
   ["content-type", "text/html; charset=utf-8"],
   ["cache-control", "public, max-age=300"],
   ["date", "Mon, 01 Jan 2024 00:00:00 GMT"],
@@ -31,13 +31,13 @@ const FIELDS: readonly (readonly [string, string])[] = [
 /** A new string, as a parser creates it from received bytes. */
 const fresh = (text: string): string => Buffer.from(text, "latin1").toString("latin1");
 
-function entry(url: string, body = 2, more: { tags?: string[]; fields?: [string, string][] } = {}): Entry {
-  const lines = [...FIELDS, ...(more.fields ?? [])].map(([name, value]) => [fresh(name), fresh(value)] as const);
+function entry(url: string, body = 2, more: { tags?: string[]; headers?: [string, string][] } = {}): Entry {
+  const lines = [...HEADERS, ...(more.headers ?? [])].map(([name, value]) => [fresh(name), fresh(value)] as const);
   return {
     kind: "entry",
     response: {
       status: 200,
-      fields: Fields.from(lines),
+      headers: HeadersList.from(lines),
       freshness: {
         bornAt: epochMillis(1_700_000_000_000 + Math.random()),
         freshFor: millis(300_000),
@@ -133,8 +133,8 @@ const KINDS: readonly (readonly [name: string, count: number, put: Put])[] = [
     1_000,
     (store, index) => {
       const url = `${site}/f/${index}`;
-      const fields = Array.from({ length: 100 }, (_, line): [string, string] => [`x-field-${line}`, `value ${index}`]);
-      under(store, url, entry(url, 100, { fields }));
+      const headers = Array.from({ length: 100 }, (_, line): [string, string] => [`x-field-${line}`, `value ${index}`]);
+      under(store, url, entry(url, 100, { headers }));
     },
   ],
   [

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Body } from "../../../edge/body/source.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { releaseFailure, responseFrom } from "../../../edge/store/release.ts";
 import { FAILURES } from "../../../edge/tier/failures.ts";
 import type { TierRequest, UpstreamFailure } from "../../../edge/tier/tier.ts";
@@ -11,7 +11,7 @@ import type { TierRequest, UpstreamFailure } from "../../../edge/tier/tier.ts";
 const none = millis(0);
 const STORED = {
   status: 200,
-  fields: Fields.from([
+  headers: HeadersList.from([
     ["etag", '"v1"'],
     ["last-modified", "Mon, 01 Jan 2024 00:00:00 GMT"],
     ["content-type", "text/plain"],
@@ -27,10 +27,14 @@ const STORED = {
 };
 const BYTES = new TextEncoder().encode("0123456789");
 
-function serve(method: string, fields: Record<string, string>, body: Body = { kind: "bytes", bytes: BYTES }) {
-  const given = responseFrom({ method, fields: Fields.from(Object.entries(fields)), requestId: "r" }, STORED, body);
+function serve(method: string, headers: Record<string, string>, body: Body = { kind: "bytes", bytes: BYTES }) {
+  const given = responseFrom(
+    { method, headers: HeadersList.from(Object.entries(headers)), requestId: "r" },
+    STORED,
+    body,
+  );
   const text = given.body.kind === "bytes" ? new TextDecoder().decode(given.body.bytes) : given.body.kind;
-  return { status: given.status, text, fields: given.fields };
+  return { status: given.status, text, headers: given.headers };
 }
 
 describe("a stored response", () => {
@@ -53,19 +57,19 @@ describe("a stored response", () => {
     ["a range under a tag that holds", { range: "bytes=0-0", "if-range": '"v1"' }, 206, "0"],
     ["a range under a tag that does not hold", { range: "bytes=0-0", "if-range": '"v2"' }, 200, "0123456789"],
     ["a range that is none", { range: "lines=1-2" }, 200, "0123456789"],
-  ] as const)("serves %s", (_what, fields, status, text) => {
-    expect(serve("GET", fields)).toMatchObject({ status, text });
+  ] as const)("serves %s", (_what, headers, status, text) => {
+    expect(serve("GET", headers)).toMatchObject({ status, text });
   });
 
   test("has the position of a range, or the total length if the range is unsatisfiable", () => {
-    expect(serve("GET", { range: "bytes=2-4" }).fields.get("content-range")).toBe("bytes 2-4/10");
-    expect(serve("GET", { range: "bytes=2-4" }).fields.get("content-length")).toBe("3");
-    expect(serve("GET", { range: "bytes=10-" }).fields.get("content-range")).toBe("bytes */10");
+    expect(serve("GET", { range: "bytes=2-4" }).headers.get("content-range")).toBe("bytes 2-4/10");
+    expect(serve("GET", { range: "bytes=2-4" }).headers.get("content-length")).toBe("3");
+    expect(serve("GET", { range: "bytes=10-" }).headers.get("content-range")).toBe("bytes */10");
   });
 
   test("serves HEAD without a body, with the length for GET, and ignores its range", () => {
     const head = serve("HEAD", { range: "bytes=2-4" });
-    expect([head.status, head.text, head.fields.get("content-length")]).toEqual([200, "none", "10"]);
+    expect([head.status, head.text, head.headers.get("content-length")]).toEqual([200, "none", "10"]);
   });
 
   test("cancels the body of a response that is sent without one", () => {
@@ -81,19 +85,19 @@ describe("a stored response", () => {
 
 test("an error of our own is a problem document that no tier below stores", () => {
   const context = { tier: "shard", requestId: "r" };
-  const request = { method: "GET", fields: new Fields(), context } as unknown as TierRequest;
+  const request = { method: "GET", headers: new HeadersList(), context } as unknown as TierRequest;
   const outcome = { kind: "failed", detail: "cut-off" } as const;
   const given = releaseFailure(request, FAILURES.cutOff, { outcome, vector: {}, drained: [], timings: {} });
   expect(given.status).toBe(503);
-  expect(given.fields.get("content-type")).toBe("application/problem+json");
-  expect(given.fields.get("retry-after")).toBe("1");
-  expect(given.fields.get("proxy-status")).toContain("proxy_internal_error");
+  expect(given.headers.get("content-type")).toBe("application/problem+json");
+  expect(given.headers.get("retry-after")).toBe("1");
+  expect(given.headers.get("proxy-status")).toContain("proxy_internal_error");
   expect(given.meta.personal).toBe(true);
 });
 
 describe("in metrics", () => {
   const outcomeFor = (failure: UpstreamFailure): string => {
-    const request = { method: "GET", fields: new Fields(), context: { tier: "shard", requestId: "r" } };
+    const request = { method: "GET", headers: new HeadersList(), context: { tier: "shard", requestId: "r" } };
     const outcome = { kind: "failed", detail: failure.code } as const;
     const releasing = { outcome, vector: {}, drained: [], timings: {} };
     return releaseFailure(request as unknown as TierRequest, failure, releasing).meta.answered.outcome;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { forgetOf } from "../../../edge/changes/invalidation.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { reportIn, withTypedMeta } from "../../../edge/tier/earlier-releases.ts";
 import type { RequestContext, ResponseMeta } from "../../../edge/tier/wire.ts";
 
@@ -27,7 +27,7 @@ test("only the responding tier says that a response is too large", () => {
 const outline = { status: 200, allowsOrigins: false, vary: [] };
 const requestWith = (members: object) => ({
   method: "GET",
-  fields: new Fields(),
+  headers: new HeadersList(),
   context: { url: "https://shop.example/", ...members } as RequestContext,
 });
 

@@ -4,21 +4,21 @@ import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { BodyBuffer, bodyFrom } from "../../../edge/body/body-buffer.ts";
 import type { Body } from "../../../edge/body/source.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {
   bodyOf,
-  headersOf,
   readNodeResponse,
   readTierRequest,
   toNodeInit,
   toNodeResponse,
+  toPlatformHeaders,
 } from "../../../edge/tier/message.worker.ts";
 import type { RequestContext, ResponseMeta } from "../../../edge/tier/wire.ts";
 
 test.each(["constructor", "__proto__", "toString", "x-plain"])("a header named %s arrives as it was sent", (name) => {
-  const headers = headersOf(
-    Fields.from([
+  const headers = toPlatformHeaders(
+    HeadersList.from([
       [name, "one"],
       ["x", "y"],
       [name, "two"],
@@ -30,7 +30,7 @@ test.each(["constructor", "__proto__", "toString", "x-plain"])("a header named %
 
 const meta: ResponseMeta = { v: 1, answered: { outcome: "hit", by: "shard" }, cacheStatus: [], timings: {} };
 const respond = (body: Body, caller: AbortController): Response =>
-  toNodeResponse({ status: 200, fields: new Fields(), body, meta }, caller);
+  toNodeResponse({ status: 200, headers: new HeadersList(), body, meta }, caller);
 
 test("a stored body without Content-Length reaches the edge with its length, which a copy needs", () => {
   const body = { kind: "bytes", bytes: new Uint8Array(7) } as const;
@@ -134,7 +134,7 @@ describe("a body from another node", () => {
 describe("a request that is cached by its content", () => {
   const content = new TextEncoder().encode("{ products }");
   const context = { v: 1, content: { method: "POST", digest: "ab", length: content.byteLength } } as RequestContext;
-  const request = { method: "GET", fields: Fields.from([["content-type", "text/plain"]]), context, content };
+  const request = { method: "GET", headers: HeadersList.from([["content-type", "text/plain"]]), context, content };
   const sent = (init: RequestInit) => readTierRequest(new Request("http://node.internal/request", init));
 
   test("is a POST on its way, and a GET with content in the next tier", async () => {

@@ -4,11 +4,11 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { Upstream } from "../../../edge/tier/tier.ts";
 import { clientToCharge, rankOf, wantedBy } from "../../../edge/upstream/demand.ts";
 import { Slots } from "../../../origin/admission/slots.ts";
-import { fetchFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
+import { fetchHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
@@ -109,7 +109,7 @@ test("more use means a higher rank, also among background refreshes", () => {
     undefined,
     { uses: 1, waits: true },
     { uses: 9, waits: true },
-  ].map((demand) => rankOf({ fields: new Fields(), context: { url: "https://shop.example/tea", demand } }));
+  ].map((demand) => rankOf({ headers: new HeadersList(), context: { url: "https://shop.example/tea", demand } }));
   expect(ranks).toEqual([...ranks].sort((one, other) => one - other));
   expect(new Set(ranks).size).toBe(5);
 });
@@ -129,17 +129,17 @@ test.each([
 });
 
 test.each([
-  ["a navigation", "page", "/tea", navigationFields(1), undefined],
+  ["a navigation", "page", "/tea", navigationHeaders(1), undefined],
   ["the fill of a page", "page", "/tea", {}, "text/html"],
   ["a crawler's request", "crawl", "/tea", { "user-agent": "ExampleBot/1.0" }, undefined],
-  ["a crawler in a browser", "crawl", "/tea", { ...navigationFields(1), "user-agent": "a crawler" }, undefined],
+  ["a crawler in a browser", "crawl", "/tea", { ...navigationHeaders(1), "user-agent": "a crawler" }, undefined],
   ["a crawler's look at its rules", "file", "/robots.txt", { "user-agent": "ExampleBot/1.0" }, undefined],
   ["an app's call", "data", "/tea", { accept: "*/*", "user-agent": "okhttp/4.12.0" }, undefined],
-  ["a download", "file", "/tea.pdf", navigationFields(1), undefined],
-  ["an image", "file", "/picture", subresourceFields("image"), undefined],
-  ["a script's call", "data", "/poll", fetchFields(), undefined],
+  ["a download", "file", "/tea.pdf", navigationHeaders(1), undefined],
+  ["an image", "file", "/picture", subresourceHeaders("image"), undefined],
+  ["a script's call", "data", "/poll", fetchHeaders(), undefined],
   ["the fill of an API's response", "data", "/api", {}, "application/json"],
-])("at the limiter, %s is of the kind %s", (_, wanted, path, fields, type) => {
+])("at the limiter, %s is of the kind %s", (_, wanted, path, headers, type) => {
   const context = { url: `https://shop.example${path}`, fill: type && { like: { type } } };
-  expect(wantedBy({ fields: Fields.from(Object.entries(fields)), context })).toBe(wanted);
+  expect(wantedBy({ headers: HeadersList.from(Object.entries(headers)), context })).toBe(wanted);
 });

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { fetchFromOrigin } from "../../../edge/upstream/fetch-from-origin.worker.ts";
 import { originFailure } from "../../../origin/failure.ts";
@@ -13,7 +13,7 @@ import type { WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 const URL_A = "http://site.test/a";
 const REQUEST: UpstreamRequest = {
   method: "GET",
-  fields: new Fields(),
+  headers: new HeadersList(),
   keyed: { url: URL_A, key: "k", forwardPath: "/a" },
   vector: {},
   context: {
@@ -40,7 +40,7 @@ async function fetchSite(backup: "up" | "down") {
           ? {
               kind: "response",
               status: 200,
-              fields: [],
+              headers: [],
               body: null,
               requestAt: epochMillis(0),
               responseAt: epochMillis(0),

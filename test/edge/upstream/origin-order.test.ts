@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import type { Origin } from "../../../config/schema/schema.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { orderKey, originOrder } from "../../../edge/upstream/origin-order.ts";
 
 const url = "https://o.example";
@@ -40,7 +40,7 @@ test("without one origin, all keys of the others stay where they are", () => {
 
 describe("what selects the origin", () => {
   const request = (cookie: string, address: string, passes: boolean) => ({
-    fields: Fields.from([["cookie", cookie]]),
+    headers: HeadersList.from([["cookie", cookie]]),
     keyed: { url: "", key: "the key", forwardPath: "/" },
     context: { passes, requestId: "the id", client: { scheme: "https", host: "h", address } } as never,
   });

@@ -10,19 +10,19 @@ test("headers that a response's Connection names are neither stored nor forwarde
   const world = new ShardWorld();
   const first = world.send("/a");
   (await world.only()).respond(200, { ...FRESH, connection: "x-hop", "x-hop": "1", "x-end": "2" }, "body");
-  expect((await first).fields.has("x-hop")).toBe(false);
+  expect((await first).headers.has("x-hop")).toBe(false);
   await world.settle();
   const second = await world.send("/a");
-  expect(second.fields.has("x-hop")).toBe(false);
-  expect(second.fields.has("connection")).toBe(false);
-  expect(second.fields.get("x-end")).toBe("2");
+  expect(second.headers.has("x-hop")).toBe(false);
+  expect(second.headers.has("connection")).toBe(false);
+  expect(second.headers.get("x-end")).toBe("2");
 });
 
 test("the same applies to responses without the cache", async () => {
   const world = new ShardWorld();
   const response = world.send("/a", {}, {}, "POST");
   (await world.only()).respond(200, { connection: "x-hop", "x-hop": "1" });
-  expect((await response).fields.has("x-hop")).toBe(false);
+  expect((await response).headers.has("x-hop")).toBe(false);
 });
 
 test.each([undefined, "yesterday"])(
@@ -33,9 +33,9 @@ test.each([undefined, "yesterday"])(
     const call = await world.only();
     const receivedAt = new Date(world.now).toUTCString();
     call.respond(200, { ...FRESH, ...(date === undefined ? { date: "" } : { date }) }, "body");
-    expect((await first).fields.get("date")).toBe(receivedAt);
+    expect((await first).headers.get("date")).toBe(receivedAt);
     await world.pass(30_000);
-    expect((await world.send("/a")).fields.get("date")).toBe(receivedAt);
+    expect((await world.send("/a")).headers.get("date")).toBe(receivedAt);
   },
 );
 
@@ -44,7 +44,7 @@ test("the origin's Date is not changed", async () => {
   const given = new Date(world.now - 5_000).toUTCString();
   const first = world.send("/a");
   (await world.only()).respond(200, { ...FRESH, date: given }, "body");
-  expect((await first).fields.get("date")).toBe(given);
+  expect((await first).headers.get("date")).toBe(given);
 });
 
 test("a shield's response is not changed", async () => {
@@ -52,7 +52,7 @@ test("a shield's response is not changed", async () => {
   const first = world.send("/a");
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, seen: {} } as const;
   (await world.only()).respond(200, { ...FRESH, date: "" }, "body", { meta });
-  expect((await first).fields.get("date")).toBe("");
+  expect((await first).headers.get("date")).toBe("");
 });
 
 describe("a response that does not fit the request", () => {
@@ -73,10 +73,10 @@ describe("a response that does not fit the request", () => {
 
   test.each<Record<string, string>>([{ "content-range": "bytes 0-3/10" }, { "content-range": "bytes 0-3/*" }, {}])(
     "is a 502 where it is a part (%j)",
-    async (fields) => {
+    async (headers) => {
       const world = new ShardWorld();
       const first = world.send("/a");
-      (await world.only()).respond(206, { ...FRESH, ...fields }, "body");
+      (await world.only()).respond(206, { ...FRESH, ...headers }, "body");
       expect(await textOf(await first)).toContain("origin-part-unasked");
     },
   );
@@ -86,7 +86,7 @@ describe("a response that does not fit the request", () => {
     const first = world.send("/a");
     (await world.only()).respond(206, { ...FRESH, "content-range": "bytes 0-3/4" }, "body");
     const response = await first;
-    expect([response.status, response.fields.has("content-range"), await textOf(response)]).toEqual([
+    expect([response.status, response.headers.has("content-range"), await textOf(response)]).toEqual([
       200,
       false,
       "body",

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { after } from "../../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
@@ -180,10 +180,10 @@ describe("an error that the platform describes", () => {
 });
 
 describe("the edge", () => {
-  const arrival = (fields: Fields) => ({
+  const arrival = (headers: HeadersList) => ({
     method: "GET",
     url: "http://site.test/a",
-    fields,
+    headers,
     cf: undefined,
     assertedAddress: undefined,
     local: true,
@@ -193,16 +193,16 @@ describe("the edge", () => {
   });
   const serve = async (edge: EdgeIsolate, ...first: readonly CallResult<UpstreamResponse>[]) => {
     const replies = [...first];
-    const admitted = admit(arrival(new Fields()));
+    const admitted = admit(arrival(new HeadersList()));
     if (admitted.kind === "refused") throw new Error(admitted.detail);
     return fetchFromRegions(
       edge,
-      { admitted, method: "GET", fields: new Fields(), requestId: "0".repeat(32), arrivedAt: now() },
+      { admitted, method: "GET", headers: new HeadersList(), requestId: "0".repeat(32), arrivedAt: now() },
       { fetchFromShard: async () => replies.shift() ?? { kind: "late" } },
     );
   };
   const nearest = (edge: EdgeIsolate): string | undefined => {
-    const admitted = admit(arrival(new Fields()));
+    const admitted = admit(arrival(new HeadersList()));
     return admitted.kind === "admitted" ? edge.regions.choicesFor(admitted)[0]?.region : undefined;
   };
 
@@ -238,16 +238,16 @@ describe("the edge", () => {
   });
 
   test("refuses more headers than its own tiers can forward", () => {
-    const field = (length: number) => Fields.from([["x", "a".repeat(length)]]);
-    expect(admit(arrival(field(64 * 1024 - 5))).kind).toBe("admitted");
-    expect(admit(arrival(field(64 * 1024 - 4)))).toMatchObject({ kind: "refused", status: 431 });
+    const header = (length: number) => HeadersList.from([["x", "a".repeat(length)]]);
+    expect(admit(arrival(header(64 * 1024 - 5))).kind).toBe("admitted");
+    expect(admit(arrival(header(64 * 1024 - 4)))).toMatchObject({ kind: "refused", status: 431 });
   });
 });
 
 describe("a request that must not arrive twice", () => {
   const post = (upload?: unknown): UpstreamRequest => ({
     method: "POST",
-    fields: new Fields(),
+    headers: new HeadersList(),
     vector: {},
     keyed: { key: "pages http://site.test/a", url: "http://site.test/a", forwardPath: "/a" },
     ...(upload === undefined ? {} : { upload }),

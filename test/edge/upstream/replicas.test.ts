@@ -7,7 +7,7 @@ import type { ConfigInput, Origin, Route } from "../../../config/schema/schema.t
 import { shieldsBefore } from "../../../config/schema/shields.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { NO_BODY } from "../../../edge/body/source.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
 import { markWriter } from "../../../edge/request/writer-cookie.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
@@ -25,7 +25,7 @@ const PUBLIC = { "cache-control": "public, max-age=600", "surrogate-key": "news"
 const PRIVATE = { "cache-control": "private" };
 const DATA = { etag: '"1"', "content-type": "application/json" };
 const IMAGE = { ...DATA, "content-type": "image/png" };
-const fieldsOf = (fields: Record<string, string>): Fields => Fields.from(Object.entries(fields));
+const headersOf = (headers: Record<string, string>): HeadersList => HeadersList.from(Object.entries(headers));
 const changeOf = (...urls: string[]) => ({ urls, site: "http://site.test/", groups: [] });
 
 const inputWith = (us: object = {}, route: object = {}): ConfigInput => ({
@@ -40,7 +40,7 @@ const inputWith = (us: object = {}, route: object = {}): ConfigInput => ({
 
 const requestWith = (more: Partial<UpstreamRequest> = {}, context: Partial<RequestContext> = {}): UpstreamRequest => ({
   method: "GET",
-  fields: new Fields(),
+  headers: new HeadersList(),
   keyed: { url: URL_A, key: "k", forwardPath: "/a" },
   vector: {},
   context: {
@@ -59,7 +59,7 @@ class Site extends ShardWorld {
   down: string[] = [];
   failure: UpstreamResult = SHIELD_FAILURES.lost;
   status = 200;
-  fields: Record<string, string> = PUBLIC;
+  headers: Record<string, string> = PUBLIC;
   servers: string[] = [];
   sent: UpstreamRequest | undefined;
 
@@ -76,7 +76,7 @@ class Site extends ShardWorld {
 
   get response(): UpstreamResponse {
     const times = { requestAt: this.now, responseAt: this.now, timings: {} };
-    return { kind: "response", status: this.status, fields: fieldsOf(this.fields), body: NO_BODY, ...times };
+    return { kind: "response", status: this.status, headers: headersOf(this.headers), body: NO_BODY, ...times };
   }
 
   fetchFromServers(request: UpstreamRequest, reader: Reader): Promise<UpstreamResult> {
@@ -99,18 +99,18 @@ class Site extends ShardWorld {
   }
 
   /** The headers that a client gets from an edge. */
-  async visit(method: string, fields: Record<string, string> = {}): Promise<Fields> {
+  async visit(method: string, headers: Record<string, string> = {}): Promise<HeadersList> {
     const ports = edgePorts(this.config, "weur", {
       fetchFromOrigin: (request, admitted) => this.fetchFromServers(request, edgeReader(request, admitted)),
     });
-    const received = { method, url: URL_A, fields: fieldsOf(fields) };
+    const received = { method, url: URL_A, headers: headersOf(headers) };
     const served = await serveAt(new EdgeIsolate(() => this.now), ports, received);
     return served.kind === "response" ? served.sent : expect.unreachable(served.code);
   }
 }
 
 describe("a shard", () => {
-  const own = (fields: Record<string, string>) => requestWith({ isOwn: true, fields: fieldsOf(fields) });
+  const own = (headers: Record<string, string>) => requestWith({ isOwn: true, headers: headersOf(headers) });
 
   test.each<[string, UpstreamRequest, Partial<Site>, string]>([
     ["a miss", requestWith(), {}, "eu: eu"],
@@ -122,14 +122,14 @@ describe("a shard", () => {
     ["a writer", requestWith({}, { hasWritten: true }), {}, "us: wrote"],
     ["a token", own({ authorization: "Bearer 1" }), {}, "us: no-cookies"],
     ["a token without the primary", own({ authorization: "Bearer 1" }), { down: ["us"] }, "us eu: eu"],
-    ["a program's private page", own({}), { fields: PRIVATE }, "eu us: no-cookies"],
-    ["the same by a fill", requestWith(), { fields: PRIVATE }, "eu us: no-cookies"],
-    ["a program's data without a lifetime", own({}), { fields: DATA }, "eu us: no-cookies"],
-    ["its revalidation", requestWith({ stored: fieldsOf(DATA) }), { status: 304, fields: {} }, "eu us: no-cookies"],
-    ["an endpoint's image without a lifetime", own({}), { fields: IMAGE }, "eu us: no-cookies"],
-    ["a static file without one", requestWith({}, { url: `${URL_A}.png` }), { fields: IMAGE }, "eu: eu"],
+    ["a program's private page", own({}), { headers: PRIVATE }, "eu us: no-cookies"],
+    ["the same by a fill", requestWith(), { headers: PRIVATE }, "eu us: no-cookies"],
+    ["a program's data without a lifetime", own({}), { headers: DATA }, "eu us: no-cookies"],
+    ["its revalidation", requestWith({ stored: headersOf(DATA) }), { status: 304, headers: {} }, "eu us: no-cookies"],
+    ["an endpoint's image without a lifetime", own({}), { headers: IMAGE }, "eu us: no-cookies"],
+    ["a static file without one", requestWith({}, { url: `${URL_A}.png` }), { headers: IMAGE }, "eu: eu"],
     ["a program's public page", own({}), {}, "eu: eu"],
-    ["a browser's private page", own({ cookie: "session=1" }), { fields: PRIVATE }, "eu: eu"],
+    ["a browser's private page", own({ cookie: "session=1" }), { headers: PRIVATE }, "eu: eu"],
     ["a redirect", requestWith(), { status: 308 }, "eu: eu"],
     ["a 400", requestWith(), { status: 400 }, "eu us: checked"],
     ["a 404", requestWith(), { status: 404 }, "eu us: checked"],
@@ -140,8 +140,8 @@ describe("a shard", () => {
     ["a 503 that failover has left", requestWith(), { status: 503 }, "eu: eu"],
     ["a 404 without the primary", requestWith(), { status: 404, down: ["us"] }, "eu us: eu"],
     ["a 404 to hand over", requestWith(), { status: 404, down: ["us"], failure: NO_FREE_CONNECTION }, "eu us: fails"],
-    ["a 304 for the client's copy", own({}), { status: 304, fields: {} }, "eu us: checked"],
-    ["a 304 for its own", requestWith({ stored: fieldsOf(PUBLIC) }), { status: 304, fields: {} }, "eu: eu"],
+    ["a 304 for the client's copy", own({}), { status: 304, headers: {} }, "eu us: checked"],
+    ["a 304 for its own", requestWith({ stored: headersOf(PUBLIC) }), { status: 304, headers: {} }, "eu: eu"],
   ])("chooses the servers for %s", async (_name, request, state, expected) => {
     expect(await Object.assign(new Site(), state).read(request)).toBe(expected);
   });
@@ -170,9 +170,9 @@ describe("a shard", () => {
   );
 
   test("revalidates with the primary after a soft purge of a stored tag", async () => {
-    const site = Object.assign(new Site(), { status: 304, fields: {} });
+    const site = Object.assign(new Site(), { status: 304, headers: {} });
     site.purge({ kind: "tag", tag: "news" }, "soft");
-    expect(await site.read(requestWith({ stored: fieldsOf(PUBLIC) }))).toBe("us: purged");
+    expect(await site.read(requestWith({ stored: headersOf(PUBLIC) }))).toBe("us: purged");
   });
 
   test("remembers a change among many others and across a restart, but not for ever", async () => {
@@ -208,7 +208,7 @@ describe("a shard", () => {
 
   test("fetches a segment from the next server only if its ETag differs", () => {
     const request = requestWith({}, { segment: { etag: '"1"', total: 9 } } as Partial<RequestContext>);
-    const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, fields: { etag } }));
+    const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, headers: { etag } }));
     expect(sites.map((site) => isOtherFile(request, site.response, site))).toEqual([false, true]);
   });
 
@@ -222,18 +222,18 @@ describe("a shard", () => {
 
 describe("an edge", () => {
   test.each<[string, Admitted["fallback"], Partial<Site>, string]>([
-    ["a private page", undefined, { fields: PRIVATE }, "eu: eu"],
-    ["a private error", undefined, { status: 500, fields: PRIVATE }, "eu us: checked"],
+    ["a private page", undefined, { headers: PRIVATE }, "eu: eu"],
+    ["a private error", undefined, { status: 500, headers: PRIVATE }, "eu us: checked"],
     ["a public page", undefined, {}, "eu us: cacheable"],
-    ["a page with Expires", undefined, { fields: { expires: "Fri, 01 Jan 2100 00:00:00 GMT" } }, "eu us: cacheable"],
-    ["a public page with a cookie", undefined, { fields: { ...PUBLIC, "set-cookie": "a=1" } }, "eu us: cacheable"],
-    ["a page with only a cookie", undefined, { fields: { "set-cookie": "a=1" } }, "eu: eu"],
+    ["a page with Expires", undefined, { headers: { expires: "Fri, 01 Jan 2100 00:00:00 GMT" } }, "eu us: cacheable"],
+    ["a public page with a cookie", undefined, { headers: { ...PUBLIC, "set-cookie": "a=1" } }, "eu us: cacheable"],
+    ["a page with only a cookie", undefined, { headers: { "set-cookie": "a=1" } }, "eu: eu"],
     ["a fallback", "shards-unavailable", {}, "us: cacheable"],
     ["a fallback without the primary", "shards-unavailable", { down: ["us"] }, "us eu: eu"],
     ["a handover without the primary", "no-free-connection", { down: ["us"] }, "us: fails"],
   ])("chooses the servers for %s", async (_name, fallback, state, expected) => {
     const site = Object.assign(new Site(), state);
-    const request = requestWith({ fields: fieldsOf({ cookie: "session=1" }) }, { passes: true });
+    const request = requestWith({ headers: headersOf({ cookie: "session=1" }) }, { passes: true });
     const admitted = { config: site.config, route: site.route, place: { coordinates: site.place }, fallback };
     expect(await site.read(request, edgeReader(request, admitted as Admitted))).toBe(expected);
   });
@@ -255,11 +255,11 @@ describe("an edge", () => {
     ["a write", "POST", inputWith(), {}, true],
     ["a write without replicas", "POST", inputWith({ replicas: undefined }), {}, false],
     ["a write that finds no primary", "POST", inputWith(), { down: ["us"] }, false],
-    ["a read", "GET", inputWith({}, { mode: "bypass" }), { fields: { "set-cookie": "a=1" } }, false],
-    ["a login", "GET", inputWith({}, { mode: "bypass" }), { fields: { "set-cookie": "a=1", location: "/" } }, true],
+    ["a read", "GET", inputWith({}, { mode: "bypass" }), { headers: { "set-cookie": "a=1" } }, false],
+    ["a login", "GET", inputWith({}, { mode: "bypass" }), { headers: { "set-cookie": "a=1", location: "/" } }, true],
   ])("decides whether %s marks its client", async (_name, method, input, state, isMarked) => {
-    const fields = await Object.assign(new Site(input), state).visit(method);
-    expect(fields.all("set-cookie").some((line) => line.startsWith("meridian-wrote=1;"))).toBe(isMarked);
+    const headers = await Object.assign(new Site(input), state).visit(method);
+    expect(headers.all("set-cookie").some((line) => line.startsWith("meridian-wrote=1;"))).toBe(isMarked);
   });
 
   // A browser drops a `Secure` cookie over HTTP, and withholds a `Lax` one from another site's fetches.
@@ -268,7 +268,7 @@ describe("an edge", () => {
     ["http", "SameSite=Lax"],
   ])("marks a writer over %s with %s", (scheme, reach) => {
     const { config, route } = new Site();
-    const response = new Fields();
+    const response = new HeadersList();
     markWriter(response, 200, "POST", { config, route, client: { scheme } });
     expect(response.all("set-cookie")).toEqual([`meridian-wrote=1; Path=/; Max-Age=10; HttpOnly; ${reach}`]);
   });
@@ -280,7 +280,7 @@ describe("an edge", () => {
   ])("forwards the cookies %s as %s, and names the server", async (cookie, forwarded, status) => {
     const site = new Site(inputWith({}, { mode: "bypass" }));
     expect((await site.visit("GET", { cookie })).get("cache-status")).toMatch(status);
-    expect(site.sent?.fields.get("cookie")).toBe(forwarded);
+    expect(site.sent?.headers.get("cookie")).toBe(forwarded);
   });
 });
 

@@ -57,7 +57,13 @@ export class LoadedSite {
   send(count: number, work: number): void {
     for (let sent = 0; sent < count; sent += 1) {
       const requestedAt = this.#world.now;
-      const request = { method: "GET", path: `/page?${work}`, fields: [], client: "192.0.2.1", wants: "data" as const };
+      const request = {
+        method: "GET",
+        path: `/page?${work}`,
+        headers: [],
+        client: "192.0.2.1",
+        wants: "data" as const,
+      };
       void this.#shards[Math.floor(this.random() * 4)]?.request(request).then((outcome) => {
         this.#span[outcome.kind === "response" && outcome.status === 200 ? "answered" : "failed"] += 1;
         this.#span.slowest = Math.max(this.#span.slowest, this.#world.now - requestedAt);

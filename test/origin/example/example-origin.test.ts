@@ -50,7 +50,7 @@ describe("the large file", () => {
 describe("a conditional request", () => {
   const page: Reply = {
     status: 200,
-    fields: [
+    headers: [
       ["Content-Type", "text/html"],
       ["ETag", '"v1"'],
       ["Last-Modified", "Mon, 05 Jan 2026 08:00:00 GMT"],
@@ -69,13 +69,13 @@ describe("a conditional request", () => {
     [{ "if-none-match": '"v2"', "if-modified-since": "Mon, 05 Jan 2026 08:00:00 GMT" }, 200],
     [{ "if-modified-since": "yesterday" }, 200],
     [{}, 200],
-  ])("with %j gets the status %i", (fields, status) => {
-    expect(conditional(page, fields).status).toBe(status);
+  ])("with %j gets the status %i", (headers, status) => {
+    expect(conditional(page, headers).status).toBe(status);
   });
 
   it("keeps the validators and tags in a 304, and drops the body", () => {
     const reply = conditional(page, { "if-none-match": '"v1"' });
-    expect(reply.fields.map(([name]) => name)).toEqual(["ETag", "Last-Modified", "Surrogate-Key"]);
+    expect(reply.headers.map(([name]) => name)).toEqual(["ETag", "Last-Modified", "Surrogate-Key"]);
     expect(reply.body).toBe("");
   });
 });

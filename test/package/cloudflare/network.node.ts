@@ -195,8 +195,8 @@ export class StandInNetwork {
   async #serve(scheme: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = "GET", url, headers } = request;
     const body = await buffer(request);
-    const fields = Object.entries(headers).filter(([name]) => !/^(?:connection|transfer-encoding)$/.test(name));
-    const init = { method, headers: fields as [string, string][], body: body.length === 0 ? null : body };
+    const lines = Object.entries(headers).filter(([name]) => !/^(?:connection|transfer-encoding)$/.test(name));
+    const init = { method, headers: lines as [string, string][], body: body.length === 0 ? null : body };
     const sent = new Request(`${scheme}://${headers.host}${url}`, init);
     const upstream = await this.visit(sent);
     await this.beforeResponse?.(sent);
@@ -342,7 +342,7 @@ function routeFor({ protocol, hostname, pathname, search }: URL, patterns: reado
 
 /** What the site's server returns for every request on port 443. */
 export const PAGE = "<!doctype html><title>The site</title>";
-const PAGE_FIELDS = { "content-type": "text/html", "cache-control": "public, max-age=3600" };
+const PAGE_HEADERS = { "content-type": "text/html", "cache-control": "public, max-age=3600" };
 
 /** The arguments of the server's response. Its port 80 has only certificates' tokens, each of which is its own name. */
 function fromServer(
@@ -350,7 +350,7 @@ function fromServer(
   url: string,
   added: Record<string, string> = {},
 ): [string, { status: number; headers: Record<string, string> }] {
-  if (url.startsWith("https:")) return [page, { status: 200, headers: { ...PAGE_FIELDS, ...added } }];
+  if (url.startsWith("https:")) return [page, { status: 200, headers: { ...PAGE_HEADERS, ...added } }];
   const [, token] = /\/\.well-known\/acme-challenge\/(.+)/.exec(url) ?? [];
   if (token !== undefined) return [token, { status: 200, headers: added }];
   return ["", { status: 301, headers: { location: url.replace("http:", "https:"), ...added } }];
@@ -359,7 +359,7 @@ function fromServer(
 /** An application in a VPC. It has no TLS of its own, so it reads the visitor's scheme from `X-Forwarded-Proto`. */
 function fromPrivateServer({ url, headers }: WorkerRequest): WorkerResponse {
   if (headers.get("x-forwarded-proto") !== "http")
-    return new WorkerResponse(`private ${url}`, { headers: PAGE_FIELDS });
+    return new WorkerResponse(`private ${url}`, { headers: PAGE_HEADERS });
   const location = `https://${headers.get("x-forwarded-host")}${new URL(url).pathname}`;
   return new WorkerResponse(null, { status: 301, headers: { location } });
 }

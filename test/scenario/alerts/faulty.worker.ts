@@ -14,7 +14,7 @@ import { coversAll, EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts"
 import type { PurgeDelta } from "../../../control-plane/purge/wire.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { Meter as RealMeter } from "../../../edge/local/local.worker.ts";
-import { CONTEXT_FIELD } from "../../../edge/tier/wire.ts";
+import { CONTEXT_HEADER } from "../../../edge/tier/wire.ts";
 import { Shard as RealShard } from "../../../edge/worker.ts";
 
 export * from "../../../edge/local/local.worker.ts";
@@ -48,9 +48,9 @@ export class Shard extends RealShard {
   #freeAt = 0;
 
   override async fetch(request: Request): Promise<Response> {
-    const [, meter] = /[?&]meter=(fails|works)/.exec(request.headers.get(CONTEXT_FIELD) ?? "") ?? [];
+    const [, meter] = /[?&]meter=(fails|works)/.exec(request.headers.get(CONTEXT_HEADER) ?? "") ?? [];
     if (meter !== undefined) meterFails = meter === "fails";
-    if (request.headers.get(CONTEXT_FIELD)?.includes("?shard=fails")) return new Response(null, { status: 500 });
+    if (request.headers.get(CONTEXT_HEADER)?.includes("?shard=fails")) return new Response(null, { status: 500 });
     if (this.ctx.id.name?.startsWith("shard:apac:") && new URL(request.url).pathname === "/request") {
       const now = Date.now();
       this.#freeAt = Math.max(now, this.#freeAt) + REQUEST_MILLIS;

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import type { RequestInit } from "miniflare";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { makeToken } from "../../../control-plane/deploy/secrets/new-token.node.ts";
-import { type BrowserFields, navigationFields } from "../../fixtures/browser-fields.ts";
+import { type BrowserHeaders, navigationHeaders } from "../../fixtures/browser-headers.ts";
 import { launchScript } from "../../fixtures/whole-script.node.ts";
 
 /** Clients at data centres that are near one region each. */
@@ -80,7 +80,7 @@ export async function startSite(now: Settings = {}, next = now): Promise<Site> {
   let visitors = 0;
   const send = (from: ClientOf, path: string, init?: RequestInit) => {
     visitors += 1;
-    const headers = { ...navigationFields(visitors), ...(init?.headers as BrowserFields | undefined) };
+    const headers = { ...navigationHeaders(visitors), ...(init?.headers as BrowserHeaders | undefined) };
     return miniflare.dispatchFetch(new URL(path, door), { ...init, headers, cf: CLIENTS[from] });
   };
   const site: Site = {

@@ -12,17 +12,17 @@ let uploads = 0;
 const server = createServer(async (request, response) => {
   if (request.url === "/own/last") response.setHeader("connection", "close");
   const { method, url = "/", headers } = request;
-  const fields = { "content-type": "application/octet-stream", "x-copy": name };
+  const responseHeaders = { "content-type": "application/octet-stream", "x-copy": name };
   if (method === "POST") {
     for await (const _ of request);
     uploads += 1;
     if (url === "/own/fatal") process.exit();
-    return void response.writeHead(200, fields).end(`taken by ${name}`);
+    return void response.writeHead(200, responseHeaders).end(`taken by ${name}`);
   }
   if (url === "/count")
-    return void response.writeHead(200, { ...fields, "cache-control": "no-store" }).end(`${uploads}`);
+    return void response.writeHead(200, { ...responseHeaders, "cache-control": "no-store" }).end(`${uploads}`);
   const etag = `"${name}"`;
-  const cached = { ...fields, "cache-control": "max-age=1, stale-if-error=600", etag };
+  const cached = { ...responseHeaders, "cache-control": "max-age=1, stale-if-error=600", etag };
   if (url !== "/file") return void response.writeHead(200, cached).end(`${url} from ${name}`);
   const range = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? "");
   const isPart = range !== null && (headers["if-range"] ?? etag) === etag;

@@ -27,7 +27,7 @@ const privatePorts = new Set<number | undefined>();
 beforeAll(async () => {
   origin = await startPlainOrigin();
   for (const path of ["/near", "/own", "/counted", "/private"]) {
-    origin.pages.set(path, { body: Buffer.from("page"), fields: { "cache-control": "max-age=600" } });
+    origin.pages.set(path, { body: Buffer.from("page"), headers: { "cache-control": "max-age=600" } });
   }
   cdn = await startCdn({
     distances: "emulated",

@@ -16,7 +16,7 @@ import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 interface Page {
   readonly status?: number;
-  readonly fields?: OutgoingHttpHeaders;
+  readonly headers?: OutgoingHttpHeaders;
   readonly body?: string | Buffer;
 }
 
@@ -32,7 +32,7 @@ const guestCookie = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
 const LOGIN = "who=0f-alices-secret";
 const isAlice = ({ cookie = "" }: IncomingHttpHeaders): boolean => cookie.includes(LOGIN);
 const HOURS = { "cache-control": "max-age=21600" };
-const redirect = (location: string): Page => ({ status: 302, fields: { location } });
+const redirect = (location: string): Page => ({ status: 302, headers: { location } });
 
 const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   language: (headers) => ({ body: `<html lang="${languageOf(headers)}">` }),
@@ -41,87 +41,89 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   device: (headers) => ({
     body: /mobile/i.test(`${headers["meridian-device"] ?? headers["user-agent"]}`) ? "narrow" : "wide",
   }),
-  type: ({ accept }) => (accept?.includes("html") ? {} : { fields: { "content-type": "application/json" } }),
+  type: ({ accept }) => (accept?.includes("html") ? {} : { headers: { "content-type": "application/json" } }),
   font: ({ origin }) => ({
-    fields: { "content-type": "font/woff2", ...(origin && { "access-control-allow-origin": "*" }) },
+    headers: { "content-type": "font/woff2", ...(origin && { "access-control-allow-origin": "*" }) },
   }),
   data: ({ origin = "https://app.example" }) => ({
-    fields: { "content-type": "application/json", "access-control-allow-origin": origin },
+    headers: { "content-type": "application/json", "access-control-allow-origin": origin },
   }),
   strict: ({ accept }) => ({ status: accept === undefined ? 404 : 200 }),
   versioned: (headers) => ({ status: "x-api-version" in headers ? 200 : 400 }),
   links: ({ host }) => ({ body: `<a href="http://${host}/about">About</a>` }),
   loop: ({ host }) => (`http://${host}` === cdn.cluster.frontDoor ? {} : redirect(`${cdn.cluster.frontDoor}/loop`)),
-  guest: (headers) => ({ fields: { "set-cookie": `guest=${guestOf(headers) ?? randomUUID()}; Path=/` } }),
-  domain: () => ({ fields: { "set-cookie": "a=1; Domain=internal.example" } }),
-  lifeless: () => ({ fields: { "cache-control": "public" } }),
-  untimed: (headers) => ({ fields: { "cache-control": "public" }, body: languageOf(headers) }),
+  guest: (headers) => ({ headers: { "set-cookie": `guest=${guestOf(headers) ?? randomUUID()}; Path=/` } }),
+  domain: () => ({ headers: { "set-cookie": "a=1; Domain=internal.example" } }),
+  lifeless: () => ({ headers: { "cache-control": "public" } }),
+  untimed: (headers) => ({ headers: { "cache-control": "public" }, body: languageOf(headers) }),
   price: () => ({ body: `Price: ${price} EUR ${randomUUID()}` }),
   missing: () => ({ status: 404 }),
   limited: () => ({ status: 429 }),
   noisy: () => ({
-    fields: { "content-encoding": "gzip" },
+    headers: { "content-encoding": "gzip" },
     body: gzipSync(
       `<script nonce="${randomBytes(16).toString("base64")}"></script> ${new Date()} view ${requests.length}`,
     ),
   }),
-  timed: () => ({ fields: { "content-type": "application/json" }, body: `{"took":${served++}}` }),
+  timed: () => ({ headers: { "content-type": "application/json" }, body: `{"took":${served++}}` }),
   hello: (headers) => ({
-    fields: { ...guestCookie(headers), "cache-control": "private" },
+    headers: { ...guestCookie(headers), "cache-control": "private" },
     body: `Hi ${guestOf(headers)?.slice(0, 6)}`,
   }),
-  translated: (headers) => ({ fields: { vary: "Accept-Language" }, body: `<html lang="${languageOf(headers)}">` }),
+  translated: (headers) => ({ headers: { vary: "Accept-Language" }, body: `<html lang="${languageOf(headers)}">` }),
   growing: () => ({ body: "news ".repeat(requests.length) }),
-  huge: () => ({ fields: { "content-encoding": "gzip" }, body: gzipSync("x".repeat(3 * COMPARED_BYTES)) }),
+  huge: () => ({ headers: { "content-encoding": "gzip" }, body: gzipSync("x".repeat(3 * COMPARED_BYTES)) }),
   endless: () => redirect(`/${requests.length}/endless`),
   wiki: () => redirect("/index.php?title=Main_Page"),
   agent: (headers) => ({ status: headers["user-agent"]?.includes("Chrome") ? 200 : 404 }),
   offer: (headers) => ({
-    fields: { vary: "Accept-Language" },
+    headers: { vary: "Accept-Language" },
     body: `${languageOf(headers) === "de" ? "Preis" : "Price"} ${price}`,
   }),
   withdrawn: () => ({ status: price === 10 ? 200 : 410 }),
   canonical: ({ host }) => ({ body: `<link rel="canonical" href="http://${host}/canonical">` }),
   blog: () => ({ body: '<link rel="alternate" type="application/atom+xml" href="feed">' }),
-  feed: ({ host }) => ({ fields: { "content-type": "application/atom+xml" }, body: `<id>http://${host}/1</id>` }),
+  feed: ({ host }) => ({ headers: { "content-type": "application/atom+xml" }, body: `<id>http://${host}/1</id>` }),
   rails: ({ cookie }) => ({
-    fields: cookie?.includes("_app_session") ? {} : { "set-cookie": "_app_session=1; Path=/" },
+    headers: cookie?.includes("_app_session") ? {} : { "set-cookie": "_app_session=1; Path=/" },
   }),
-  counted: (headers) => ({ fields: guestCookie(headers), body: '<a href="/plain">More</a>' }),
-  tracked: (headers) => ({ fields: guestCookie(headers), body: '<a href="/noisy">More</a>' }),
-  lasting: () => ({ fields: HOURS, body: '<img src="/logo"><img src="/3f2a9c1b/logo">' }),
-  logo: () => ({ fields: { ...HOURS, "content-type": "image/png" } }),
+  counted: (headers) => ({ headers: guestCookie(headers), body: '<a href="/plain">More</a>' }),
+  tracked: (headers) => ({ headers: guestCookie(headers), body: '<a href="/noisy">More</a>' }),
+  lasting: () => ({ headers: HOURS, body: '<img src="/logo"><img src="/3f2a9c1b/logo">' }),
+  logo: () => ({ headers: { ...HOURS, "content-type": "image/png" } }),
   home: (headers) => ({
-    fields: isAlice(headers) ? { "cache-control": "private" } : {},
+    headers: isAlice(headers) ? { "cache-control": "private" } : {},
     body: `<a href=/about>About</a> <a href=/wiki>Star</a> ${isAlice(headers) ? "Hello Alice <a href=/ciao>Ciao</a>" : "Hello"}`,
   }),
   // Only the user's page is cacheable.
   account: (headers) =>
     isAlice(headers)
       ? { body: `Alice ${headers.cookie}` }
-      : { fields: { "cache-control": "no-store" }, body: "Log in" },
+      : { headers: { "cache-control": "no-store" }, body: "Log in" },
   echo: (headers) => (isAlice(headers) ? redirect(`/home;${LOGIN}/home`) : {}),
   contact: () => ({
-    fields: { "meridian-cdn-cache-control": "max-age=300" },
+    headers: { "meridian-cdn-cache-control": "max-age=300" },
     body: `<input type=hidden name=_token value=${randomUUID()}>`,
   }),
   newsletter: (headers) => ({
-    fields: { vary: "Accept-Language" },
+    headers: { vary: "Accept-Language" },
     body: `<input type=hidden name=nonce value=1a2b><input type=hidden name=lang value=${languageOf(headers)}>`,
   }),
-  couch: ({ accept }) => ({ fields: { "content-type": accept === "application/json" ? accept : "text/plain" } }),
-  markdown: ({ accept }) => (accept?.includes("markdown") ? { fields: { "content-type": "text/markdown" } } : {}),
-  apache: () => ({ fields: { vary: "User-Agent" } }),
+  couch: ({ accept }) => ({ headers: { "content-type": accept === "application/json" ? accept : "text/plain" } }),
+  markdown: ({ accept }) => (accept?.includes("markdown") ? { headers: { "content-type": "text/markdown" } } : {}),
+  apache: () => ({ headers: { vary: "User-Agent" } }),
   nginx: ({ via }) =>
-    via ? { body: "tea ".repeat(500) } : { fields: { "content-encoding": "gzip" }, body: gzipSync("tea ".repeat(500)) },
+    via
+      ? { body: "tea ".repeat(500) }
+      : { headers: { "content-encoding": "gzip" }, body: gzipSync("tea ".repeat(500)) },
   unshared: ({ accept }) => ({
-    fields: {
+    headers: {
       "cache-control": "private",
       vary: "User-Agent",
       ...(accept?.includes("markdown") && { "content-type": "text/markdown" }),
     },
   }),
-  tagged: () => ({ fields: { "cache-tags": "node:1 ".repeat(12_000) } }),
+  tagged: () => ({ headers: { "cache-tags": "node:1 ".repeat(12_000) } }),
   trap: () => redirect("/logout"),
   portal: () => ({
     body: `<a href=/logout>Bye</a> <a href="http://localhost:1/foreign">Friend</a> <a href=/trap>More</a>
@@ -132,8 +134,8 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
 const origin = createServer(({ url = "", headers }, response) => {
   requests.push(headers["x-key"] === undefined ? url : `${url} with ${headers["x-key"]}`);
   if (isAlice(headers)) requestedAsUser.add(url);
-  const { status = 200, fields, body = url } = PAGES[url.split("/").at(-1) ?? ""]?.(headers) ?? {};
-  response.writeHead(status, { "content-type": "text/html", "cache-control": "public, max-age=600", ...fields });
+  const { status = 200, headers: pageHeaders, body = url } = PAGES[url.split("/").at(-1) ?? ""]?.(headers) ?? {};
+  response.writeHead(status, { "content-type": "text/html", "cache-control": "public, max-age=600", ...pageHeaders });
   response.end(body);
 });
 

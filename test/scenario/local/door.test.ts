@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { closeDoor, createDoor, DOOR_REQUEST_HEAD_BYTES, openOn } from "../../../control-plane/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../../control-plane/local/limits.ts";
-import { REQUEST_FIELD_BYTES } from "../../../edge/request/admit.ts";
+import { REQUEST_HEADER_BYTES } from "../../../edge/request/admit.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
 
 /** The edge behind the door: it responds as the test says, and records what it receives. */
@@ -57,12 +57,12 @@ async function exchange(text: string, to: number = port): Promise<string> {
   await once(socket, "close");
   return Buffer.concat(chunks).toString("latin1");
 }
-const get = (fields: readonly string[] = [], target = "/x", first = "Host: a.example"): string =>
-  [`GET ${target} HTTP/1.1`, first, "Connection: close", ...fields, "", ""].join("\r\n");
-const post = (fields: readonly string[]): string =>
-  ["POST /x HTTP/1.1", "Host: a.example", "Connection: close", "Content-Length: 1", ...fields, "", "x"].join("\r\n");
-const respondWith = (fields: readonly string[], body = "x"): void => {
-  reply = ["HTTP/1.1 200 OK", `Content-Length: ${body.length}`, ...fields, "", body].join("\r\n");
+const get = (headers: readonly string[] = [], target = "/x", first = "Host: a.example"): string =>
+  [`GET ${target} HTTP/1.1`, first, "Connection: close", ...headers, "", ""].join("\r\n");
+const post = (headers: readonly string[]): string =>
+  ["POST /x HTTP/1.1", "Host: a.example", "Connection: close", "Content-Length: 1", ...headers, "", "x"].join("\r\n");
+const respondWith = (headers: readonly string[], body = "x"): void => {
+  reply = ["HTTP/1.1 200 OK", `Content-Length: ${body.length}`, ...headers, "", body].join("\r\n");
   seen = "";
 };
 const statusOf = (response: string): number => Number(response.split(" ")[1]);
@@ -140,7 +140,7 @@ const filler = (kibibytes: number): string[] =>
 describe("heads", () => {
   it("pass up to the product's own limits", async () => {
     respondWith(filler(ORIGIN_HEADER_BYTES / 1024));
-    const response = await exchange(get(filler(REQUEST_FIELD_BYTES / 1024)));
+    const response = await exchange(get(filler(REQUEST_HEADER_BYTES / 1024)));
     expect(statusOf(response)).toBe(200);
     expect(response).toContain("X-Line-095: ");
     expect(seen).toContain("X-Line-063: ");

@@ -191,9 +191,9 @@ describe("the direct door", () => {
     ).json()) as {
       fields: [string, string][];
     };
-    const fields = new Map(seen.fields.map(([name, value]) => [name.toLowerCase(), value]));
-    expect(fields.get("host")).toBe(`127.0.0.1:${frontDoor + 12}`);
-    expect(fields.has("meridian-from")).toBe(false);
+    const headers = new Map(seen.fields.map(([name, value]) => [name.toLowerCase(), value]));
+    expect(headers.get("host")).toBe(`127.0.0.1:${frontDoor + 12}`);
+    expect(headers.has("meridian-from")).toBe(false);
   });
 });
 

@@ -6,7 +6,7 @@ import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CopyList } from "../../../edge/changes/copy-list.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import { setWaits } from "../../../edge/local/lift-timeouts.ts";
 import { edgeOf } from "../../../edge/serve/isolate.worker.ts";
@@ -36,7 +36,7 @@ function fillCopies(): void {
     };
     const entry: Entry = {
       kind: "entry",
-      response: { status: 200, fields: Fields.from([["content-type", "text/html"]]), freshness },
+      response: { status: 200, headers: HeadersList.from([["content-type", "text/html"]]), freshness },
       body: new Uint8Array(number % 4_096),
       seen: {},
       target: purgeTarget(url, []),

@@ -20,7 +20,7 @@ export interface Isolate {
   get(paths: readonly string[], onBytes?: (count: number) => void): Promise<number>;
   post(path: string, body: unknown): Promise<number>;
   /** Sends requests and reads only the beginning of their responses. Resolves when all have begun. */
-  leaveOpen(paths: readonly string[], fields?: string, host?: string): Promise<unknown>;
+  leaveOpen(paths: readonly string[], headers?: string, host?: string): Promise<unknown>;
   /** Closes the connections of those requests. */
   closeOpen(): void;
   /** Bytes that requests in progress hold, as the isolate counts them. */
@@ -44,16 +44,16 @@ const startOrigin = async () => {
   const server = createServer((request, response) => {
     const [, kind, text] = (request.url ?? "").split("/");
     const number = Number(text);
-    const fields = { "cache-control": "max-age=600", "cache-tag": `object-${number}, all` };
+    const headers = { "cache-control": "max-age=600", "cache-tag": `object-${number}, all` };
     if (kind === "object") {
       const body = Buffer.alloc(number % 2 === 0 ? 600 : 60_000, "o");
-      response.writeHead(200, { ...fields, "content-type": "image/png", "content-length": body.length }).end(body);
+      response.writeHead(200, { ...headers, "content-type": "image/png", "content-length": body.length }).end(body);
     } else if (kind === "body") {
-      response.writeHead(200, { ...fields, "content-length": UNFINISHED.byteLength + 1 }).write(UNFINISHED);
+      response.writeHead(200, { ...headers, "content-length": UNFINISHED.byteLength + 1 }).write(UNFINISHED);
     } else if (kind === "film") {
       serveFilm(request, response);
     } else if (kind === "text") {
-      response.writeHead(200, { ...fields, "content-type": "text/html" }).write(Buffer.alloc(256 * KiB, "text "));
+      response.writeHead(200, { ...headers, "content-type": "text/html" }).write(Buffer.alloc(256 * KiB, "text "));
     }
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -153,12 +153,12 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       await response.body.text();
       return response.statusCode;
     },
-    leaveOpen: (paths, fields = "", host = "site.test") =>
+    leaveOpen: (paths, headers = "", host = "site.test") =>
       Promise.all(
         paths.map((path) => {
           const socket = connect(port, "127.0.0.1");
           socket.on("error", () => undefined);
-          socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n${fields}\r\n`);
+          socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n${headers}\r\n`);
           open.push(socket);
           return new Promise<void>((resolve) => socket.once("readable", resolve));
         }),

@@ -7,7 +7,7 @@ import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { explanationSchema } from "../../../control-plane/api/observe/explanation.ts";
 import { register } from "../../../control-plane/cli/commands/explain.node.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
-import { navigationFields } from "../../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../../fixtures/browser-headers.ts";
 import { cacheStatusOf } from "../../fixtures/cluster.node.ts";
 import { addSite, cdn, listen } from "./cdn.node.ts";
 
@@ -15,8 +15,8 @@ type Sent = Record<string, string>;
 
 // A query becomes the response's headers.
 const origin = createServer((request, response) => {
-  const fields = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
-  response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=600", ...fields }).end("page");
+  const headers = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
+  response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=600", ...headers }).end("page");
 });
 
 addSite("explained", { url: await listen(origin), shield: "weur" }, [
@@ -34,7 +34,7 @@ describe.each([
 ])("in %s", (region, from) => {
   /** What is predicted for a browser's request, and what it gets: a cause, or `hit`. */
   async function predictAndVisit(path: string, sent: Sent): Promise<(string | undefined)[]> {
-    const headers = { ...navigationFields(), ...sent };
+    const headers = { ...navigationHeaders(), ...sent };
     const lines = Object.entries(headers).flatMap(([name, value]) => ["--header", `${name}: ${value}`]);
     const { cause, live } = explanationSchema.parse(JSON.parse(await explain(path, "--live", "--json", ...lines)));
     const next = live?.find((each) => each.region === region)?.next;

@@ -4,7 +4,7 @@
 import { createServer } from "node:http";
 import { request } from "undici";
 import { expect, test } from "vitest";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
 import { SITES } from "../../fixtures/framework-sites.ts";
 import { addSite, cdn, listen } from "./cdn.node.ts";
@@ -19,8 +19,8 @@ const origin = createServer((incoming, response) => {
     return void response.end(JSON.stringify({ length, encoding }));
   }
   const lines = Object.entries(incoming.headers).map(([name, value]) => [name, String(value)] as const);
-  const said = respond({ method: "GET", path: plain(incoming.url ?? ""), fields: Fields.from(lines) });
-  response.writeHead(200, said.fields).end(said.body);
+  const said = respond({ method: "GET", path: plain(incoming.url ?? ""), headers: HeadersList.from(lines) });
+  response.writeHead(200, said.headers).end(said.body);
 });
 
 addSite("next", { url: await listen(origin), shield: "enam" }, [
@@ -32,10 +32,10 @@ addSite("next", { url: await listen(origin), shield: "enam" }, [
 const get = (region: "weur" | "apac", path: string, headers: Record<string, string>) =>
   cdn.prime(`${cdn.cluster.edges[region]}${path}`, undefined, { headers });
 test("with the preset a Next.js site's data are served from the cache; without it, Cache-Status, explain and the metric say why not", async () => {
-  const fields = { rsc: "1", "next-router-state-tree": "tree" };
-  for (const path of ["/told", "/plain/told"]) await get("weur", path, fields);
-  expect(cacheStatusOf(await get("weur", "/told", fields))).toMatch(HIT);
-  expect(cacheStatusOf(await get("weur", "/plain/told", fields))).toContain("detail=vary-withheld");
+  const headers = { rsc: "1", "next-router-state-tree": "tree" };
+  for (const path of ["/told", "/plain/told"]) await get("weur", path, headers);
+  expect(cacheStatusOf(await get("weur", "/told", headers))).toMatch(HIT);
+  expect(cacheStatusOf(await get("weur", "/plain/told", headers))).toContain("detail=vary-withheld");
   const explained = () => cdn.api(`/v1/explain?url=${encodeURIComponent(`${cdn.cluster.frontDoor}/plain/told`)}`);
   await expect
     .poll(async () => (await explained()).json)

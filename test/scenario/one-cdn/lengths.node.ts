@@ -35,9 +35,9 @@ describe.each<[string, string, Record<string, string>]>([
   ["with credentials", "/own", { authorization: "Bearer a" }],
   ["if it is private", "/private", {}],
   ["if it is an error", "/error", {}],
-])("%s", (_passage, folder, fields) => {
+])("%s", (_passage, folder, headers) => {
   const send = (name: string, init: RequestInit = {}): Promise<Response> =>
-    fetch(`${cdn.cluster.frontDoor}${folder}/${name}`, { ...init, headers: { ...fields, "meridian-from": "DE" } });
+    fetch(`${cdn.cluster.frontDoor}${folder}/${name}`, { ...init, headers: { ...headers, "meridian-from": "DE" } });
 
   test("a response keeps its length, the first time and later, for GET and HEAD", async () => {
     for (const method of ["HEAD", "GET", "GET", "GET", "GET", "HEAD"]) {

@@ -16,8 +16,8 @@ addSite("lagging", { url: origin.url, shield: "enam" }, [
 
 const PLACES = ["DE", "US"];
 const publish = (path: string, version: string): void => {
-  const fields = { etag: `"${version}"`, "cache-control": "max-age=600" };
-  origin.pages.set(path, { body: Buffer.from(version), fields });
+  const headers = { etag: `"${version}"`, "cache-control": "max-age=600" };
+  origin.pages.set(path, { body: Buffer.from(version), headers });
 };
 const everywhere = (path: string): Promise<readonly ReceivedResponse[]> =>
   Promise.all(PLACES.map((place) => cdn.prime(path, place)));

@@ -4,10 +4,10 @@
 import { createHash } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 
-const page = (text: string, fields = "") =>
-  `HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(text)}\r\n${fields}\r\n${text}`;
+const page = (text: string, headers = "") =>
+  `HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(text)}\r\n${headers}\r\n${text}`;
 
-const chunked = (fields: string) => `HTTP/1.1 200 OK\r\n${fields}\r\n\r\n5\r\nhello\r\n0\r\n\r\n`;
+const chunked = (headers: string) => `HTTP/1.1 200 OK\r\n${headers}\r\n\r\n5\r\nhello\r\n0\r\n\r\n`;
 
 /** The response for each path. The server itself handles the rest of the connection. */
 const BEHAVIOURS: Readonly<Record<string, (socket: Socket, head: string) => void>> = {

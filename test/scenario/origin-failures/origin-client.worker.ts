@@ -36,7 +36,7 @@ export class Asker extends DurableObject<Env> {
     const outcome = await this.#client.request({
       method: request.method,
       path: url.pathname.replace(/^\/(?:through|forget)/, "") + url.search,
-      fields: [...request.headers].filter(([name]) => PASSED_ON.test(name)),
+      headers: [...request.headers].filter(([name]) => PASSED_ON.test(name)),
       body: request.body,
       clientHost: request.headers.get("x-client-host") ?? undefined,
       signal: request.signal,

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { rudeFields } from "../../fixtures/rude-errors.ts";
+import { rudeHeaders } from "../../fixtures/rude-errors.ts";
 import type { Chance } from "../../sim/chance.ts";
 import type { Book } from "./book.ts";
 import { bodyOf, PAGES, type Page, ROUTES } from "./pages.ts";
@@ -27,7 +27,7 @@ export async function startSite(book: Book, chance: Chance): Promise<Site> {
   const server = createServer((request, response) => {
     count += 1;
     const page = pages.get(`${request.headers["x-forwarded-host"] ?? request.headers.host}${request.url}`);
-    if (page === undefined) response.writeHead(404, rudeFields()).end();
+    if (page === undefined) response.writeHead(404, rudeHeaders()).end();
     else void respond(request, response, page, book.version(page), delayOf(chance));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -56,23 +56,23 @@ async function respond(
   delay: number,
 ): Promise<void> {
   if (delay > 0) await sleep(delay);
-  const fields = fieldsOf(page, version);
+  const headers = headersOf(page, version);
   const { "if-none-match": tag, "if-modified-since": date, range } = request.headers;
-  const isSame = tag === undefined ? page.kind === "dated" && date !== undefined : tag === fields.etag;
-  if (isSame) return void response.writeHead(304, fields).end();
+  const isSame = tag === undefined ? page.kind === "dated" && date !== undefined : tag === headers.etag;
+  if (isSame) return void response.writeHead(304, headers).end();
   const body = Buffer.from(bodyOf(page, version));
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(range ?? "") ?? [];
   const ifRange = request.headers["if-range"];
-  if (page.kind !== "large" || first === undefined || (ifRange !== undefined && ifRange !== fields.etag)) {
-    return void response.writeHead(200, { ...fields, "content-length": `${body.byteLength}` }).end(body);
+  if (page.kind !== "large" || first === undefined || (ifRange !== undefined && ifRange !== headers.etag)) {
+    return void response.writeHead(200, { ...headers, "content-length": `${body.byteLength}` }).end(body);
   }
   const end = Math.min(Number(last), body.byteLength - 1);
   const part = body.subarray(Number(first), end + 1);
   const about = { "content-range": `bytes ${first}-${end}/${body.byteLength}`, "content-length": `${part.byteLength}` };
-  response.writeHead(206, { ...fields, ...about }).end(part);
+  response.writeHead(206, { ...headers, ...about }).end(part);
 }
 
-function fieldsOf({ kind, tags }: Page, version: number): Record<string, string> {
+function headersOf({ kind, tags }: Page, version: number): Record<string, string> {
   const validator: Record<string, string> =
     kind === "dated" ? { "last-modified": ONE_DATE } : { etag: `"v${version}"` };
   const lifetime = kind === "brief" || kind === "dated" ? "max-age=2" : "max-age=3600";

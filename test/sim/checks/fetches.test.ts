@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { Chance } from "../chance.ts";
 import { type Check, Findings } from "../findings.ts";
@@ -25,10 +25,10 @@ function findingsAfter(responseCount: number): readonly Check[] {
   const waits = [checks.waits(shard, 0, "second"), checks.waits(shard, 0, "second")];
   for (const leave of waits.slice(0, responseCount)) leave();
   checks.unshared(shard, 0);
-  const fields = new Fields();
+  const headers = new HeadersList();
   for (const requestId of ["first", "second"]) {
-    const request = { vector: {}, fields, context: { requestId } } as UpstreamRequest;
-    checks.began(shard, request, fields, origin.begin(requestId, { url: urlOf(0), fields }, "fill"));
+    const request = { vector: {}, headers, context: { requestId } } as UpstreamRequest;
+    checks.began(shard, request, headers, origin.begin(requestId, { url: urlOf(0), headers }, "fill"));
   }
   return findings.found.map(({ check }) => check);
 }

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent } from "../../../control-plane/purge/event.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import { Fields } from "../../../edge/http/fields.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import { Chance } from "../chance.ts";
 import { type Check, Findings } from "../findings.ts";
@@ -37,14 +37,14 @@ function findingsOf(knewBefore: Vector, knewAtRelease: Vector): readonly Check[]
   const purges = new PurgeChecks(findings, time, () => origin.versions());
   const site = { servesWhenCutOff: false, otherCache: false };
   const checks = new ReleaseChecks(findings, time, origin, purges, new HubChecks(findings, time, purges), site);
-  const fields = new Fields();
-  const { pieces } = origin.read(origin.begin("client", { url: urlOf(0), fields }, "fill"), fields);
+  const headers = new HeadersList();
+  const { pieces } = origin.read(origin.begin("client", { url: urlOf(0), headers }, "fill"), headers);
   time.now = 100;
   purges.logged("weur", [PURGE]);
   const shard = { life: new Life("weur", "shard"), knewBefore, purgeState: { vector: WITH_PURGE } } as ObservedShard;
   const request = { context: { tier: "shard", url: urlOf(0), vector: {} } } as TierRequest;
   const meta = { cacheStatus: [], answered: { outcome: "hit", by: "shard" }, vector: knewAtRelease };
-  const hit = { status: 200, fields, meta, body: { kind: "bytes", bytes: pieces[0] } } as unknown as TierResponse;
+  const hit = { status: 200, headers, meta, body: { kind: "bytes", bytes: pieces[0] } } as unknown as TierResponse;
   checks.released(checks.arrived(shard, request), hit);
   return findings.found.map(({ check }) => check);
 }

@@ -43,7 +43,7 @@ function pushOf(responses: Responses): MeterPush {
   const sums = new RequestSums(edge);
   const unsampled = { weigh: () => 1 } as unknown as Sampler;
   for (const response of responses.flatMap(([count, one]) => Array.from({ length: count }, () => one))) {
-    const record = recorded({ fields: { accept: "text/html" } }, response);
+    const record = recorded({ headers: { accept: "text/html" } }, response);
     sums.add(record);
     countTop(edge.tops, record, unsampled);
     countHost(edge, record, 1);

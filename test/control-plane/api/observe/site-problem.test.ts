@@ -17,8 +17,8 @@ const list = (end: string): string => Array.from({ length: 30 }, (_, index) => `
 type From = (turn: number) => SentRequest & { readonly isGuarded?: true };
 const OWNER: From = () => ({});
 const VISITORS: From = (turn) => ({ address: `198.51.100.${turn % 250}` });
-const ROBOT: From = (turn) => ({ address: `2001:db8::${turn + 1}`, fields: { "user-agent": `Robot/${turn}` } });
-const SCRIPT: From = () => ({ fields: { "user-agent": "curl/8" } });
+const ROBOT: From = (turn) => ({ address: `2001:db8::${turn + 1}`, headers: { "user-agent": `Robot/${turn}` } });
+const SCRIPT: From = () => ({ headers: { "user-agent": "curl/8" } });
 const guarded =
   (from: From): From =>
   (turn) => ({ ...from(turn), isGuarded: true });

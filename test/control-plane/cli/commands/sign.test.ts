@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { register } from "../../../../control-plane/cli/commands/sign.node.ts";
 import { checkSignature, takeSignature } from "../../../../edge/action/signed-url.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { runCommand } from "../run-command.ts";
 
 const SECRET = "a secret of thirty-two bytes, more or less";
@@ -18,8 +18,8 @@ const sign = (url: string, ...args: string[]) =>
 
 /** Whether the edge accepts this URL. */
 function accepts(url: string, { cookie, address }: { cookie?: string; address?: string } = {}): boolean {
-  const fields = Fields.from(cookie === undefined ? [] : [["cookie", `meridian-signature=${cookie}`]]);
-  const taken = takeSignature(url, fields);
+  const headers = HeadersList.from(cookie === undefined ? [] : [["cookie", `meridian-signature=${cookie}`]]);
+  const taken = takeSignature(url, headers);
   const hosts = new Set([new URL(url).host]);
   const checked = checkSignature(taken.parameters, { url: taken.url, hosts, address, now: BEFORE });
   if (checked.kind === "refused") return false;

@@ -18,9 +18,9 @@ import { connectionError } from "../../../../control-plane/site/connection-error
 afterEach(() => vi.unstubAllEnvs());
 
 const failure = (code: string): HostResponse => ({ code, error: connectionError(code, code) });
-const proxied = (status: number, fields: object = {}): HostResponse => ({
+const proxied = (status: number, headers: object = {}): HostResponse => ({
   status,
-  fields: { "cf-ray": "1", ...fields },
+  headers: { "cf-ray": "1", ...headers },
 });
 const SAME = proxied(409, { "meridian-deployment": "same" });
 const OTHER = proxied(409, { "meridian-deployment": "other" });
@@ -43,8 +43,8 @@ async function outcome(
     target,
     { worker: "cdn", version: "v", hosts },
     {
-      fetchHost: async (url, fields) =>
-        fields["meridian-deployment"] === "v" ? next() : url.startsWith("http:") ? plain : page,
+      fetchHost: async (url, headers) =>
+        headers["meridian-deployment"] === "v" ? next() : url.startsWith("http:") ? plain : page,
       now: () => waited,
       pause: async (time) => {
         waited += time;
@@ -60,7 +60,7 @@ const rival = { kind: "route", pattern: "*.example.com/*", worker: "blog", resou
 test.each<[RegExp, HostResponse, Partial<AccountHosts>]>([
   [/^wrong: it has no DNS record/, failure("ENOTFOUND"), {}],
   [/^unverified: .*does not find/, failure("ENOTFOUND"), { records: [{ name: HOST, isProxied: true }] }],
-  [/^wrong: .*not proxied/, { status: 200, fields: {} }, {}],
+  [/^wrong: .*not proxied/, { status: 200, headers: {} }, {}],
   [/^wrong: .*not proxied/, failure("ETIMEDOUT"), { records: [{ name: HOST, isProxied: false }] }],
   [/^wrong: the zone example.com is paused/, SAME, { zones: [{ name: "example.com", isActive: false }] }],
   [/^wrong: its certificate is not ready/, failure("ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE"), {}],
@@ -177,8 +177,8 @@ test.each([
     "",
   ],
   ["an error that has not passed Meridian is read", {}, "error code: 1102"],
-])("%s", async (_, fields, body) => {
-  const site = createServer((_request, response) => response.writeHead(503, fields).end("error code: 1102"));
+])("%s", async (_, headers, body) => {
+  const site = createServer((_request, response) => response.writeHead(503, headers).end("error code: 1102"));
   await once(site.listen(0, "127.0.0.1"), "listening");
   vi.stubEnv("no_proxy", "*");
   const hostResponse = await arrivalPorts().fetchHost?.(

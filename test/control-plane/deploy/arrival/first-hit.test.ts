@@ -20,8 +20,8 @@ async function report(responses: Readonly<Record<string, readonly (string | numb
       const isRedirect = `${word}`.includes("/");
       const status = typeof word === "number" ? word : isRedirect ? 302 : 200;
       const member = word === "hit" || status !== 200 ? "hit" : `fwd=uri-miss;detail=${word}`;
-      const fields = { "content-type": "text/html", "cache-status": `meridian-shard;${member}`, location: `${word}` };
-      return { status, fields, setCookies: [], body: PAGE, isWhole: true };
+      const headers = { "content-type": "text/html", "cache-status": `meridian-shard;${member}`, location: `${word}` };
+      return { status, headers, setCookies: [], body: PAGE, isWhole: true };
     },
   });
   return { lines, requestedPaths };

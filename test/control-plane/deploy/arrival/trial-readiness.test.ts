@@ -6,7 +6,7 @@ import { connectionError } from "../../../../control-plane/site/connection-error
 
 const [SITE, CONTROL] = ["https://a-trial.team.workers.dev", "https://a-trial-control.team.workers.dev"];
 const OWN = { "meridian-request-id": "1" };
-const respond = (status, fields = {}, body = "") => ({ status, fields, body, setCookies: [], isWhole: true });
+const respond = (status, headers = {}, body = "") => ({ status, headers, body, setCookies: [], isWhole: true });
 const fail = (code) => ({ code, ...connectionError(code, ""), error: connectionError(code, "") });
 const NO_CERTIFICATE = fail("ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE");
 const [NO_ROUTE, NO_SCRIPT] = [respond(404), respond(500, {}, "error code: 1104")];

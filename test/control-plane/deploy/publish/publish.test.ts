@@ -16,14 +16,14 @@ import { connectionError } from "../../../../control-plane/site/connection-error
 import { attach, patternsIn, putVersion, servedAccount, type Uploaded, written } from "../served-account.node.ts";
 
 const [WWW, SHOP, CONTROL] = ["www.example.com/*", "shop.example.net/*", "cdn-control.example.com"];
-const hostResponse = (status: number, fields: object = {}): HostResponse => ({
+const hostResponse = (status: number, headers: object = {}): HostResponse => ({
   status,
-  fields: { "cf-ray": "1", ...fields },
+  headers: { "cf-ray": "1", ...headers },
 });
-const own = (status: number, fields: object = {}): HostResponse =>
-  hostResponse(status, { "meridian-request-id": "1", ...fields });
-const ofOrigin = (status: number, fields: object = {}): HostResponse =>
-  own(status, { "cache-status": `meridian-shard;fwd=uri-miss;fwd-status=${status}`, ...fields });
+const own = (status: number, headers: object = {}): HostResponse =>
+  hostResponse(status, { "meridian-request-id": "1", ...headers });
+const ofOrigin = (status: number, headers: object = {}): HostResponse =>
+  own(status, { "cache-status": `meridian-shard;fwd=uri-miss;fwd-status=${status}`, ...headers });
 /** A site whose first page redirects to `page`. */
 const behindRedirect =
   (page: HostResponse) =>
@@ -93,9 +93,9 @@ async function deployed(situation: Situation) {
       wanted.map(({ pattern }) => pattern),
     );
   };
-  const fetchHost = async (url: string, fields: Readonly<Record<string, string>>): Promise<HostResponse> => {
+  const fetchHost = async (url: string, headers: Readonly<Record<string, string>>): Promise<HostResponse> => {
     const { hostname } = new URL(url);
-    const isCheck = "meridian-deployment" in fields;
+    const isCheck = "meridian-deployment" in headers;
     if (isCheck) step(`check ${hostname.split(".")[0]}`);
     if (isCheck && !checkedAt.has(hostname)) checkedAt.set(hostname, now);
     const at = (page: Situation["page"]) => (typeof page === "function" ? page(new URL(url)) : page);

@@ -9,7 +9,7 @@ import { bytes, MiB } from "../../../../config/runtime/units.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { signClient } from "../../../../control-plane/local/door/doors.node.ts";
-import { endToEnd } from "../../../../control-plane/local/door/end-to-end-fields.ts";
+import { endToEnd } from "../../../../control-plane/local/door/end-to-end-headers.ts";
 import { effectiveConfig, unservableRoutes } from "../../../../control-plane/local/prepare/effective-config.ts";
 import { portPlan } from "../../../../control-plane/local/prepare/ports.ts";
 import { REGION_BYTES, regionsThatFit } from "../../../../control-plane/local/prepare/region-count.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { BeforePorts } from "../../../../edge/action/before.ts";
 import { RateTable } from "../../../../edge/action/rate-limit.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { countingNobody, edgeResponse } from "../../../../edge/serve/explain/edge-response.ts";
 
 test("a refusal is explained by its code and detail, and a redirect by its target", () => {
@@ -14,8 +14,8 @@ test("a refusal is explained by its code and detail, and a redirect by its targe
     reason: "country-denied",
     text: "No.",
   });
-  const fields = Fields.from([["location", "/new"]]);
-  expect(edgeResponse({ kind: "responded", what: "redirect", status: 301, fields, said: [] })).toEqual({
+  const headers = HeadersList.from([["location", "/new"]]);
+  expect(edgeResponse({ kind: "responded", what: "redirect", status: 301, headers, said: [] })).toEqual({
     status: 301,
     reason: "redirect",
     text: "Redirects to /new",

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { addMillis, epochMillis, millis } from "../../../../config/runtime/units.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import type { AdmittedRequest } from "../../../../edge/request/admit.ts";
 import {
@@ -39,9 +39,13 @@ test("an isolate with one hit an hour checks five of a thousand", () => {
 
 const response = (
   outcome: ComparedResponse["answered"]["outcome"],
-  fields: Record<string, string>,
+  headers: Record<string, string>,
   status = 200,
-): ComparedResponse => ({ status, fields: Fields.from(Object.entries(fields)), answered: { outcome, by: "origin" } });
+): ComparedResponse => ({
+  status,
+  headers: HeadersList.from(Object.entries(headers)),
+  answered: { outcome, by: "origin" },
+});
 
 test.each([
   ["confirmed", response("revalidated", {}), "same"],

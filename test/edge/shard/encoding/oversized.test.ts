@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { once, sourceOf } from "../../../../edge/body/body-parts.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import { OversizedResponses, UNSEGMENTED_MILLIS } from "../../../../edge/shard/encoding/oversized.ts";
 import type { UpstreamRequest, UpstreamResponse } from "../../../../edge/tier/tier.ts";
@@ -18,10 +18,10 @@ function shard() {
   const clock = { now: 0 };
   const oversized = new OversizedResponses(() => epochMillis(clock.now));
   /** Passes a response through, and returns whether it was marked. */
-  async function pass(fields: Record<string, string>, bytes = LARGE, request = FILL): Promise<boolean> {
-    const length = "content-length" in fields ? bytes.length : undefined;
+  async function pass(headers: Record<string, string>, bytes = LARGE, request = FILL): Promise<boolean> {
+    const length = "content-length" in headers ? bytes.length : undefined;
     const body = { kind: "stream", length, open: () => once(bytes) };
-    const given = { status: 200, fields: Fields.from(Object.entries(fields)), body } as UpstreamResponse;
+    const given = { status: 200, headers: HeadersList.from(Object.entries(headers)), body } as UpstreamResponse;
     const response = oversized.watch(request, given, oversized.needsPlain(request) ? "plain" : "as-given");
     const source = sourceOf(response.body);
     while ((await source.read()) !== undefined);
@@ -39,9 +39,9 @@ test.each<[string, Record<string, string>, typeof LARGE, boolean]>([
   ["a precompressed file that has segments", { ...CODED, ...SIZED, etag: '"1"' }, LARGE, false],
   ["a response without a tag", { "content-encoding": "gzip" }, LARGE, false],
   ["a plain file with a weak tag", { etag: 'W/"1"' }, LARGE, false],
-])("%s decides on the next fill's encoding", async (_, fields, bytes, isPlain) => {
+])("%s decides on the next fill's encoding", async (_, headers, bytes, isPlain) => {
   const { pass, needsPlain } = shard();
-  await pass(fields, bytes);
+  await pass(headers, bytes);
   expect(needsPlain()).toBe(isPlain);
 });
 

@@ -11,7 +11,7 @@ test.each([
   const response = world.send("/a", { range: "bytes=9000000-", ...condition });
   (await world.only()).respond(416, { "content-range": "bytes */3" }, "");
   const first = await world.only();
-  expect(first.request.fields.get("range")).toBe("bytes=0-0");
+  expect(first.request.headers.get("range")).toBe("bytes=0-0");
   const validators = { etag: '"a"', "last-modified": "Tue, 30 Dec 2025 00:00:00 GMT" };
   first.respond(206, { "cache-control": "max-age=60", "content-range": "bytes 0-0/3", ...validators }, "t");
   expect(await response).toMatchObject({ status });

@@ -2,17 +2,17 @@
 
 import { describe, expect, test } from "vitest";
 import { COMPARED_FILE_BYTES } from "../../../../edge/shard/fetch/compared-bodies.ts";
-import { subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { subresourceHeaders, withCookie } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 
 const FILE = { "content-type": "image/png", "cache-control": "max-age=60", etag: '"1"' };
-const IMAGE = subresourceFields("image", 1);
+const IMAGE = subresourceHeaders("image", 1);
 
 describe("a cold file with a strong ETag", () => {
   test("costs a crowd a scout and a fill", async () => {
-    const world = new TwoTiers({}, () => ({ fields: FILE, body: "image" }));
-    const all = await Promise.all([1, 2, 3].map((number) => world.get("/a.png", subresourceFields("image", number))));
+    const world = new TwoTiers({}, () => ({ headers: FILE, body: "image" }));
+    const all = await Promise.all([1, 2, 3].map((number) => world.get("/a.png", subresourceHeaders("image", number))));
     expect(all.map(({ text }) => text)).toEqual(["image", "image", "image"]);
     expect((await world.get("/a.png", IMAGE)).cache).toMatch(/shard;hit/);
     expect(world.seen.map(({ method }) => method)).toEqual(["GET", "GET"]);
@@ -23,14 +23,14 @@ describe("a cold file with a strong ETag", () => {
     ["an unknown cookie", withCookie(IMAGE, "h3=1")],
     ["a login", withCookie(IMAGE, "PHPSESSID=1")],
   ])("is stored with nothing that the origin made from %s, although the tag is the same", async (_, scout) => {
-    const world = new TwoTiers({}, ({ fields }) =>
-      fields.has("referer")
-        ? { fields: { ...FILE, "content-length": "4", "content-disposition": "attachment" }, body: "mine" }
-        : { fields: { ...FILE, "content-length": "4" }, body: "ours" },
+    const world = new TwoTiers({}, ({ headers }) =>
+      headers.has("referer")
+        ? { headers: { ...FILE, "content-length": "4", "content-disposition": "attachment" }, body: "mine" }
+        : { headers: { ...FILE, "content-length": "4" }, body: "ours" },
     );
     expect((await world.get("/a.png", scout)).text).toBe("mine");
     const { text, cache, response } = await world.get("/a.png", IMAGE);
-    expect([text, cache.includes("shard;hit"), response.fields.has("content-disposition")]).toEqual([
+    expect([text, cache.includes("shard;hit"), response.headers.has("content-disposition")]).toEqual([
       "ours",
       true,
       false,
@@ -41,9 +41,9 @@ describe("a cold file with a strong ETag", () => {
 test.each([
   ["a browser's request for a file", "/film.mp4", IMAGE],
   ["a request without any field", "/page", {}],
-])("the origin gets %s once, with its country, if the response is private", async (_, path, fields) => {
-  const world = new TwoTiers({}, () => ({ status: 302, fields: { "cache-control": "no-store", location: "/there" } }));
-  await world.get(path, fields, "GET", { country: "JP" });
+])("the origin gets %s once, with its country, if the response is private", async (_, path, headers) => {
+  const world = new TwoTiers({}, () => ({ status: 302, headers: { "cache-control": "no-store", location: "/there" } }));
+  await world.get(path, headers, "GET", { country: "JP" });
   expect(world.values("meridian-country")).toEqual(["JP"]);
 });
 

@@ -13,23 +13,23 @@ const FOR_EVER = "public, max-age=31536000, immutable";
 const FILE = { "cache-control": FOR_EVER, "content-type": "text/javascript", etag: '"a"' };
 const BROWSER = { "user-agent": "Firefox", "accept-encoding": "gzip, br" };
 const RELOAD = { ...BROWSER, "cache-control": "no-cache" };
-const NOT_FOUND: Said = { status: 404, fields: { "cache-control": "max-age=600" }, body: "missing" };
+const NOT_FOUND: Said = { status: 404, headers: { "cache-control": "max-age=600" }, body: "missing" };
 const DAY_MILLIS = 86_400_000;
 
 interface Site {
   readonly path?: string;
   /** The file's headers, besides the usual ones. */
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   /** The first visitor's headers. */
   readonly first?: Readonly<Record<string, string>>;
   readonly missing?: Said;
 }
 
 /** One request, a deployment with its purge, a restart of the shield, and a region that has never seen the file. */
-async function deployed({ path = "/app.js", fields = {}, first = BROWSER, missing = NOT_FOUND }: Site = {}) {
+async function deployed({ path = "/app.js", headers = {}, first = BROWSER, missing = NOT_FOUND }: Site = {}) {
   let respond = (_: Seen): Said => ({
-    fields: { ...FILE, ...fields },
-    body: fields["content-encoding"] === undefined ? "code" : "encoded code",
+    headers: { ...FILE, ...headers },
+    body: headers["content-encoding"] === undefined ? "code" : "encoded code",
   });
   const tiers = new TwoTiers({}, (seen) => respond(seen));
   tiers.shield.decode = () => once(new TextEncoder().encode("code"));
@@ -54,10 +54,10 @@ test("another region gets a file without the origin", async () => {
 describe.each<[string, Said]>([
   ["404", NOT_FOUND],
   ["404 without a lifetime", { status: 404 }],
-  ["404 that varies by other fields", { status: 404, fields: { "cache-control": "max-age=600", vary: "Accept" } }],
+  ["404 that varies by other fields", { status: 404, headers: { "cache-control": "max-age=600", vary: "Accept" } }],
   ["a bucket's 403", { status: 403 }],
-  ["a redirect", { status: 302, fields: { location: "/" } }],
-  ["the start page", { fields: { "content-type": "text/html", "cache-control": FOR_EVER }, body: "<html>" }],
+  ["a redirect", { status: 302, headers: { location: "/" } }],
+  ["the start page", { headers: { "content-type": "text/html", "cache-control": FOR_EVER }, body: "<html>" }],
 ])("if the origin responds with %s", (_, missing) => {
   test("reloads get the file, and leave it for others", async () => {
     const { tiers, get } = await deployed({ missing });
@@ -77,10 +77,10 @@ describe.each<[string, Said]>([
 });
 
 describe("a file that the origin has encoded", () => {
-  const fields = { "content-encoding": "gzip", vary: "Accept-Encoding" };
+  const headers = { "content-encoding": "gzip", vary: "Accept-Encoding" };
 
   test("is served as it is to a client with other encodings, and then without the origin", async () => {
-    const { tiers, get } = await deployed({ fields });
+    const { tiers, get } = await deployed({ headers });
     expect(await get({ ...BROWSER, "accept-encoding": "gzip" })).toBe("200 encoded code");
     const before = tiers.seen.length;
     tiers.moveToColdRegion();
@@ -91,9 +91,9 @@ describe("a file that the origin has encoded", () => {
   });
 
   test("is decoded for a client that does not accept its encoding", async () => {
-    const { tiers, get } = await deployed({ fields });
+    const { tiers, get } = await deployed({ headers });
     const { text, response } = await tiers.get("/app.js", { "user-agent": "curl" });
-    expect([text, response.fields.get("content-encoding"), response.fields.get("etag")]).toEqual([
+    expect([text, response.headers.get("content-encoding"), response.headers.get("etag")]).toEqual([
       "code",
       undefined,
       'W/"a"',
@@ -102,7 +102,7 @@ describe("a file that the origin has encoded", () => {
   });
 
   test("is not replaced by the 404 while no decoder is free", async () => {
-    const { tiers, get } = await deployed({ fields });
+    const { tiers, get } = await deployed({ headers });
     const { decode } = tiers.shield;
     tiers.shield.decode = () => undefined;
     expect(await get({ "user-agent": "curl" })).toMatch(/^503/);
@@ -116,18 +116,18 @@ test.each([
   ["another site, which it allows", "*", { origin: "http://other.test" }, "200 code"],
   ["another site, which it does not allow", "http://site.test", { origin: "http://other.test" }, "404 missing"],
 ])("a file that varies by Origin, for a request with %s", async (_, allowed, sent, got) => {
-  const fields = { vary: "Origin", ...(allowed && { "access-control-allow-origin": allowed }) };
-  const { get } = await deployed({ fields, first: { ...BROWSER, origin: "http://site.test" } });
+  const headers = { vary: "Origin", ...(allowed && { "access-control-allow-origin": allowed }) };
+  const { get } = await deployed({ headers, first: { ...BROWSER, origin: "http://site.test" } });
   expect(await get({ ...BROWSER, ...sent })).toBe(got);
 });
 
 test.each([
   ["nothing", NOT_FOUND],
   ["nothing, and has no lifetime", { status: 404 }],
-  ["more", { ...NOT_FOUND, fields: { "cache-control": "max-age=600", vary: "Accept" } }],
+  ["more", { ...NOT_FOUND, headers: { "cache-control": "max-age=600", vary: "Accept" } }],
 ])("another language gets the 404, which leaves the file alone although it varies by %s", async (_, missing) => {
   const first = { ...BROWSER, "accept-language": "de" };
-  const { tiers, get } = await deployed({ fields: { vary: "Accept-Language" }, first, missing });
+  const { tiers, get } = await deployed({ headers: { vary: "Accept-Language" }, first, missing });
   expect(await get({ ...BROWSER, "accept-language": "fr" })).toMatch(/^404/);
   tiers.restartShield();
   tiers.moveToColdRegion();
@@ -135,7 +135,7 @@ test.each([
 });
 
 test("a visitor with a cookie that the file varies by gets the origin's response", async () => {
-  const { get } = await deployed({ fields: { vary: "Cookie" } });
+  const { get } = await deployed({ headers: { vary: "Cookie" } });
   expect(await get({ ...BROWSER, cookie: "plan=gold" })).toBe("404 missing");
 });
 
@@ -154,7 +154,7 @@ test("Cache-Status says that the origin has dropped the file", async () => {
 
 test("a reload gets a large file", async () => {
   const [world, origin] = [new ShardWorld(), new LargeOrigin(3 * SEGMENT_BYTES)];
-  origin.fields = { "cache-control": FOR_EVER };
+  origin.headers = { "cache-control": FOR_EVER };
   await untilDone(world, origin, world.send("/film").then(bodyOf));
   const reload = world.send("/film", { "cache-control": "no-cache" });
   (await world.only()).respond(404, {});
@@ -196,12 +196,12 @@ describe("the file goes", () => {
   });
 
   test("when a reload finds another file", async () => {
-    const { get } = await deployed({ missing: { fields: { ...FILE, etag: '"b"' }, body: "fixed" } });
+    const { get } = await deployed({ missing: { headers: { ...FILE, etag: '"b"' }, body: "fixed" } });
     expect(await get(RELOAD)).toBe("200 fixed");
   });
 
   test("with a reload if it is not immutable", async () => {
-    let said: Said = { fields: { ...FILE, "cache-control": "max-age=31536000" }, body: "code" };
+    let said: Said = { headers: { ...FILE, "cache-control": "max-age=31536000" }, body: "code" };
     const tiers = new TwoTiers({}, () => said);
     await tiers.get("/app.js", BROWSER);
     said = NOT_FOUND;

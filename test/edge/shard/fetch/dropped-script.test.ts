@@ -14,12 +14,12 @@ const SCRIPT = {
 const NOT_FOUND: Said = { status: 404, body: "missing" };
 
 /** A file that was last requested hours before the deployment. A page may have been refreshed since. */
-async function deployed({ pages = {}, ttl = {}, fields = {}, missing = NOT_FOUND } = {}) {
+async function deployed({ pages = {}, ttl = {}, headers = {}, missing = NOT_FOUND } = {}) {
   const routes = [
     { name: "files", match: { paths: ["*.js"] }, origin: "shop", ttl },
     { name: "pages", origin: "shop", ...PAGES, ...pages },
   ];
-  const origin = { said: { fields: { ...SCRIPT, ...fields }, body: "code" } as Said };
+  const origin = { said: { headers: { ...SCRIPT, ...headers }, body: "code" } as Said };
   const cdn = new TwoTiers(routes, () => origin.said);
   const get = async (sent = {}) => (await cdn.get("/app.js", { "user-agent": "Firefox", ...sent })).text;
   for (const _ of [1, 2]) await get();
@@ -30,12 +30,12 @@ async function deployed({ pages = {}, ttl = {}, fields = {}, missing = NOT_FOUND
 
 test.each([
   {},
-  { ttl: { edgeSeconds: 300 }, fields: { age: "7200" } },
-  { ttl: { fileSeconds: 300 }, fields: { "cache-control": "public" } },
-  { fields: { "content-type": "text/css", "cache-control": "no-cache" } },
-  { missing: { status: 404, fields: { "cache-control": "max-age=600" }, body: "missing" } },
-  { missing: { fields: { "content-type": "text/html" }, body: "missing" } },
-  { missing: { status: 403, fields: { "x-amz-request-id": "1" }, body: "missing" } },
+  { ttl: { edgeSeconds: 300 }, headers: { age: "7200" } },
+  { ttl: { fileSeconds: 300 }, headers: { "cache-control": "public" } },
+  { headers: { "content-type": "text/css", "cache-control": "no-cache" } },
+  { missing: { status: 404, headers: { "cache-control": "max-age=600" }, body: "missing" } },
+  { missing: { headers: { "content-type": "text/html" }, body: "missing" } },
+  { missing: { status: 403, headers: { "x-amz-request-id": "1" }, body: "missing" } },
 ])("with %j, a script lasts as long as the pages, in every region and after a restart", async (site) => {
   const { cdn, get } = await deployed(site);
   expect([await get(), await get({ cookie: "session=ann" })]).toEqual(["code", "code"]);
@@ -56,7 +56,7 @@ test("a region does not begin the time anew when its shield's has ended", async 
 
 test("a script that a rollback has brought back gets the whole time at the next deployment", async () => {
   const { cdn, origin, get } = await deployed();
-  for (const said of [NOT_FOUND, { status: 304, fields: SCRIPT }, NOT_FOUND]) {
+  for (const said of [NOT_FOUND, { status: 304, headers: SCRIPT }, NOT_FOUND]) {
     origin.said = said;
     expect(await get()).toBe("code");
     await cdn.pass(PAGES_MILLIS);
@@ -73,7 +73,7 @@ test.each(["hard", "soft"] as const)("a %s purge removes it", async (severity) =
 test.each([
   { pages: { ttl: {} } },
   { pages: { match: { hosts: ["other.test"] } } },
-  { fields: { "content-type": "image/png" } },
+  { headers: { "content-type": "image/png" } },
   ...[401, 403, 410].map((status) => ({ missing: { status, body: "missing" } })),
 ])("with %j, a file goes at once", async (site) => {
   expect(await (await deployed(site)).get()).toBe("missing");

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../../config/runtime/units.ts";
 import { Cancellation } from "../../../../edge/body/in-flight.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { ABANDONED_AFTER_MILLIS, Flights } from "../../../../edge/shard/fetch/flights.ts";
 import { BURST_SCOUTS, POSTPONED_MILLIS } from "../../../../edge/shard/fetch/spare-fills.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
@@ -12,7 +12,7 @@ import { ReuseCheck } from "../../../../edge/shard/reuse-check.ts";
 import { digesterWith } from "../../../../edge/sharing/content.worker.ts";
 import { FillAllowance } from "../../../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../../../edge/sharing/predictor.ts";
-import { navigationFields } from "../../../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
 const TIMEOUT = millis(10_000);
@@ -35,7 +35,7 @@ function begin() {
     hold: () => undefined,
   };
   const flights = new Flights(ports, new ReuseCheck(ports));
-  const requestFor = (path: string, fields: Record<string, string> = {}): ShardRequest => {
+  const requestFor = (path: string, headers: Record<string, string> = {}): ShardRequest => {
     const context = {
       v: 1,
       tier: "shard",
@@ -49,7 +49,7 @@ function begin() {
       budgetMillis: TIMEOUT,
       visited: [],
     } as const;
-    const request = { method: "GET", fields: Fields.from(Object.entries(fields)), context };
+    const request = { method: "GET", headers: HeadersList.from(Object.entries(headers)), context };
     const route = world.config.routes.find(({ name }) => name === "pages") ?? expect.unreachable();
     return shardRequestOf(world.config, { request, route, leaseState: { kind: "leased" }, arrivedAt: world.now });
   };
@@ -72,10 +72,10 @@ describe("a request", () => {
     ["another URL", "/b", {}],
     ["a request that insists on a new answer", "/a", { "cache-control": "no-cache" }],
     ["a field that may select a variant", "/a", { "accept-encoding": "br" }],
-  ])("begins a flight of its own for %s", async (_what, path, fields) => {
+  ])("begins a flight of its own for %s", async (_what, path, headers) => {
     const { requestFor, join } = begin();
     join(requestFor("/a"));
-    expect(join(requestFor(path, fields as Record<string, string>)).isLeader).toBe(true);
+    expect(join(requestFor(path, headers as Record<string, string>)).isLeader).toBe(true);
   });
 
   test("does not join a flight from before a purge of its URL, but joins one from before another purge", async () => {
@@ -165,7 +165,7 @@ test("fails if the next tier rejects against its contract, and cannot be joined 
 
 test.each(["the last scout", "a bounded time"])("in a burst of cold pages, fills wait for %s", async (end) => {
   const world = new ShardWorld();
-  for (let page = 0; page <= BURST_SCOUTS; page += 1) void world.send(`/${page}`, navigationFields(page));
+  for (let page = 0; page <= BURST_SCOUTS; page += 1) void world.send(`/${page}`, navigationHeaders(page));
   await world.settle();
   const [last, ...others] = world.requests.splice(0);
   for (const scout of others) {

@@ -22,9 +22,9 @@ describe("a URL with a cached page, and a fragment for htmx", () => {
     ["empty", { ...HTML, ...vary }, ""],
     ["empty and without a type", vary, ""],
     ["plain text", { ...HTML, ...vary }, "3 items"],
-  ])("passes a fragment that is %s, and keeps the page", async (_, fields, body) => {
+  ])("passes a fragment that is %s, and keeps the page", async (_, headers, body) => {
     const cdn = new TwoTiers({ ttl, framework: "htmx" }, (seen) =>
-      seen.fields.has("hx-request") ? { fields, body } : { fields: { ...HTML, ...vary }, body: "<p>Tea" },
+      seen.headers.has("hx-request") ? { headers, body } : { headers: { ...HTML, ...vary }, body: "<p>Tea" },
     );
     await inTurn(cdn, 3);
     for (const fragment of await inTurn(cdn, 4, HTMX)) expect(fragment).toMatchObject({ status: 200, text: body });
@@ -34,7 +34,7 @@ describe("a URL with a cached page, and a fragment for htmx", () => {
   test("gives no visitor the blank page of a dead program, whatever encoding they accept", async () => {
     let isDead = false;
     const cdn = new TwoTiers({ ttl, framework: "htmx" }, () => ({
-      fields: { ...HTML, vary: "HX-Request, Accept-Encoding" },
+      headers: { ...HTML, vary: "HX-Request, Accept-Encoding" },
       body: isDead ? "" : "<p>Tea",
     }));
     const cached = { ...BROWSER, "accept-encoding": "br" };
@@ -49,9 +49,9 @@ describe("a URL with a cached page, and a fragment for htmx", () => {
 test("a slow page reaches its visitor, although another encoding of it is stored during its five seconds", async () => {
   const end = Promise.withResolvers<undefined>();
   const cdn = new TwoTiers({ ttl, sameForAll: true, compress: "off" }, (seen) => ({
-    fields: { ...HTML, vary: "Accept-Encoding" },
+    headers: { ...HTML, vary: "Accept-Encoding" },
     body: "<p>Tea",
-    ...(seen.fields.get("accept-encoding") === "gzip" && { rest: () => end.promise }),
+    ...(seen.headers.get("accept-encoding") === "gzip" && { rest: () => end.promise }),
   }));
   const slow = cdn.get("/", { ...BROWSER, "accept-encoding": "gzip" });
   await cdn.pass(1_000);

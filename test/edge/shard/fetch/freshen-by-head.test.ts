@@ -10,19 +10,19 @@ const DATE = "Wed, 31 Dec 2025 00:00:00 GMT";
 const FRESH = { "cache-control": "max-age=60", etag: '"a"' };
 
 /** A world with a stored response that is now stale, or still fresh. */
-async function worldWith(fields: Record<string, string>, age = 61_000): Promise<ShardWorld> {
+async function worldWith(headers: Record<string, string>, age = 61_000): Promise<ShardWorld> {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).respond(200, fields, LARGE);
+  (await world.only()).respond(200, headers, LARGE);
   await first;
   await world.pass(age);
   return world;
 }
 
 /** Sends a HEAD request that bypasses the store, and responds to it with these headers. */
-async function head(world: ShardWorld, status: number, fields: Record<string, string>, more = {}): Promise<void> {
+async function head(world: ShardWorld, status: number, headers: Record<string, string>, more = {}): Promise<void> {
   const response = world.send("/a", { "cache-control": "no-cache", ...more }, {}, "HEAD");
-  (await world.only()).respond(status, fields);
+  (await world.only()).respond(status, headers);
   await response;
   await world.settle();
 }
@@ -45,7 +45,7 @@ describe("a HEAD with the stored validators", () => {
     await head(world, 200, { "cache-control": "max-age=60", ...validator, "x-new": "1" });
     const response = await world.send("/a");
     expect(statusOf(response)).toContain(";hit;ttl=60");
-    expect(response.fields.get("x-new")).toBe("1");
+    expect(response.headers.get("x-new")).toBe("1");
     expect(await textOf(response)).toBe(LARGE);
   });
 
@@ -87,9 +87,9 @@ describe("a HEAD with other validators", () => {
     ["another length", 200, { etag: '"a"', "content-length": "5" }],
     ["that it is gone", 410, {}],
     ["that it is not there", 404, {}],
-  ])("makes a fresh GET stale: %s", async (_name, status, fields) => {
+  ])("makes a fresh GET stale: %s", async (_name, status, headers) => {
     const world = await worldWith({ ...FRESH, "content-length": `${LARGE.length}` }, 1_000);
-    await head(world, status, fields);
+    await head(world, status, headers);
     expect(await isHit(world)).toBe(false);
   });
 });
@@ -132,7 +132,7 @@ test.each([
   (await world.only()).respond(status, FRESH, body);
   await world.settle();
   const response = await world.send("/a", {}, {}, "HEAD");
-  expect([statusOf(response), response.fields.get("content-length"), response.body.kind]).toEqual([
+  expect([statusOf(response), response.headers.get("content-length"), response.body.kind]).toEqual([
     expect.stringContaining(";hit"),
     length,
     "none",
@@ -141,9 +141,9 @@ test.each([
 
 test("a date from the response's own second confirms nothing, to a HEAD or to a GET", async () => {
   const second = "Thu, 01 Jan 2026 00:00:00 GMT";
-  const fields = { "cache-control": "max-age=60", "last-modified": second };
-  const world = await worldWith({ ...fields, date: second });
-  await head(world, 200, fields);
+  const headers = { "cache-control": "max-age=60", "last-modified": second };
+  const world = await worldWith({ ...headers, date: second });
+  await head(world, 200, headers);
   void world.send("/a");
-  expect((await world.only()).request.fields.has("if-modified-since")).toBe(false);
+  expect((await world.only()).request.headers.has("if-modified-since")).toBe(false);
 });

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import {
   CatchUpAllowance,
   type FetchPurpose,
@@ -17,7 +17,7 @@ interface FetchOptions {
   readonly visitors?: number;
   readonly takesSlot?: boolean;
   readonly method?: string;
-  readonly fields?: Record<string, string>;
+  readonly headers?: Record<string, string>;
   readonly context?: object;
 }
 
@@ -27,24 +27,24 @@ function requestOf({
   visitors = 1,
   takesSlot = true,
   method = "GET",
-  fields,
+  headers,
   context,
 }: FetchOptions) {
   return {
     method,
-    fields: Fields.from(Object.entries({ "user-agent": "Mozilla/5.0", ...fields })),
+    headers: HeadersList.from(Object.entries({ "user-agent": "Mozilla/5.0", ...headers })),
     context: { url: "https://site.test/a.png", colo: "SYD", fill: { cookies: [] }, ...context },
     urgency: () => urgencyOf(purpose, visitors, { takesSlot }),
   } as UpstreamRequest;
 }
 
-const PAGE = { fields: { "sec-fetch-mode": "navigate" }, context: { url: "https://site.test/news" } };
+const PAGE = { headers: { "sec-fetch-mode": "navigate" }, context: { url: "https://site.test/news" } };
 
 test.each<[string, FetchOptions, number]>([
   ["a lone visitor's file", {}, 0],
   ["a file for two visitors", { visitors: 2 }, 800],
   ["a page", PAGE, 200],
-  ["a range", { fields: { range: "bytes=0-9" } }, 200],
+  ["a range", { headers: { range: "bytes=0-9" } }, 200],
   ["a HEAD", { method: "HEAD" }, 200],
   ["a fill with credentials", { context: { fill: undefined } }, 200],
   ["a refresh", { visitors: 0, takesSlot: false }, 200],

@@ -29,8 +29,8 @@ test.each([
   ["/cart", HTML, false],
   ["/my-account/orders", HTML, false],
   ["/health", HTML, false],
-])("%s with %j becomes a hit: %s", async (path, fields, isHit) => {
-  const cdn = new TwoTiers(ROUTE, () => ({ fields, body: "<p>Tea" }));
+])("%s with %j becomes a hit: %s", async (path, headers, isHit) => {
+  const cdn = new TwoTiers(ROUTE, () => ({ headers, body: "<p>Tea" }));
   for (const _ of [1, 2]) await cdn.get(path, BROWSER);
   expect((await cdn.get(path, BROWSER)).cache.includes(";hit")).toBe(isHit);
 });
@@ -42,7 +42,7 @@ test.each([
   ["more bytes than are searched", (id: number) => `<p>${id}`.padEnd(2 * MiB + 1)],
   ["no tag, like a health check", (id: number) => `ok ${id}, load < 1`],
 ])("each visitor gets their own page if it has %s", async (_, bodyOf) => {
-  const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: bodyOf(cdn.seen.length) }));
+  const cdn = new TwoTiers(ROUTE, () => ({ headers: HTML, body: bodyOf(cdn.seen.length) }));
   const pages = [];
   for (let visitor = 0; visitor < 5; visitor++) pages.push(await cdn.get("/form", BROWSER));
   expect(new Set(pages.map(({ text }) => text)).size).toBe(5);
@@ -50,7 +50,7 @@ test.each([
 });
 
 test("a hundred visitors of such a page cost the origin hardly more than a hundred requests", async () => {
-  const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: '<input type="hidden" name="_token" value="1">' }));
+  const cdn = new TwoTiers(ROUTE, () => ({ headers: HTML, body: '<input type="hidden" name="_token" value="1">' }));
   for (let visitor = 0; visitor < 100; visitor++) {
     await cdn.get("/form", BROWSER);
     await cdn.pass(5_000);
@@ -61,7 +61,7 @@ test("a hundred visitors of such a page cost the origin hardly more than a hundr
 test("a page is shared only while it has no token", async () => {
   let hasForm = false;
   const cdn = new TwoTiers(ROUTE, () => ({
-    fields: HTML,
+    headers: HTML,
     body: hasForm ? `<meta name="csrf-token" content="${cdn.seen.length}">` : "<p>Tea",
   }));
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
@@ -77,7 +77,7 @@ test("a page is shared only while it has no token", async () => {
 
 test("a page with the origin's own lifetime is shared as the origin says", async () => {
   const body = '<input type="hidden" name="_token" value="for-all">';
-  const cdn = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "cache-control": "max-age=60" }, body }));
+  const cdn = new TwoTiers(ROUTE, () => ({ headers: { ...HTML, "cache-control": "max-age=60" }, body }));
   for (const _ of [1, 2]) await cdn.get("/", BROWSER);
   expect((await cdn.get("/", BROWSER)).cache).toContain(";hit");
 });
@@ -86,7 +86,7 @@ test.each([
   ["alone", ROUTE],
   ["beside a default lifetime", { ttl: { pageSeconds: 300, defaultSeconds: 60 } }],
 ])("with the setting %s, links that are opened once reach the origin once", async (_, route) => {
-  const cdn = new TwoTiers(route, () => ({ fields: HTML, body: "<p>Thank you", tookMillis: 400 }));
+  const cdn = new TwoTiers(route, () => ({ headers: HTML, body: "<p>Thank you", tookMillis: 400 }));
   const links = ["/confirm/4f1c", "/vote?for=7", "/confirm?token=4f1c"];
   for (const link of links) await cdn.get(link, { ...BROWSER, "sec-fetch-mode": "navigate", cookie: "theme=dark" });
   await cdn.pass(10_000);
@@ -98,7 +98,7 @@ test.each([
   ["shield", {}],
 ])("a link reaches the origin once from its %s, after others of its path were private", async (tier, cookies) => {
   const cdn = new TwoTiers(ROUTE, ({ path }) => ({
-    fields: { ...HTML, ...(!path.endsWith("=valid") && { "cache-control": "no-store" }) },
+    headers: { ...HTML, ...(!path.endsWith("=valid") && { "cache-control": "no-store" }) },
     body: "<p>Thank you",
   }));
   const fromSite = { ...BROWSER, ...cookies, "sec-fetch-site": "same-origin" };
@@ -108,17 +108,17 @@ test.each([
 });
 
 test("a page with the origin's own lifetime is still a hit for its second visitor", async () => {
-  const cdn = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "cache-control": "max-age=60" } }));
+  const cdn = new TwoTiers(ROUTE, () => ({ headers: { ...HTML, "cache-control": "max-age=60" } }));
   await cdn.get("/", BROWSER);
   expect((await cdn.get("/", BROWSER)).cache).toContain(";hit");
 });
 
 describe("an origin that chooses the language by Accept-Language", () => {
-  const translating = (fields: object, english: object = { "content-language": "en" }) =>
+  const translating = (headers: object, english: object = { "content-language": "en" }) =>
     new TwoTiers(ROUTE, (seen) => {
-      const isGerman = seen.fields.get("accept-language")?.startsWith("de");
+      const isGerman = seen.headers.get("accept-language")?.startsWith("de");
       const language = isGerman ? { "content-language": "de" } : english;
-      return { fields: { ...HTML, ...language, ...fields }, body: isGerman ? "<p>de" : "<p>en" };
+      return { headers: { ...HTML, ...language, ...headers }, body: isGerman ? "<p>de" : "<p>en" };
     });
   const LANGUAGES = ["de", "en", "en", "en", "de", "de", "en", "de"];
   async function visit(cdn: TwoTiers) {
@@ -144,7 +144,7 @@ describe("an origin that chooses the language by Accept-Language", () => {
 test("a page that an editor translates is shared again", async () => {
   let language = "en";
   const cdn = new TwoTiers(ROUTE, () => ({
-    fields: { ...HTML, "content-language": language },
+    headers: { ...HTML, "content-language": language },
     body: `<p>${language}`,
   }));
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);

@@ -8,12 +8,12 @@ const FRESH = { "cache-control": "max-age=60" };
 const ALL = { ...CONFIG, routes: [{ name: "pages", origin: "shop", forward: "all" as const }] };
 
 /** A world in which the origin has sent this part to a client that requested `range`. */
-async function withPart(range: string, contentRange: string, body: string, fields: Record<string, string> = {}) {
+async function withPart(range: string, contentRange: string, body: string, headers: Record<string, string> = {}) {
   const world = new ShardWorld(ALL);
   const first = world.send("/a", { range });
   const call = await world.only();
-  expect(call.request.fields.get("range")).toBe(range);
-  call.respond(206, { ...FRESH, "content-range": contentRange, ...fields }, body);
+  expect(call.request.headers.get("range")).toBe(range);
+  call.respond(206, { ...FRESH, "content-range": contentRange, ...headers }, body);
   const response = await first;
   expect([response.status, await textOf(response)]).toEqual([206, body]);
   await world.settle();
@@ -29,7 +29,7 @@ describe("a stored part", () => {
   ])("serves %s", async (range, text, contentRange) => {
     const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
     const response = await world.send("/a", { range });
-    expect([response.status, response.fields.get("content-range"), await textOf(response)]).toEqual([
+    expect([response.status, response.headers.get("content-range"), await textOf(response)]).toEqual([
       206,
       contentRange,
       text,
@@ -40,7 +40,7 @@ describe("a stored part", () => {
   test("responds with 416 and serves HEAD, because its total length is known", async () => {
     const world = await withPart("bytes=-6", "bytes 4-9/10", "456789");
     expect((await world.send("/a", { range: "bytes=10-" })).status).toBe(416);
-    expect((await world.send("/a", {}, {}, "HEAD")).fields.get("content-length")).toBe("10");
+    expect((await world.send("/a", {}, {}, "HEAD")).headers.get("content-length")).toBe("10");
     expect(world.requests).toHaveLength(0);
   });
 
@@ -99,10 +99,10 @@ describe("the missing bytes", () => {
     const world = await withPart(range, where, held, { etag: '"1"' });
     const whole = world.send("/a");
     const call = await world.only();
-    expect([call.request.fields.get("range"), call.request.fields.get("if-range")]).toEqual([rest, '"1"']);
+    expect([call.request.headers.get("range"), call.request.headers.get("if-range")]).toEqual([rest, '"1"']);
     call.respond(206, { ...FRESH, "content-range": whereRest, etag: '"1"' }, came);
     const response = await whole;
-    expect([response.status, await textOf(response), response.fields.has("content-range")]).toEqual([
+    expect([response.status, await textOf(response), response.headers.has("content-range")]).toEqual([
       200,
       "0123456789",
       false,
@@ -118,12 +118,12 @@ describe("the missing bytes", () => {
     ["no tag", { "content-range": "bytes 5-9/10" }],
     ["another length", { etag: '"1"', "content-range": "bytes 5-9/11" }],
     ["a gap", { etag: '"1"', "content-range": "bytes 6-9/10" }],
-  ])("is not joined to what has %s: everything is fetched", async (_name, fields) => {
+  ])("is not joined to what has %s: everything is fetched", async (_name, headers) => {
     const world = await withPart("bytes=0-4", "bytes 0-4/10", "01234", { etag: '"1"' });
     const whole = world.send("/a");
-    (await world.only()).respond(206, { ...FRESH, ...fields } as Record<string, string>, "abcde");
+    (await world.only()).respond(206, { ...FRESH, ...headers } as Record<string, string>, "abcde");
     const all = await world.only();
-    expect(all.request.fields.has("range")).toBe(false);
+    expect(all.request.headers.has("range")).toBe(false);
     all.respond(200, { ...FRESH, etag: '"2"' }, "abcdefghij");
     expect(await textOf(await whole)).toBe("abcdefghij");
   });

@@ -2,10 +2,10 @@
 // test/cost/late-crowds.test.ts has what that saves a crowd.
 
 import { describe, expect, test } from "vitest";
-import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { navigationHeaders, withCookie } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 
-const GUEST = navigationFields();
+const GUEST = navigationHeaders();
 const CONTEXTS = { visitor: {}, repeat: { isRepeat: true } } as const;
 
 async function withStoredPage(): Promise<ShardWorld> {
@@ -22,7 +22,7 @@ async function withStoredPage(): Promise<ShardWorld> {
 describe.each([
   ["scout", async () => new ShardWorld(), GUEST],
   ["comparison", withStoredPage, withCookie(GUEST, "theme=dark")],
-])("during the %s", (_, worldOf, fields) => {
+])("during the %s", (_, worldOf, headers) => {
   test.each([
     ["visitor", "visitor", "waits", 1],
     ["visitor", "repeat", "waits", 1],
@@ -31,7 +31,7 @@ describe.each([
   ] as const)("of a %s, a %s %s", async (first, second, _, fetches) => {
     const world = await worldOf();
     for (const kind of [first, second]) {
-      void world.send("/a", fields, CONTEXTS[kind]);
+      void world.send("/a", headers, CONTEXTS[kind]);
       await world.settle();
     }
     expect(world.requests).toHaveLength(fetches);

@@ -4,7 +4,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FILL_AGENT } from "../../../../config/runtime/http/browser-fields.ts";
+import { FILL_AGENT } from "../../../../config/runtime/http/browser-headers.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import { type Said, type Seen, TwoTiers } from "../../../fixtures/two-tiers.ts";
 
@@ -12,9 +12,9 @@ const PUBLIC = { "cache-control": "public, max-age=60" };
 
 /** An origin whose response contains everything that it received. */
 const echo =
-  (fields: Record<string, string>) =>
-  ({ fields: seen }: Seen): Said => ({
-    fields,
+  (headers: Record<string, string>) =>
+  ({ headers: seen }: Seen): Said => ({
+    headers,
     body: [...seen].filter(([name]) => name !== "traceparent").join("\n"),
   });
 
@@ -54,8 +54,8 @@ describe("the response to a request with credentials", () => {
     ["is private", { "cache-control": "private, max-age=60" }],
     ["varies by the cookie", { ...PUBLIC, vary: "Cookie" }],
     ["varies by anything", { ...PUBLIC, vary: "*" }],
-  ] as [string, Record<string, string>][])("invites nothing where it %s", async (_, fields) => {
-    const world = new TwoTiers({}, echo(fields));
+  ] as [string, Record<string, string>][])("invites nothing where it %s", async (_, headers) => {
+    const world = new TwoTiers({}, echo(headers));
     await world.get("/a", { cookie: "visitor=1" });
     expect(world.seen).toHaveLength(1);
   });
@@ -70,18 +70,18 @@ describe("the response to a request with credentials", () => {
 
   test("is made with all of the client's headers, because no one else gets it", async () => {
     const world = new TwoTiers({}, echo({ "cache-control": "private", vary: "RSC, Accept, Cookie" }));
-    const fields = { cookie: "session=1", rsc: "1", accept: "text/x-component", "x-api-key": "k" };
-    const { text, cache } = await world.get("/a", fields);
-    for (const [name, value] of Object.entries(fields)) expect(text).toContain(`${name},${value}`);
+    const headers = { cookie: "session=1", rsc: "1", accept: "text/x-component", "x-api-key": "k" };
+    const { text, cache } = await world.get("/a", headers);
+    for (const [name, value] of Object.entries(headers)) expect(text).toContain(`${name},${value}`);
     expect(cache).not.toContain("vary-withheld");
     expect(world.seen).toHaveLength(1);
   });
 });
 
 describe("Accept, Accept-Language and Origin", () => {
-  const byAccept = ({ fields }: Seen): Said => {
-    const accept = fields.get("accept") ?? "any";
-    return { status: accept.includes("json") ? 406 : 200, fields: { "cache-control": "max-age=60" }, body: accept };
+  const byAccept = ({ headers }: Seen): Said => {
+    const accept = headers.get("accept") ?? "any";
+    return { status: accept.includes("json") ? 406 : 200, headers: { "cache-control": "max-age=60" }, body: accept };
   };
 
   test.each(["application/json", "<script>evil</script>", "text/html;a=evil"])(
@@ -95,9 +95,9 @@ describe("Accept, Accept-Language and Origin", () => {
   );
 
   test("reach an origin that names them, and select its responses", async () => {
-    const world = new TwoTiers({}, ({ fields }) => ({
-      fields: { ...PUBLIC, vary: "Accept-Language" },
-      body: fields.get("accept-language") ?? "none",
+    const world = new TwoTiers({}, ({ headers }) => ({
+      headers: { ...PUBLIC, vary: "Accept-Language" },
+      body: headers.get("accept-language") ?? "none",
     }));
     expect((await world.get("/a", { "accept-language": "de" })).text).toBe("de");
     expect((await world.get("/a", { "accept-language": "fr;q=0.5" })).text).toBe("fr;q=0.5");
@@ -108,9 +108,9 @@ describe("Accept, Accept-Language and Origin", () => {
   });
 
   test.each([{}, { forward: "all" }])("reach it as they were written, however long or odd, with %j", async (route) => {
-    const world = new TwoTiers(route, ({ fields }) => ({
-      fields: { ...PUBLIC, vary: "Accept" },
-      body: fields.get("accept") ?? "none",
+    const world = new TwoTiers(route, ({ headers }) => ({
+      headers: { ...PUBLIC, vary: "Accept" },
+      body: headers.get("accept") ?? "none",
     }));
     const values = ["b/b, a/a", "a/a,b/b", "*/*", "", "*; q=.2", "a/a,".repeat(100), "a/a,".repeat(300)];
     for (const accept of [...values, ...values]) {
@@ -121,10 +121,10 @@ describe("Accept, Accept-Language and Origin", () => {
 
   test("select wherever they were sent, in every tier, even if one response does not name them", async () => {
     // The origin negotiates, but its 406 has no `Vary`.
-    const world = new TwoTiers({}, ({ fields }) =>
-      fields.get("accept")?.includes("evil")
-        ? { status: 406, fields: { "cache-control": "max-age=60" }, body: "evil" }
-        : { fields: { ...PUBLIC, vary: "Accept" }, body: "page" },
+    const world = new TwoTiers({}, ({ headers }) =>
+      headers.get("accept")?.includes("evil")
+        ? { status: 406, headers: { "cache-control": "max-age=60" }, body: "evil" }
+        : { headers: { ...PUBLIC, vary: "Accept" }, body: "page" },
     );
     await world.get("/a", { accept: "text/html" });
     await world.get("/a?other", { accept: "text/html" });
@@ -134,10 +134,10 @@ describe("Accept, Accept-Language and Origin", () => {
   });
 
   test("select at a shard that has nothing stored for the URL, by what its shield knows", async () => {
-    const world = new TwoTiers({}, ({ fields }) =>
-      fields.get("accept")?.includes("evil")
-        ? { status: 406, fields: { "cache-control": "max-age=60" }, body: "evil" }
-        : { fields: { ...PUBLIC, vary: "Accept" }, body: "page" },
+    const world = new TwoTiers({}, ({ headers }) =>
+      headers.get("accept")?.includes("evil")
+        ? { status: 406, headers: { "cache-control": "max-age=60" }, body: "evil" }
+        : { headers: { ...PUBLIC, vary: "Accept" }, body: "page" },
     );
     const another = new TwoTiers({}, () => ({}));
     another.shard.upstream = world.shard.upstream;
@@ -155,18 +155,18 @@ describe("Accept, Accept-Language and Origin", () => {
   });
 
   test("of many clients cost one fill if the origin does not vary by them", async () => {
-    const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: "page" }));
+    const world = new TwoTiers({}, () => ({ headers: PUBLIC, body: "page" }));
     const languages = Array.from({ length: 50 }, (_, index) => ({ "accept-language": `de;q=0.${index}` }));
-    await Promise.all(languages.map((fields) => world.get("/a", fields)));
+    await Promise.all(languages.map((headers) => world.get("/a", headers)));
     expect(world.values("user-agent")).toEqual(["-", FILL_AGENT]);
   });
 });
 
 test("an encoded response is only for clients that accept the encoding, even if its origin omits that", async () => {
-  const world = new TwoTiers({ compress: "off" }, ({ fields }) =>
-    fields.get("accept-encoding")?.includes("gzip")
-      ? { fields: { ...PUBLIC, "content-encoding": "gzip" }, body: "zipped" }
-      : { fields: PUBLIC, body: "plain" },
+  const world = new TwoTiers({ compress: "off" }, ({ headers }) =>
+    headers.get("accept-encoding")?.includes("gzip")
+      ? { headers: { ...PUBLIC, "content-encoding": "gzip" }, body: "zipped" }
+      : { headers: PUBLIC, body: "plain" },
   );
   expect((await world.get("/a", { "accept-encoding": "gzip" })).text).toBe("zipped");
   expect((await world.get("/a")).text).toBe("plain");
@@ -175,9 +175,9 @@ test("an encoded response is only for clients that accept the encoding, even if 
 
 describe("a request header that responses vary by and that shared fills do not send", () => {
   /** Pages for browsers, and data for the framework's script on these pages. */
-  const framework = ({ fields }: Seen): Said => ({
-    fields: { ...PUBLIC, vary: "RSC, Next-Router-State-Tree, Accept-Encoding" },
-    body: fields.has("rsc") ? `data for ${fields.get("next-router-state-tree")}` : "page",
+  const framework = ({ headers }: Seen): Said => ({
+    headers: { ...PUBLIC, vary: "RSC, Next-Router-State-Tree, Accept-Encoding" },
+    body: headers.has("rsc") ? `data for ${headers.get("next-router-state-tree")}` : "page",
   });
   const RSC = { rsc: "1", "next-router-state-tree": "tree" };
 
@@ -187,7 +187,7 @@ describe("a request header that responses vary by and that shared fills do not s
     ["after another such request", [RSC]],
   ] as [string, Record<string, string>[]][])("is sent for its client alone, who is told: %s", async (_, before) => {
     const world = new TwoTiers({}, framework);
-    for (const fields of before) await world.get("/a", fields);
+    for (const headers of before) await world.get("/a", headers);
     const got = await world.get("/a", RSC);
     expect(got.text).toBe("data for tree");
     expect(got.cache).toMatch(/meridian-shield;.*detail=vary-withheld.*, meridian-shard;.*detail=vary-withheld/);
@@ -225,11 +225,11 @@ describe("a request header that responses vary by and that shared fills do not s
   test("is handled in the same way for HEAD, which does not change the stored page", async () => {
     const world = new TwoTiers({}, (seen) => ({
       ...framework(seen),
-      fields: { ...framework(seen).fields, etag: seen.fields.has("rsc") ? '"data"' : '"page"' },
+      headers: { ...framework(seen).headers, etag: seen.headers.has("rsc") ? '"data"' : '"page"' },
     }));
     await world.get("/a");
     const head = await world.get("/a", RSC, "HEAD");
-    expect([head.response.fields.get("etag"), head.cache.includes("vary-withheld")]).toEqual(['"data"', true]);
+    expect([head.response.headers.get("etag"), head.cache.includes("vary-withheld")]).toEqual(['"data"', true]);
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
   });
 
@@ -252,9 +252,9 @@ describe("a request header that responses vary by and that shared fills do not s
 
   test("is detected for at most eight names per URL: requests with others bypass the cache", async () => {
     const names = Array.from({ length: 12 }, (_, index) => `x-field-${String.fromCharCode(97 + index)}`);
-    const world = new TwoTiers({ detectVary: true }, ({ fields }) => ({
-      fields: { ...PUBLIC, vary: names.join() },
-      body: names.filter((name) => fields.has(name)).join(),
+    const world = new TwoTiers({ detectVary: true }, ({ headers }) => ({
+      headers: { ...PUBLIC, vary: names.join() },
+      body: names.filter((name) => headers.has(name)).join(),
     }));
     const [first = "", last = ""] = [names[0], names.at(-1)];
     for (const name of [first, last]) expect((await world.get("/a", { [name]: "1" })).text).toBe(name);
@@ -265,15 +265,15 @@ describe("a request header that responses vary by and that shared fills do not s
   test("selects no variant if its value is too long, even if it is detected", async () => {
     const world = new TwoTiers({ detectVary: true }, framework);
     const long = { rsc: "x".repeat(EDGE_LIMITS.selectingCharacters + 1) };
-    for (const fields of [long, {}, long]) await world.get("/a", fields);
+    for (const headers of [long, {}, long]) await world.get("/a", headers);
     expect((await world.get("/a", long)).cache).toContain("detail=vary-withheld");
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
   });
 
   test("is constant if it is User-Agent: one response for all whose own is the same, and this is reported", async () => {
-    const world = new TwoTiers({ detectVary: true }, ({ fields }) => ({
-      fields: { ...PUBLIC, vary: "User-Agent" },
-      body: fields.get("user-agent")?.includes("Mobi") ? "narrow" : "wide",
+    const world = new TwoTiers({ detectVary: true }, ({ headers }) => ({
+      headers: { ...PUBLIC, vary: "User-Agent" },
+      body: headers.get("user-agent")?.includes("Mobi") ? "narrow" : "wide",
     }));
     const visit = (agent: string) => world.get("/a", { "user-agent": agent });
     expect((await visit("curl")).response.meta.withheld).toEqual(["user-agent"]);
@@ -286,7 +286,7 @@ describe("a request header that responses vary by and that shared fills do not s
   test.each(["Range", "X-Forwarded-Proto", "Via", "Host", "Connection", "Meridian-Device", "If-None-Match"])(
     "is none of these, which Meridian or the protocol sets: %s",
     async (name) => {
-      const world = new TwoTiers({}, () => ({ fields: { ...PUBLIC, vary: name }, body: "page" }));
+      const world = new TwoTiers({}, () => ({ headers: { ...PUBLIC, vary: name }, body: "page" }));
       const got = await world.get("/a", { [name.toLowerCase()]: "bytes=0-9" });
       expect(got.cache).not.toContain("vary-withheld");
       expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
@@ -294,7 +294,7 @@ describe("a request header that responses vary by and that shared fills do not s
   );
 
   test("is ignored in an origin's errors, which cost no second request", async () => {
-    const world = new TwoTiers({}, () => ({ status: 503, fields: { vary: "RSC" } }));
+    const world = new TwoTiers({}, () => ({ status: 503, headers: { vary: "RSC" } }));
     await world.get("/a", RSC);
     expect(world.seen).toHaveLength(1);
   });
@@ -303,10 +303,10 @@ describe("a request header that responses vary by and that shared fills do not s
     let requestCount = 0;
     const world = new TwoTiers({}, () => {
       requestCount += 1;
-      return { fields: { ...PUBLIC, vary: ["Accept", "Accept-Language", "Origin"].slice(0, requestCount).join() } };
+      return { headers: { ...PUBLIC, vary: ["Accept", "Accept-Language", "Origin"].slice(0, requestCount).join() } };
     });
-    const fields = { accept: "text/css", "accept-language": "de", origin: "http://site.test" };
-    const response = world.shield.send("/a.css", fields, { tier: "shield", fill: { cookies: [] } });
+    const headers = { accept: "text/css", "accept-language": "de", origin: "http://site.test" };
+    const response = world.shield.send("/a.css", headers, { tier: "shield", fill: { cookies: [] } });
     await world.shield.settle();
     expect((await response).status).toBe(200);
     expect(world.seen).toHaveLength(3);
@@ -317,7 +317,7 @@ describe("if the route forwards everything, a response that varies by Meridian's
   test.each(["X-Forwarded-For", "Forwarded", "Accept, Via", "Meridian-Country", "traceparent"])(
     "is that client's own, whatever others write into the header: %s",
     async (vary) => {
-      const world = new TwoTiers({ forward: "all" }, () => ({ fields: { ...PUBLIC, vary }, body: "yours" }));
+      const world = new TwoTiers({ forward: "all" }, () => ({ headers: { ...PUBLIC, vary }, body: "yours" }));
       await world.get("/a");
       expect((await world.get("/a")).cache).not.toContain("meridian-shard;hit");
       expect(world.seen).toHaveLength(2);
@@ -327,7 +327,7 @@ describe("if the route forwards everything, a response that varies by Meridian's
   test.each(["X-Forwarded-Proto", "X-Forwarded-Host", "X-Other"])(
     "is stored if the information is in the key: %s",
     async (vary) => {
-      const world = new TwoTiers({ forward: "all" }, () => ({ fields: { ...PUBLIC, vary }, body: "ours" }));
+      const world = new TwoTiers({ forward: "all" }, () => ({ headers: { ...PUBLIC, vary }, body: "ours" }));
       await world.get("/a");
       expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
     },
@@ -358,7 +358,7 @@ describe("for any requests", () => {
   const value = fc.constantFrom("", "a", "de, en;q=0.5", "text/html", "bytes=0-1", '"a"', "evil=1", "no-cache", "1");
   const request = fc.dictionary(fc.constantFrom(...names), value, { maxKeys: 6 });
   // Ranges are left out: which part is requested from an origin depends on what is known about the URL.
-  const whole = request.filter((fields) => !("range" in fields || "if-range" in fields));
+  const whole = request.filter((headers) => !("range" in headers || "if-range" in headers));
   const method = fc.constantFrom("GET", "GET", "GET", "HEAD");
   const rule = fc.constantFrom<object>(
     {},
@@ -369,7 +369,7 @@ describe("for any requests", () => {
   );
   const said = fc.record({
     status: fc.constantFrom(200, 200, 200, 404, 406),
-    fields: fc.record(
+    headers: fc.record(
       {
         "cache-control": fc.constantFrom("public, max-age=60", "max-age=60", "s-maxage=60", "no-cache", "private"),
         vary: fc.constantFrom("Accept", "RSC, Accept-Language", "Cookie", "Origin, X-Other", "User-Agent", "RSC"),
@@ -383,9 +383,9 @@ describe("for any requests", () => {
     let stored = 0;
     const others = fc.array(fc.tuple(request, method), { minLength: 1, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(rule, said, others, whole, async (route, { status, fields }, before, mine) => {
+      fc.asyncProperty(rule, said, others, whole, async (route, { status, headers }, before, mine) => {
         // Everything that the response depends on is in its `Vary`, except that the body lists all received headers.
-        const origin = (seen: Seen): Said => ({ ...echo(fields)(seen), status });
+        const origin = (seen: Seen): Said => ({ ...echo(headers)(seen), status });
         const world = new TwoTiers(route, origin);
         for (const [theirs, how] of before) await world.get("/a", theirs, how);
         const requestsBefore = world.seen.length;

@@ -15,14 +15,14 @@ test.each([
   ["a script that compression keeps whole", 2, WHOLE_BYTES + 1, SCRIPT],
   ["a precompressed script in segments", 1, WHOLE_BYTES + 1, { ...SCRIPT, "content-encoding": "gzip" }],
 ])("the first request for %s costs the origin %i", async (_name, requests, length, more) => {
-  const fields = { ...FILE, "content-length": `${length}`, ...more };
-  const world = new TwoTiers({}, () => ({ fields, body: new Uint8Array(length) }));
+  const headers = { ...FILE, "content-length": `${length}`, ...more };
+  const world = new TwoTiers({}, () => ({ headers, body: new Uint8Array(length) }));
   await world.get("/file", CLIENT);
   expect(world.seen).toHaveLength(requests);
 });
 
 test.each(["m4s", "cmfv", "cmfa", "cmft"])("logged-in viewers share the fill of a segment in .%s", async (ending) => {
-  const world = new TwoTiers({}, () => ({ fields: { ...FILE, "cache-control": "max-age=60" }, body: "frames" }));
+  const world = new TwoTiers({}, () => ({ headers: { ...FILE, "cache-control": "max-age=60" }, body: "frames" }));
   for (const viewer of [1, 2, 3, 4]) await world.get(`/7.${ending}`, { ...CLIENT, cookie: `sessionid=${viewer}` });
   expect(world.seen).toHaveLength(2);
 });

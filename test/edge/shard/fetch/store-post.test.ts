@@ -8,9 +8,9 @@ const [ROUTE] = CONFIG.routes;
 const KEEPING = { ...CONFIG, routes: [{ ...ROUTE, name: "pages", origin: "shop", storePost: "explicit" as const }] };
 const OF_ITS_URL = { "cache-control": "max-age=60", "content-location": "/a" };
 
-async function post(world: ShardWorld, fields: Record<string, string>, status = 200, more = {}): Promise<string> {
+async function post(world: ShardWorld, headers: Record<string, string>, status = 200, more = {}): Promise<string> {
   const pending = world.send("/a", more, {}, "POST");
-  (await world.only()).respond(status, fields, "posted");
+  (await world.only()).respond(status, headers, "posted");
   const response = await pending;
   expect(await textOf(response)).toBe("posted");
   await world.settle();
@@ -51,9 +51,9 @@ test.each<[string, Record<string, string>, number]>([
   ["sets a cookie", { ...OF_ITS_URL, "set-cookie": "a=b" }, 200],
   ["is no success", OF_ITS_URL, 404],
   ["is about something new", OF_ITS_URL, 201],
-])("a response that %s is not stored", async (_name, fields, status) => {
+])("a response that %s is not stored", async (_name, headers, status) => {
   const world = new ShardWorld(KEEPING);
-  expect(await post(world, fields, status)).not.toContain("stored");
+  expect(await post(world, headers, status)).not.toContain("stored");
   expect(await get(world)).toBe("got");
 });
 

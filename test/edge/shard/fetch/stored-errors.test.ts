@@ -2,12 +2,12 @@
 
 import { describe, expect, test } from "vitest";
 import { FillAllowance } from "../../../../edge/sharing/fill-allowance.ts";
-import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { navigationHeaders, withCookie } from "../../../fixtures/browser-headers.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 
-const BROWSER = navigationFields(1);
-const ERROR = { status: 500, fields: { "content-type": "text/html" }, body: "sorry" };
-const pageWith = (lifetime) => ({ fields: { ...ERROR.fields, "cache-control": lifetime }, body: "page" });
+const BROWSER = navigationHeaders(1);
+const ERROR = { status: 500, headers: { "content-type": "text/html" }, body: "sorry" };
+const pageWith = (lifetime) => ({ headers: { ...ERROR.headers, "cache-control": lifetime }, body: "page" });
 
 describe.each([
   ["with early fills", () => new FillAllowance().lift()],
@@ -20,28 +20,28 @@ describe.each([
   }
 
   /** What eight visitors in turn get, and what they cost the origin. */
-  async function visits(site, fields = BROWSER) {
+  async function visits(site, headers = BROWSER) {
     const [before, texts] = [site.seen.length, new Set()];
-    for (let visit = 0; visit < 8; visit += 1) texts.add((await site.get("/a", fields)).text);
+    for (let visit = 0; visit < 8; visit += 1) texts.add((await site.get("/a", headers)).text);
     return [...texts, site.seen.length - before];
   }
 
   test.each([
     ["guests", BROWSER],
     ["visitors with an unknown cookie", withCookie(BROWSER, "theme=dark")],
-  ])("a listed error costs %s two requests", async (_, fields) => {
+  ])("a listed error costs %s two requests", async (_, headers) => {
     expect(
       await visits(
         siteOf(() => ERROR),
-        fields,
+        headers,
       ),
     ).toEqual(["sorry", 2]);
   });
 
   test.each([
     ["is not listed", { ...ERROR, status: 503 }],
-    ["says no-store", { ...ERROR, fields: { "cache-control": "no-store" } }],
-    ["sets a cookie", { ...ERROR, fields: { "set-cookie": "id=1" } }],
+    ["says no-store", { ...ERROR, headers: { "cache-control": "no-store" } }],
+    ["sets a cookie", { ...ERROR, headers: { "set-cookie": "id=1" } }],
   ])("an error that %s is not stored", async (_, error) => {
     expect(await visits(siteOf(() => error))).toEqual(["sorry", 8]);
   });
@@ -77,7 +77,7 @@ describe.each([
   });
 
   test("an error that one visitor's header has caused reaches nobody else", async () => {
-    const site = siteOf(({ fields }) => (fields.has("x-debug") ? ERROR : pageWith("max-age=60")));
+    const site = siteOf(({ headers }) => (headers.has("x-debug") ? ERROR : pageWith("max-age=60")));
     await site.get("/a", { ...BROWSER, "x-debug": "1" });
     await visits(site).then((got) => expect(got).not.toContain("sorry"));
     expect(await visits(site)).toEqual(["page", 0]);
@@ -85,14 +85,14 @@ describe.each([
 
   describe("with a client whose every request fails", () => {
     const ODD = { ...BROWSER, "x-debug": "1" };
-    const respond = ({ fields }) => (fields.has("x-debug") ? ERROR : pageWith("max-age=60"));
+    const respond = ({ headers }) => (headers.has("x-debug") ? ERROR : pageWith("max-age=60"));
 
     test.each([
       ["guests", {}, ""],
       ["guests on a route that forwards everything", { forward: "all" }, ""],
       ["visitors with the same cookie", {}, "theme=dark"],
     ])("%s get the page, and soon from the cache", async (_, route, cookie) => {
-      const as = (fields) => (cookie === "" ? fields : withCookie(fields, cookie));
+      const as = (headers) => (cookie === "" ? headers : withCookie(headers, cookie));
       const site = siteOf(respond, route);
       await visits(site, as(ODD));
       const [text, requests] = await visits(site, as(BROWSER));
@@ -103,7 +103,7 @@ describe.each([
 
     test("guests get hits although that client comes between each two of them", async () => {
       const site = siteOf(respond);
-      for (let turn = 0; turn < 4; turn += 1) for (const fields of [ODD, BROWSER]) await site.get("/a", fields);
+      for (let turn = 0; turn < 4; turn += 1) for (const headers of [ODD, BROWSER]) await site.get("/a", headers);
       expect(await visits(site)).toEqual(["page", 0]);
     });
   });
@@ -117,7 +117,7 @@ describe.each([
   });
 
   test("a cookie that gets past a maintenance page still does", async () => {
-    const site = siteOf(({ fields }) => (fields.has("cookie") ? pageWith("private") : ERROR));
+    const site = siteOf(({ headers }) => (headers.has("cookie") ? pageWith("private") : ERROR));
     await visits(site);
     expect(await visits(site, withCookie(BROWSER, "preview=1"))).toEqual(["page", 8]);
   });

@@ -1,7 +1,7 @@
 // Fills of a URL for which some edge may still bypass the cache, and so would not report a change by an unsafe method.
 
 import { expect, test } from "vitest";
-import { navigationFields } from "../../../fixtures/browser-fields.ts";
+import { navigationHeaders } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600" };
@@ -40,7 +40,7 @@ test.each([
   { areChangesReported: false, fills: 0 },
 ])("a scout is followed by $fills fills if reported is $areChangesReported", async ({ areChangesReported, fills }) => {
   const world = Object.assign(new ShardWorld(), { areChangesReported });
-  const visit = world.send("/page", navigationFields(1));
+  const visit = world.send("/page", navigationHeaders(1));
   (await world.only()).respond(200, FRESH, "page");
   await textOf(await visit);
   await world.settle();

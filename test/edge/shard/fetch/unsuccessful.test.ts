@@ -31,9 +31,9 @@ describe("the error of a shared fill", () => {
     [503, { "cache-control": "no-store" }],
     [500, { "cache-control": "no-cache", etag: '"error"' }],
     [429, { "cache-control": "no-cache, no-store, must-revalidate" }],
-  ])("reaches all waiting requests when it comes in chunks: %i with %j", async (status, fields) => {
+  ])("reaches all waiting requests when it comes in chunks: %i with %j", async (status, headers) => {
     const { world, all, fill } = await waitingForFill();
-    const pipe = fill.stream(status, fields);
+    const pipe = fill.stream(status, headers);
     pipe.write("back ");
     await world.settle();
     pipe.write("soon");
@@ -88,9 +88,9 @@ describe("the error of a shared fill", () => {
     ["private", {}, { "cache-control": "private, no-store" }],
     ["sets a cookie", {}, { "set-cookie": "id=1" }],
     ["no-store, and made from a client's fields", { forward: "all" }, { "cache-control": "no-store" }],
-  ])("reaches no other request if it is %s", async (_, route, fields) => {
+  ])("reaches no other request if it is %s", async (_, route, headers) => {
     const { world, fill } = await waitingForFill(route);
-    fill.respond(503, fields, "yours");
+    fill.respond(503, headers, "yours");
     await world.settle();
     expect(world.requests.length).toBeGreaterThanOrEqual(2);
   });
@@ -105,11 +105,11 @@ describe("a stored response that is no success", () => {
     [301, "s-maxage=2"],
     [404, "max-age=2, stale-while-revalidate=60"],
   ])("gives way to a page with the same validators: %i with %s", async (before, control) => {
-    const fields = { ...DATED, "cache-control": control, location: "/b" };
+    const headers = { ...DATED, "cache-control": control, location: "/b" };
     let status = before;
     const world = new TwoTiers({}, (seen) => {
-      const isConditional = seen.fields.has("if-none-match") || seen.fields.has("if-modified-since");
-      return status === 200 && isConditional ? { status: 304, fields } : { status, fields, body: `${status}` };
+      const isConditional = seen.headers.has("if-none-match") || seen.headers.has("if-modified-since");
+      return status === 200 && isConditional ? { status: 304, headers } : { status, headers, body: `${status}` };
     });
     await world.get("/a");
     await world.get("/a");

@@ -18,10 +18,10 @@ const SHIELDED: ResponseMeta = {
 };
 
 /** A shard that holds a page and can no longer reach its hub. */
-async function cutOff(cacheControl: string, fields: Record<string, string> = {}) {
+async function cutOff(cacheControl: string, headers: Record<string, string> = {}) {
   const world = new ShardWorld({ ...CONFIG, routes: [ROUTE] });
   const first = world.send("/page");
-  (await world.only()).respond(200, { "cache-control": cacheControl, ...fields }, "page");
+  (await world.only()).respond(200, { "cache-control": cacheControl, ...headers }, "page");
   await first;
   world.hubReachable = false;
   await world.pass(5_000);
@@ -53,10 +53,10 @@ test("a relayed response keeps its own reason", async () => {
 });
 
 describe("a route that revalidates while it is cut off", () => {
-  const revalidating = async (fields: Record<string, string>) => {
+  const revalidating = async (headers: Record<string, string>) => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
     const first = world.send("/page");
-    (await world.only()).respond(200, { "cache-control": "max-age=60", ...fields }, "old");
+    (await world.only()).respond(200, { "cache-control": "max-age=60", ...headers }, "old");
     await first;
     world.hubReachable = false;
     await world.pass(5_000);
@@ -66,7 +66,7 @@ describe("a route that revalidates while it is cut off", () => {
 
   test("revalidates responses with a strong tag", async () => {
     const { call } = await revalidating({ etag: '"1"' });
-    expect(call.request.fields.get("if-none-match")).toBe('"1"');
+    expect(call.request.headers.get("if-none-match")).toBe('"1"');
   });
 
   // A purge that is unknown here may have invalidated the stored body, and two versions can have the same date or weak
@@ -74,11 +74,11 @@ describe("a route that revalidates while it is cut off", () => {
   test.each([
     ["a date", { "last-modified": "Wed, 31 Dec 2025 00:00:00 GMT" }],
     ["a weak tag", { etag: 'W/"1"' }],
-  ])("does not take %s for proof", async (_what, fields) => {
-    const { world, again, call } = await revalidating(fields);
-    expect(call.request.fields.has("if-modified-since")).toBe(false);
-    expect(call.request.fields.has("if-none-match")).toBe(false);
-    call.respond(200, { "cache-control": "max-age=60", ...fields }, "new");
+  ])("does not take %s for proof", async (_what, headers) => {
+    const { world, again, call } = await revalidating(headers);
+    expect(call.request.headers.has("if-modified-since")).toBe(false);
+    expect(call.request.headers.has("if-none-match")).toBe(false);
+    call.respond(200, { "cache-control": "max-age=60", ...headers }, "new");
     expect(await textOf(await again)).toBe("new");
     expect(world.requests).toHaveLength(0);
   });
@@ -93,12 +93,12 @@ describe("a route that revalidates while it is cut off", () => {
     await world.pass(900);
     const again = world.send("/page");
     const call = await world.only();
-    expect(call.request.fields.has("if-modified-since")).toBe(true);
+    expect(call.request.headers.has("if-modified-since")).toBe(true);
     world.hubReachable = false;
     await world.pass(1_200);
     call.respond(304, { "cache-control": "max-age=60", ...dated });
     const anew = await world.only();
-    expect(anew.request.fields.has("if-modified-since")).toBe(false);
+    expect(anew.request.headers.has("if-modified-since")).toBe(false);
     anew.respond(200, { "cache-control": "max-age=60", ...dated }, "new");
     expect(await textOf(await again)).toBe("new");
   });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { bytes, epochMillis, MiB, millis } from "../../../../config/runtime/units.ts";
 import type { Severity } from "../../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { policyOf } from "../../../../edge/http/stored-response.ts";
 import { variantKey } from "../../../../edge/http/vary.ts";
 import { DiskCache } from "../../../../edge/shard/disk-cache/disk-cache.ts";
@@ -18,7 +18,7 @@ import { ShardWorld } from "../../../fixtures/shard-world.ts";
 const PAGE = { key: "a", url: "http://site.test/a" };
 const PURGE = { v: 1, kind: "purge", at: epochMillis(0), by: "test", requestDigest: "" } as const;
 const policy = policyOf(new ShardWorld().config.routes[0] ?? expect.unreachable(), 3_600);
-const fields = new Fields();
+const headers = new HeadersList();
 
 /** A shard with one page, and with room for 100 hashes. */
 function shardWithPage() {
@@ -30,7 +30,7 @@ function shardWithPage() {
   let counter = 0;
   const plain = plainEntry(new Uint8Array(1));
   const response = { ...plain.response, freshness: { ...plain.response.freshness, freshFor: millis(3_600_000) } };
-  store.put({ ...PAGE, vary: [], variant: variantKey([], fields) }, { ...plain, response }, { policy, tier: "shard" });
+  store.put({ ...PAGE, vary: [], variant: variantKey([], headers) }, { ...plain, response }, { policy, tier: "shard" });
   disk.write();
   const purge = (url: string, severity: Severity): void =>
     purges.apply({ ...PURGE, dot: { hub: "weur.aaaa", counter: ++counter }, severity, scopes: [{ kind: "url", url }] });
@@ -42,7 +42,7 @@ function shardWithPage() {
     },
     hit(from: "memory" | "disk"): string {
       if (from === "disk") store = start();
-      const found = store.lookUp({ ...PAGE, policy, request: { fields, context: { requestId: `${counter}` } } });
+      const found = store.lookUp({ ...PAGE, policy, request: { headers, context: { requestId: `${counter}` } } });
       disk.write();
       return found.kind === "entry" ? found.verdict : "miss";
     },

@@ -15,9 +15,9 @@ const HIT = { ...FRESH, "cf-cache-status": "HIT", age: "100" };
 const MISS = { ...FRESH, "cf-cache-status": "MISS" };
 
 /** Sends a request, has the tier above respond with these headers, and returns what came. */
-async function filled(world: ShardWorld, fields: Record<string, string>, body: string, path = "/a") {
+async function filled(world: ShardWorld, headers: Record<string, string>, body: string, path = "/a") {
   const sent = world.send(path);
-  (await world.only()).respond(body === "" ? 304 : 200, fields, body);
+  (await world.only()).respond(body === "" ? 304 : 200, headers, body);
   const response = await sent;
   const text = await textOf(response);
   await world.settle();
@@ -106,7 +106,7 @@ test("its confirmation does not undo a recent soft purge, by GET or by HEAD", as
 });
 
 test("a shard does not store what its shield only passes on, and stores what the shield stores", async () => {
-  const tiers = new TwoTiers({}, () => ({ fields: HIT, body: "x" }));
+  const tiers = new TwoTiers({}, () => ({ headers: HIT, body: "x" }));
   tiers.shield.joined();
   tiers.shard.joined();
   purge(tiers.shield, URL);
@@ -123,8 +123,8 @@ test("without a lease the response says so, although it is not stored", async ()
 });
 
 /** Whether a response with these headers serves the next request as well. */
-async function stores(world: ShardWorld, fields: Record<string, string>): Promise<boolean> {
-  await filled(world, { ...fields, "cache-tag": "t" }, "page");
+async function stores(world: ShardWorld, headers: Record<string, string>): Promise<boolean> {
+  await filled(world, { ...headers, "cache-tag": "t" }, "page");
   return isStored(world);
 }
 
@@ -151,13 +151,13 @@ test.each([
   ["has an invalid age", { ...HIT, age: "-1" }],
   ["has two ages", { ...HIT, age: "1, 100" }],
   ["has a low age and an old date", { ...HIT, age: "1", date: "Wed, 31 Dec 2025 23:59:00 GMT" }],
-])("a hit that %s is stored once the distrust has ended", async (_, fields) => {
+])("a hit that %s is stored once the distrust has ended", async (_, headers) => {
   const world = new ShardWorld().joined();
   purge(world, URL);
   await world.pass(DISTRUST - 1);
-  expect(await stores(world, fields)).toBe(false);
+  expect(await stores(world, headers)).toBe(false);
   await world.pass(1);
-  expect(await stores(world, fields)).toBe(true);
+  expect(await stores(world, headers)).toBe(true);
 });
 
 test("the latest matching purge counts, and purges of other objects do not", async () => {

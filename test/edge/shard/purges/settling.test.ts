@@ -23,13 +23,13 @@ async function purged(wishes: Parameters<ShardWorld["purge"]>[2], severity: "sof
 /** Sends a request, responds to it for the tier above, and returns the result. */
 async function filled(
   world: ShardWorld,
-  fields: Record<string, string>,
+  headers: Record<string, string>,
   body: string,
   tier: "shard" | "shield" = "shard",
 ) {
   const sent = world.send("/a", {}, { tier });
   const call = await world.only();
-  call.respond(body === "" ? 304 : 200, fields, body);
+  call.respond(body === "" ? 304 : 200, headers, body);
   const response = await sent;
   const text = await textOf(response);
   await world.settle();
@@ -119,7 +119,7 @@ test("or by their date", async () => {
 test("an origin that confirms old bytes after a soft purge does not make them fresh again", async () => {
   const world = await purged({ settleSeconds: 10 }, "soft");
   const confirmed = await filled(world, old, "");
-  expect([confirmed.text, confirmed.call.request.fields.get("if-none-match")]).toEqual(["old", '"v1"']);
+  expect([confirmed.text, confirmed.call.request.headers.get("if-none-match")]).toEqual(["old", '"v1"']);
   expect(confirmed.status).toContain("detail=settling");
   expect((await filled(world, young, "new")).text).toBe("new");
 });
@@ -145,8 +145,8 @@ test("nothing of a large object is stored either, whole or in part", async () =>
   const origin = new LargeOrigin(5 * MiB);
   world.purge(URL, "hard", { settleSeconds: 10 });
   world.push();
-  const get = async (fields: Record<string, string>) => {
-    const response = await untilDone(world, origin, world.send("/a", fields));
+  const get = async (headers: Record<string, string>) => {
+    const response = await untilDone(world, origin, world.send("/a", headers));
     return { response, bytes: await untilDone(world, origin, bodyOf(response)) };
   };
   const part = await get({ range: "bytes=100-199" });

@@ -15,9 +15,9 @@ const FOR_EVER = "public, max-age=31536000, immutable";
 const FILE = { "cache-control": FOR_EVER, "content-type": "text/javascript" };
 const SPARING = { keepImmutable: true } as const;
 
-async function stored(world: ShardWorld, path: string, fields: Record<string, string>, status = 200): Promise<void> {
+async function stored(world: ShardWorld, path: string, headers: Record<string, string>, status = 200): Promise<void> {
   const response = world.send(path);
-  (await world.only()).respond(status, fields, "text");
+  (await world.only()).respond(status, headers, "text");
   await textOf(await response);
   await world.settle();
 }
@@ -50,9 +50,9 @@ test.each([
   ["an HTML page", 200, { ...FILE, "content-type": "Text/HTML; charset=utf-8" }, false],
   ["a redirect", 301, { ...FILE, location: "/" }, false],
   ["an error", 404, FILE, false],
-])("whether %s (%i) is spared", async (_, status, fields, isSpared) => {
+])("whether %s (%i) is spared", async (_, status, headers, isSpared) => {
   const world = new ShardWorld();
-  await stored(world, "/a", fields, status);
+  await stored(world, "/a", headers, status);
   expect(await isHit(world, "/a")).toBe(true);
   purge(world, SPARING);
   expect(await isHit(world, "/a")).toBe(isSpared);
@@ -81,7 +81,7 @@ describe("the disk", () => {
 
   test.each([SEGMENT_BYTES + 1, WHOLE_BYTES + 1, 3 * SEGMENT_BYTES])("keeps a file of %i bytes", async (total) => {
     const origin = new LargeOrigin(total);
-    origin.fields = FILE;
+    origin.headers = FILE;
     const download = async (world: ShardWorld): Promise<number> => {
       const response = await untilDone(world, origin, world.send("/file"));
       const { byteLength } = await untilDone(world, origin, bodyOf(response));

@@ -23,9 +23,9 @@ function tiers(): { readonly shard: ShardWorld; readonly shield: ShardWorld } {
     const context = { ...request.context, tier: "shield" as const, vector: request.vector };
     const response = await shield.shard.handle({ ...request, context } satisfies TierRequest);
     if (!("status" in response)) throw new Error("the shield is behind");
-    const { status, fields, body, meta } = response;
+    const { status, headers, body, meta } = response;
     const at = shard.now;
-    return { kind: "response", status, fields, body, meta, requestAt: at, responseAt: at, timings: {} };
+    return { kind: "response", status, headers, body, meta, requestAt: at, responseAt: at, timings: {} };
   };
   return { shard, shield };
 }

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { millis } from "../../../../config/runtime/units.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { underOwnRoute } from "../../../../edge/shard/request/own-route.ts";
 
 const shop = { origin: "shop" };
@@ -21,7 +21,7 @@ const { config } = checked;
 const routeOf = (route: string, url: string, origin?: string): string | undefined =>
   underOwnRoute(config, {
     method: "GET",
-    fields: new Fields(),
+    headers: new HeadersList(),
     context: {
       v: 1,
       tier: "shard",

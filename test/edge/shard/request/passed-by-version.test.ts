@@ -12,7 +12,7 @@ import {
   withSettings,
 } from "../../../../config/version/settings.ts";
 import { changeOf } from "../../../../edge/changes/invalidation.ts";
-import { Fields } from "../../../../edge/http/fields.ts";
+import { HeadersList } from "../../../../edge/http/headers-list.ts";
 
 const PAGES = { name: "pages", origin: "shop" };
 const ACCOUNT = { name: "account", match: { paths: ["/me/*"] }, origin: "shop", mode: "bypass" as const };
@@ -45,7 +45,7 @@ function history(...all: readonly NonNullable<ConfigInput["routes"]>[]): Config[
 }
 
 const changed = ({ routes }: Config, path: string): readonly string[] | undefined =>
-  changeOf("PUT", `https://shop.example${path}`, { status: 200, fields: new Fields() }, routes)?.urls;
+  changeOf("PUT", `https://shop.example${path}`, { status: 200, headers: new HeadersList() }, routes)?.urls;
 
 test("a change is reported if any version since the deployment may have stored the response, although the present one bypasses the cache", () => {
   const [, cachesAll, bypasses, again] = history([PAGES], [LIVE, ACCOUNT, PAGES], [ACCOUNT, LIVE, PAGES]) as [

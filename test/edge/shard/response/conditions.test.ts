@@ -12,10 +12,10 @@ const FILE = {
   "last-modified": MODIFIED,
 };
 
-const respond = ({ fields }: Seen): Said =>
-  fields.has("range")
-    ? { status: 206, fields: { ...FILE, "content-range": "bytes 1-2/3" }, body: "23" }
-    : { fields: FILE, body: "123" };
+const respond = ({ headers }: Seen): Said =>
+  headers.has("range")
+    ? { status: 206, headers: { ...FILE, "content-range": "bytes 1-2/3" }, body: "23" }
+    : { headers: FILE, body: "123" };
 
 test.for([
   ["if-match", '"b"', 412],

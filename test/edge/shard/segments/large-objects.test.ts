@@ -18,14 +18,14 @@ const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 function large(total = 4 * SIZE + 1) {
   const origin = new LargeOrigin(total);
   const world = new ShardWorld();
-  const get = async (range?: string, fields: Record<string, string> = {}) => {
-    const sent = world.send("/a", range === undefined ? fields : { range, ...fields });
+  const get = async (range?: string, headers: Record<string, string> = {}) => {
+    const sent = world.send("/a", range === undefined ? headers : { range, ...headers });
     const response = await untilDone(world, origin, sent);
     const read = response.body.kind === "none" ? Promise.resolve(new Uint8Array()) : bodyOf(response);
     read.catch(() => undefined);
     const bytes = await untilDone(world, origin, read);
     await world.settle();
-    return { response, bytes, status: response.status, contentRange: response.fields.get("content-range") };
+    return { response, bytes, status: response.status, contentRange: response.headers.get("content-range") };
   };
   return { origin, world, get };
 }
@@ -76,7 +76,7 @@ describe("the fetched bytes", () => {
     const { origin, get, world } = large();
     await get("bytes=0-0");
     const head = await world.send("/a", {}, {}, "HEAD");
-    expect([head.status, head.fields.get("content-length")]).toEqual([200, `${origin.total}`]);
+    expect([head.status, head.headers.get("content-length")]).toEqual([200, `${origin.total}`]);
     expect((await world.send("/a", { "if-none-match": '"v1"' })).status).toBe(304);
     expect((await world.send("/a", { range: `bytes=${origin.total}-` })).status).toBe(416);
     expect(origin.requests).toHaveLength(1);
@@ -86,7 +86,7 @@ describe("the fetched bytes", () => {
     const { origin, get } = large();
     const got = await get(`bytes=${3 * SIZE}-${3 * SIZE + 2},0-1,-1`);
     expect(got.status).toBe(206);
-    expect(got.response.fields.get("content-type")).toMatch(/^multipart\/byteranges; boundary=/);
+    expect(got.response.headers.get("content-type")).toMatch(/^multipart\/byteranges; boundary=/);
     const text = Buffer.from(got.bytes).toString("latin1");
     expect([...text.matchAll(/Content-Range: (.*)\r/g)].map((match) => match[1])).toEqual([
       `bytes ${3 * SIZE}-${3 * SIZE + 2}/${origin.total}`,
@@ -94,7 +94,7 @@ describe("the fetched bytes", () => {
       `bytes ${origin.total - 1}-${origin.total - 1}/${origin.total}`,
     ]);
     expect(text).toContain(Buffer.from(bytesOf(1, 3 * SIZE, 3 * SIZE + 2)).toString("latin1"));
-    expect(got.bytes.byteLength).toBe(Number(got.response.fields.get("content-length")));
+    expect(got.bytes.byteLength).toBe(Number(got.response.headers.get("content-length")));
     expect(new Set(origin.requests)).toEqual(
       new Set([`0-${SIZE - 1}`, `${3 * SIZE}-${4 * SIZE - 1}`, `${4 * SIZE}-${4 * SIZE}`]),
     );
@@ -103,9 +103,9 @@ describe("the fetched bytes", () => {
   test.each([
     ["a weak tag", { etag: 'W/"v1"' }],
     ["no ranges", { "accept-ranges": "none" }],
-  ])("an object with %s passes through and is not cut", async (_name, fields) => {
+  ])("an object with %s passes through and is not cut", async (_name, headers) => {
     const { origin, get, world } = large(9 * MiB);
-    origin.fields = fields;
+    origin.headers = headers;
     const { bytes } = await get();
     expect(sameBytes(bytes, 1, 0, origin.total - 1)).toBe(true);
     await world.settle();
@@ -114,7 +114,7 @@ describe("the fetched bytes", () => {
 
   test("an object that must not be stored is forwarded in the part that the client requested", async () => {
     const { origin, get } = large();
-    origin.fields = { "cache-control": "no-store" };
+    origin.headers = { "cache-control": "no-store" };
     const got = await get("bytes=5-9");
     expect([got.status, got.contentRange, got.bytes.byteLength]).toEqual([206, `bytes 5-9/${origin.total}`, 5]);
     expect(origin.requests.at(-1)).toBe("5-9");
@@ -144,9 +144,9 @@ describe("boundaries", () => {
       edge.map((wanted) => `bytes=-${wanted}`),
     );
     await fc.assert(
-      fc.asyncProperty(range, async (field) => {
-        const { status, bytes, contentRange } = await get(field);
-        const [, from = "", to = ""] = /^bytes=(\d*)-(\d*)$/.exec(field) ?? [];
+      fc.asyncProperty(range, async (header) => {
+        const { status, bytes, contentRange } = await get(header);
+        const [, from = "", to = ""] = /^bytes=(\d*)-(\d*)$/.exec(header) ?? [];
         const first = from === "" ? Math.max(0, total - Number(to)) : Number(from);
         const last = from === "" || to === "" ? total - 1 : Math.min(total - 1, Number(to));
         if (first > last) {
@@ -241,7 +241,7 @@ describe("an object that changes", () => {
     await get("bytes=0-0");
     origin.version = 2;
     const got = await get(`bytes=${SIZE}-${SIZE + 9}`);
-    expect([got.status, got.response.fields.get("etag"), versionOf(got.bytes, SIZE)]).toEqual([206, '"v2"', 2]);
+    expect([got.status, got.response.headers.get("etag"), versionOf(got.bytes, SIZE)]).toEqual([206, '"v2"', 2]);
     // The old set is dropped, so its first segment is no longer served.
     expect(versionOf((await get("bytes=0-9")).bytes, 0)).toBe(2);
   });
@@ -267,10 +267,10 @@ describe("an object that changes", () => {
   test.each([
     ["delays a player not at all", { range: "bytes=0-" }, 0],
     ["delays a download for a limited time", {}, VERSION_CHECK_MILLIS],
-  ])("at a silent origin %s", async (_, fields, delay) => {
+  ])("at a silent origin %s", async (_, headers, delay) => {
     const { origin, get, world } = large();
     await get("bytes=0-99");
-    const sent = world.send("/a", fields);
+    const sent = world.send("/a", headers);
     await world.settle();
     await world.pass(delay);
     // The edge may still release it, and does not blame the way for the wait.
@@ -285,7 +285,7 @@ describe("an object that changes", () => {
     await get("bytes=0-0");
     const response = await untilDone(world, origin, world.send("/a"));
     origin.version = 2;
-    expect(response.fields.get("etag")).toBe('"v1"');
+    expect(response.headers.get("etag")).toBe('"v1"');
     const got = await untilDone(world, origin, taken(response));
     expect([got.broke, versionOf(got.bytes, 0)]).toEqual([true, 1]);
     expect(got.bytes.byteLength).toBeLessThan(origin.total);
@@ -331,7 +331,7 @@ describe("an object that changes", () => {
             reading.push(
               taken(response).then(({ bytes, broke }) => {
                 const version = versionOf(bytes, first);
-                expect(response.fields.get("etag")).toBe(`"v${version}"`);
+                expect(response.headers.get("etag")).toBe(`"v${version}"`);
                 if (!broke) expect(bytes.byteLength).toBe(origin.total - first);
               }),
             );
@@ -365,11 +365,11 @@ describe("purges", () => {
     const sent = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 9}` });
     origin.respond(await world.only());
     // The origin keeps its entity tag, so only the purge says that the response is outdated.
-    Object.assign(origin, { version: 2, fields: { etag: '"v1"', "x-new": "yes" } });
+    Object.assign(origin, { version: 2, headers: { etag: '"v1"', "x-new": "yes" } });
     world.purge(URL_A);
     world.push();
     const response = await untilDone(world, origin, sent);
-    expect([response.fields.get("x-new"), versionOf(await bodyOf(response), SIZE)]).toEqual(["yes", 2]);
+    expect([response.headers.get("x-new"), versionOf(await bodyOf(response), SIZE)]).toEqual(["yes", 2]);
   });
 
   test("a purge that completes while the edge looks for a change keeps the stored start from the client", async () => {
@@ -382,14 +382,14 @@ describe("purges", () => {
     origin.version = 2;
     world.purge(URL_A);
     await world.pass(Math.max(LIMITS.leaseMillis, VERSION_CHECK_MILLIS));
-    expect((await untilDone(world, origin, sent)).fields.get("etag")).toBe('"v2"');
+    expect((await untilDone(world, origin, sent)).headers.get("etag")).toBe('"v2"');
   });
 
   test("a purge by a tag that only the head has invalidates the segments, too", async () => {
     const { origin, get, world } = large();
-    origin.fields = { "cache-tag": "films" };
+    origin.headers = { "cache-tag": "films" };
     await get();
-    origin.fields = {};
+    origin.headers = {};
     world.purge({ kind: "tag", tag: "films" });
     world.push();
     const before = origin.requests.length;
@@ -404,7 +404,7 @@ describe("purges", () => {
     world.push();
     const sent = world.send("/a", { range: "bytes=7-9" });
     const call = await world.only();
-    expect(call.request.fields.get("if-none-match")).toBe('"v1"');
+    expect(call.request.headers.get("if-none-match")).toBe('"v1"');
     call.respond(304, { etag: '"v1"', "cache-control": "max-age=600" });
     const got = await bodyOf(await sent);
     expect(sameBytes(got, 1, 7, 9)).toBe(true);

@@ -49,8 +49,8 @@ test.each([
 ])("a segment that varies by %s results in %i", async (vary, status) => {
   const world = new ShardWorld(FORWARDING);
   const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
-  const fields = { etag: '"a"', "content-range": "bytes 0-1048575/3000000", vary };
-  (await world.only()).stream(206, fields, SEGMENT.size);
+  const headers = { etag: '"a"', "content-range": "bytes 0-1048575/3000000", vary };
+  (await world.only()).stream(206, headers, SEGMENT.size);
   await world.settle();
   expect(await segment).toMatchObject({ status });
 });

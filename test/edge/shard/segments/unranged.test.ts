@@ -26,8 +26,8 @@ function large(tiers: "shard" | "shield", total = 4 * SIZE + 1) {
   const shield = new ShardWorld(CONFIG);
   const until = <Outcome>(outcome: Promise<Outcome>): Promise<Outcome> =>
     tiers === "shard" ? untilDone(world, origin, outcome) : untilDoneBehind(world, shield, origin, outcome);
-  const get = async (range?: string, fields: Record<string, string> = {}) => {
-    const response = await until(world.send("/a", range === undefined ? fields : { range, ...fields }));
+  const get = async (range?: string, headers: Record<string, string> = {}) => {
+    const response = await until(world.send("/a", range === undefined ? headers : { range, ...headers }));
     const got = await until(taken(response));
     await world.settle();
     await shield.settle();
@@ -37,9 +37,9 @@ function large(tiers: "shard" | "shield", total = 4 * SIZE + 1) {
 }
 
 /** The position in the object of a response's bytes, as the response states it. */
-function announced({ status, fields }: TierResponse, total: number): readonly [first: number, last: number] {
+function announced({ status, headers }: TierResponse, total: number): readonly [first: number, last: number] {
   if (status === 200) return [0, total - 1];
-  const range = /^bytes (\d+)-(\d+)\/(\d+|\*)$/.exec(fields.get("content-range") ?? "");
+  const range = /^bytes (\d+)-(\d+)\/(\d+|\*)$/.exec(headers.get("content-range") ?? "");
   if (status !== 206 || range === null || ![`${total}`, "*"].includes(range[3] ?? ""))
     throw new Error(`neither whole nor a part: ${status}`);
   return [Number(range[1]), Number(range[2])];
@@ -62,7 +62,7 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
     async (range, first, last, said) => {
       const { origin, get } = large(behind);
       origin.manner = () => "ignores";
-      origin.fields = { "accept-ranges": said };
+      origin.headers = { "accept-ranges": said };
       const { response, bytes, broke } = await get(`bytes=${range}`);
       expect([announced(response, origin.total), broke]).toEqual([[first, last], false]);
       expect(Buffer.compare(bytes, bytesOf(1, first, last))).toBe(0);
@@ -77,7 +77,7 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
     expect([response.status, broke, bytes.byteLength]).toEqual([
       206,
       false,
-      Number(response.fields.get("content-length")),
+      Number(response.headers.get("content-length")),
     ]);
     for (const [first, last] of [
       [3 * SIZE, 3 * SIZE + 2],
@@ -173,7 +173,7 @@ describe.each(tiers)("from an origin that stops honouring ranges, behind a %s", 
     origin.version = 2;
     const response = await until(world.send("/a", { range: "bytes=0-" }));
     const got = await until(taken(response));
-    expect([response.fields.get("etag"), got.broke]).toEqual(['"v1"', true]);
+    expect([response.headers.get("etag"), got.broke]).toEqual(['"v1"', true]);
     expect(Buffer.compare(got.bytes, bytesOf(1, 0, got.bytes.byteLength - 1))).toBe(0);
     const next = await get();
     expect(Buffer.compare(next.bytes, bytesOf(2, 0, origin.total - 1))).toBe(0);
@@ -201,9 +201,9 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
           const { origin, get } = large(behind, total);
           let turn = 0;
           origin.manner = () => manners[turn++ % manners.length] as RangeManner;
-          origin.fields = { "accept-ranges": said };
-          for (const field of ranges) {
-            const { response, bytes, broke } = await get(field);
+          origin.headers = { "accept-ranges": said };
+          for (const header of ranges) {
+            const { response, bytes, broke } = await get(header);
             // If an origin refuses a range that it could serve, its client gets that response.
             if (response.status === 416) continue;
             const [first, last] = announced(response, total);
@@ -229,10 +229,10 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
             origin.version = version;
             return next;
           };
-          for (const field of ranges) {
-            const { response, bytes, broke } = await get(field);
+          for (const header of ranges) {
+            const { response, bytes, broke } = await get(header);
             if (response.status !== 200 && response.status !== 206) continue;
-            const version = Number(/\d/.exec(response.fields.get("etag") ?? "")?.[0]);
+            const version = Number(/\d/.exec(response.headers.get("etag") ?? "")?.[0]);
             const [first, last] = announced(response, origin.total);
             expect(Buffer.compare(bytes, bytesOf(version, first, first + bytes.byteLength - 1))).toBe(0);
             if (!broke) expect(bytes.byteLength).toBe(last - first + 1);

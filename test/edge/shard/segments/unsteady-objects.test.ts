@@ -22,7 +22,7 @@ function site(servers: number) {
   const play = async (first = 0): Promise<string> => {
     const response = await begin(first);
     const { bytes, broke } = await run(taken(response));
-    const version = Number(response.fields.get("etag")?.slice(2, -1));
+    const version = Number(response.headers.get("etag")?.slice(2, -1));
     expect(Buffer.compare(bytes, bytesOf(version, first, first + bytes.length - 1))).toBe(0);
     return broke ? "broke" : statusOf(response);
   };

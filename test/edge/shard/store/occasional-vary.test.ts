@@ -14,10 +14,10 @@ async function round(world: TwoTiers, name: string, values: readonly (string | u
 }
 
 describe("a Vary that the origin sends only sometimes survives a purge", () => {
-  const bucket = ({ fields }: Seen): Said => {
-    const origin = fields.get("origin") ?? "";
+  const bucket = ({ headers }: Seen): Said => {
+    const origin = headers.get("origin") ?? "";
     return {
-      fields: { ...PUBLIC, ...(SITES.includes(origin) && { vary: "Origin", "access-control-allow-origin": origin }) },
+      headers: { ...PUBLIC, ...(SITES.includes(origin) && { vary: "Origin", "access-control-allow-origin": origin }) },
     };
   };
 
@@ -28,7 +28,7 @@ describe("a Vary that the origin sends only sometimes survives a purge", () => {
     for (const _ of [1, 2, 3]) {
       for (const _ of [1, 2]) {
         const responses = await round(world, "origin", origins);
-        const allowed = responses.map(({ response }) => response.fields.get("access-control-allow-origin"));
+        const allowed = responses.map(({ response }) => response.headers.get("access-control-allow-origin"));
         expect(allowed).toEqual([undefined, ...SITES, undefined]);
       }
       world.purge({ kind: "everything" });
@@ -39,10 +39,10 @@ describe("a Vary that the origin sends only sometimes survives a purge", () => {
   });
 
   test("at a page that is translated into one language", async () => {
-    const world = new TwoTiers({}, ({ fields }) =>
-      fields.get("accept-language") === "de"
-        ? { fields: { ...PUBLIC, vary: "Accept-Language" }, body: "de" }
-        : { fields: PUBLIC, body: "en" },
+    const world = new TwoTiers({}, ({ headers }) =>
+      headers.get("accept-language") === "de"
+        ? { headers: { ...PUBLIC, vary: "Accept-Language" }, body: "de" }
+        : { headers: PUBLIC, body: "en" },
     );
     async function expectOwn(...languages: string[]) {
       expect((await round(world, "accept-language", languages)).map(({ text }) => text)).toEqual(languages);
@@ -55,10 +55,10 @@ describe("a Vary that the origin sends only sometimes survives a purge", () => {
   });
 
   test("at a page that redirects one language", async () => {
-    const world = new TwoTiers({}, ({ fields }) =>
-      fields.get("accept-language") === "fr"
-        ? { status: 302, fields: { ...PUBLIC, location: "/fr", vary: "Accept-Language" } }
-        : { fields: PUBLIC },
+    const world = new TwoTiers({}, ({ headers }) =>
+      headers.get("accept-language") === "fr"
+        ? { status: 302, headers: { ...PUBLIC, location: "/fr", vary: "Accept-Language" } }
+        : { headers: PUBLIC },
     );
     await round(world, "accept-language", ["fr", "fr", "fr", "en", "en"]);
     world.purge({ kind: "everything" });

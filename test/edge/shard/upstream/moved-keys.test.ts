@@ -42,9 +42,9 @@ class Region {
   }
 
   /** Stores a page in the first shard, which then loses all its keys. */
-  async moveWith(path: string, fields: Record<string, string> = PAGE): Promise<void> {
+  async moveWith(path: string, headers: Record<string, string> = PAGE): Promise<void> {
     const first = this.shards[0].send(path);
-    (await this.shards[0].only()).respond(200, fields, "page");
+    (await this.shards[0].only()).respond(200, headers, "page");
     await textOf(await first);
     await this.shards[0].settle();
     this.ring = MOVED;
@@ -160,11 +160,11 @@ test("the segments of a large object move like objects", async () => {
   const region = new Region();
   const size = SEGMENT_BYTES;
   const set = { total: 3 * size, size, etag: '"1"', variant: "", tags: [] };
-  const fields = { ...PAGE, "content-range": `bytes 0-${size - 1}/${3 * size}` };
+  const headers = { ...PAGE, "content-range": `bytes 0-${size - 1}/${3 * size}` };
   const bytes = "s".repeat(size);
   const context = { segment: { ...set, index: 0 } };
   const first = region.shards[0].send("/film", {}, context);
-  (await region.shards[0].only()).respond(206, fields, bytes);
+  (await region.shards[0].only()).respond(206, headers, bytes);
   await textOf(await first);
   await region.shards[0].settle();
   region.ring = MOVED;
@@ -174,7 +174,7 @@ test("the segments of a large object move like objects", async () => {
   expect(region.shards[1].requests).toHaveLength(0);
   expect((await textOf(await moved)).length).toBe(size);
   const next = region.shards[1].send("/film", {}, { segment: { ...set, index: 1 } });
-  const range = { ...fields, "content-range": `bytes ${size}-${2 * size - 1}/${3 * size}` };
+  const range = { ...headers, "content-range": `bytes ${size}-${2 * size - 1}/${3 * size}` };
   (await region.shards[1].only()).respond(206, range, bytes);
   expect((await next).status).toBe(206);
   expect(region.shards[0].requests).toHaveLength(0);

@@ -44,16 +44,16 @@ class World extends ShardWorld {
     this.upstream = (request) => this.negotiation.fetch(request, routeOf(this.config, request.context.route));
   }
 
-  async get(accepts: string, fields: Record<string, string> = {}, path = "/page"): Promise<TierResponse> {
-    const response = this.send(path, { "accept-encoding": accepts, ...fields }, { tier: "shield" });
+  async get(accepts: string, headers: Record<string, string> = {}, path = "/page"): Promise<TierResponse> {
+    const response = this.send(path, { "accept-encoding": accepts, ...headers }, { tier: "shield" });
     await this.settle();
     return response;
   }
 
   /** The origin responds to the only pending request. */
-  async respond(status: number, fields: Record<string, string>, body = TEXT): Promise<void> {
+  async respond(status: number, headers: Record<string, string>, body = TEXT): Promise<void> {
     const call = await this.only();
-    call.respond(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
+    call.respond(status, status === 304 ? headers : { "content-length": `${body.length}`, ...headers }, body);
     await this.settle();
   }
 
@@ -167,11 +167,11 @@ describe("one plain object in several encodings", () => {
     const first = world.get("br, gzip");
     await world.respond(200, PAGE);
     expect(await textOf(await first)).toBe(IN.br);
-    expect((await first).fields.get("content-encoding")).toBe("br");
+    expect((await first).headers.get("content-encoding")).toBe("br");
     expect(await textOf(await world.get("gzip"))).toBe(IN.gzip);
     expect(await textOf(await world.get("zstd"))).toBe(IN.zstd);
     const plain = await world.get("");
-    expect([await textOf(plain), plain.fields.get("etag"), plain.fields.get("content-encoding")]).toEqual([
+    expect([await textOf(plain), plain.headers.get("etag"), plain.headers.get("content-encoding")]).toEqual([
       TEXT,
       '"v1"',
       undefined,
@@ -247,13 +247,13 @@ describe("one plain object in several encodings", () => {
     ["text/html", IN.gzip],
   ])("costs no second fill of %s if a client arrives while the first is compared", async (type, expected) => {
     const world = new World();
-    const fields = { ...PAGE, "content-type": type };
+    const headers = { ...PAGE, "content-type": type };
     const browser = { "user-agent": "Firefox", "accept-language": "de" };
     const scout = world.send("/page", browser);
-    const scoutBody = (await world.only()).stream(200, { ...fields, etag: '"on another disk"' });
+    const scoutBody = (await world.only()).stream(200, { ...headers, etag: '"on another disk"' });
     scoutBody.write(TEXT);
     const first = world.send("/page", browser);
-    const fillBody = (await world.only()).stream(200, fields);
+    const fillBody = (await world.only()).stream(200, headers);
     fillBody.write(TEXT);
     fillBody.end();
     await world.settle();
@@ -300,7 +300,7 @@ describe("one plain object in several encodings", () => {
     const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
     await world.respond(200, picture);
     for (const response of all) expect(await textOf(await response)).toBe(TEXT);
-    expect((await all[0])?.fields.get("vary")).toBe(undefined);
+    expect((await all[0])?.headers.get("vary")).toBe(undefined);
     expect([world.requests, world.worked]).toEqual([[], []]);
   });
 
@@ -309,7 +309,7 @@ describe("one plain object in several encodings", () => {
     const all = ["br, gzip", "gzip"].map((accepts) => world.get(accepts));
     for (let question = 1; question <= 2; question += 1) {
       const call = await world.only();
-      const encoding = call.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
+      const encoding = call.request.headers.get("accept-encoding") === "gzip" ? "gzip" : "br";
       call.respond(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": encoding }, `its own ${encoding}`);
     }
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
@@ -327,7 +327,7 @@ describe("responses that must not be shared", () => {
     await world.pass(61_000);
     const second = world.get("gzip");
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    expect((await second).fields.get("etag")).toBe('W/"v2"');
+    expect((await second).headers.get("etag")).toBe('W/"v2"');
   });
 
   test.each(["hard", "soft"] as const)("a sibling that a %s purge matches is not converted", async (severity) => {
@@ -339,7 +339,7 @@ describe("responses that must not be shared", () => {
     world.push();
     const second = world.get("gzip");
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    expect((await second).fields.get("etag")).toBe('W/"v2"');
+    expect((await second).headers.get("etag")).toBe('W/"v2"');
   });
 
   test("a sibling does not serve a request that demands the origin", async () => {
@@ -348,7 +348,7 @@ describe("responses that must not be shared", () => {
     await world.respond(200, PAGE);
     await textOf(await first);
     void world.get("gzip", { "cache-control": "no-cache" });
-    expect((await world.only()).request.fields.get("accept-encoding")).toBe("gzip");
+    expect((await world.only()).request.headers.get("accept-encoding")).toBe("gzip");
   });
 
   // Found with real processes: a region that was cut off revalidated a page with its own variant, and served it after a
@@ -362,7 +362,7 @@ describe("responses that must not be shared", () => {
     await world.pass(LIMITS.leaseMillis + 1);
     const again = world.get(accepts);
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    expect((await again).fields.get("etag")).toBe('W/"v2"');
+    expect((await again).headers.get("etag")).toBe('W/"v2"');
   });
 
   test("a converted sibling is released only within the lease under which it was made", async () => {
@@ -386,9 +386,9 @@ describe("responses that must not be shared", () => {
     world.push();
     const second = world.get("gzip");
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    expect((await second).fields.get("etag")).toBe('W/"v2"');
+    expect((await second).headers.get("etag")).toBe('W/"v2"');
     old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
-    expect((await first).fields.get("etag")).toBe('W/"v2"');
+    expect((await first).headers.get("etag")).toBe('W/"v2"');
   });
 
   // Found by the simulator: without a lease the response could not be released. Requests joined its fetch again and
@@ -401,10 +401,10 @@ describe("responses that must not be shared", () => {
     await world.pass(LIMITS.leaseMillis + 1);
     const second = world.get("gzip");
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    expect((await second).fields.get("etag")).toBe('W/"v2"');
+    expect((await second).headers.get("etag")).toBe('W/"v2"');
     old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     await world.respond(200, { ...PAGE, etag: '"v3"' });
-    expect((await first).fields.get("etag")).toBe('W/"v3"');
+    expect((await first).headers.get("etag")).toBe('W/"v3"');
   });
 
   test("a request that has joined a slow fetch does not get it without a lease", async () => {
@@ -415,7 +415,7 @@ describe("responses that must not be shared", () => {
     await world.pass(LIMITS.leaseMillis + 1);
     old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+    for (const response of both) expect((await response).headers.get("etag")).toBe('W/"v2"');
   });
 
   test("a request that has joined a slow fetch does not get it after a purge that comes with the next lease", async () => {
@@ -426,7 +426,7 @@ describe("responses that must not be shared", () => {
     world.purge({ kind: "url", url: "http://site.test/page" });
     old.respond(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+    for (const response of both) expect((await response).headers.get("etag")).toBe('W/"v2"');
   });
 
   test("a response made from another fetch has that fetch's stamp: a later purge invalidates it", async () => {
@@ -437,7 +437,7 @@ describe("responses that must not be shared", () => {
     world.push();
     call.respond(200, { ...PAGE, "cache-tag": "a", "content-length": `${TEXT.length}` }, TEXT);
     await world.respond(200, { ...PAGE, etag: '"v2"' });
-    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+    for (const response of both) expect((await response).headers.get("etag")).toBe('W/"v2"');
   });
 
   test("a response made from another fetch has the purges known when that fetch began", async () => {
@@ -527,10 +527,10 @@ describe("revalidation", () => {
     await world.pass(61_000);
     const again = world.get("br, gzip");
     const call = await world.only();
-    expect(call.request.fields.get("if-none-match")).toBe('"v1"');
+    expect(call.request.headers.get("if-none-match")).toBe('"v1"');
     call.respond(304, { etag: '"v1"', "cache-control": "max-age=60", vary: "X-Forwarded-Proto" });
-    const { status, fields } = await again;
-    expect([status, fields.get("etag"), fields.get("content-encoding"), fields.get("accept-ranges")]).toEqual([
+    const { status, headers } = await again;
+    expect([status, headers.get("etag"), headers.get("content-encoding"), headers.get("accept-ranges")]).toEqual([
       200,
       'W/"v1"',
       "br",
@@ -584,7 +584,7 @@ describe("bodies", () => {
     pipe.write("short");
     pipe.end();
     expect(await textOf(await response)).toBe("short");
-    expect([(await response).fields.get("etag"), (await response).fields.get("vary")]).toEqual(['"v1"', undefined]);
+    expect([(await response).headers.get("etag"), (await response).headers.get("vary")]).toEqual(['"v1"', undefined]);
   });
 
   test("of unknown length that pause are not waited for", async () => {
@@ -594,7 +594,7 @@ describe("bodies", () => {
     pipe.write("head");
     await world.settle();
     await world.pass(50);
-    expect((await response).fields.get("content-encoding")).toBe("br");
+    expect((await response).headers.get("content-encoding")).toBe("br");
     pipe.write("foot");
     pipe.end();
     expect(await textOf(await response)).toBe("<br>headfoot</br>");
@@ -605,7 +605,7 @@ describe("bodies", () => {
     world.encoders = 0;
     const response = world.get("br, gzip");
     await world.respond(200, PAGE);
-    expect([await textOf(await response), (await response).fields.get("vary")]).toEqual([TEXT, "Accept-Encoding"]);
+    expect([await textOf(await response), (await response).headers.get("vary")]).toEqual([TEXT, "Accept-Encoding"]);
   });
 
   test("leave nothing in memory after their end", async () => {
@@ -625,7 +625,7 @@ describe("requests outside its scope", () => {
     const route = routeOf(world.config, "pages");
     void world.get("br, gzip");
     const { request } = await world.only();
-    request.fields.set("range", "bytes=0-9");
+    request.headers.set("range", "bytes=0-9");
     const result = world.negotiation.fetch(request, route);
     (await world.only()).respond(206, { ...PAGE, "content-range": "bytes 0-9/1800" }, "text of th");
     expect(await result).toMatchObject({ status: 206, body: { length: 10 } });
@@ -636,7 +636,7 @@ describe("requests outside its scope", () => {
     const world = new World({ ...CONFIG, routes: [{ ...ROUTE, compress: "off" }] });
     const response = world.get("br, gzip");
     await world.respond(200, PAGE);
-    expect([await textOf(await response), (await response).fields.get("vary"), world.worked]).toEqual([
+    expect([await textOf(await response), (await response).headers.get("vary"), world.worked]).toEqual([
       TEXT,
       undefined,
       [],
@@ -646,15 +646,15 @@ describe("requests outside its scope", () => {
   test("a conditional upload keeps the origin's own weak tag", async () => {
     const world = new World();
     void world.send("/page", { "if-match": 'W/"v1"' }, {}, "PUT");
-    expect((await world.only()).request.fields.get("if-match")).toBe('W/"v1"');
+    expect((await world.only()).request.headers.get("if-match")).toBe('W/"v1"');
   });
 
   test("HEAD gets the same headers as GET", async () => {
     const world = new World();
     const response = world.send("/page", { "accept-encoding": "br, gzip" }, { tier: "shield" }, "HEAD");
     await world.respond(200, { ...PAGE, "content-length": "1800" }, "");
-    const { fields } = await response;
-    expect([fields.get("content-encoding"), fields.get("etag"), fields.get("vary")]).toEqual([
+    const { headers } = await response;
+    expect([headers.get("content-encoding"), headers.get("etag"), headers.get("vary")]).toEqual([
       "br",
       'W/"v1"',
       "Accept-Encoding",
@@ -673,6 +673,6 @@ test("a download resumes with a 206 although only its compressed form is stored"
   const resumed = world.get("", { range: "bytes=1000003-" });
   await world.respond(206, { ...file, "content-range": `bytes 0-${segment - 1}/1500000` }, text.slice(0, segment));
   const rest = await resumed;
-  expect([rest.status, rest.fields.get("accept-ranges")]).toEqual([206, "bytes"]);
+  expect([rest.status, rest.headers.get("accept-ranges")]).toEqual([206, "bytes"]);
   expect((await textOf(rest)) === text.slice(1_000_003)).toBe(true);
 });

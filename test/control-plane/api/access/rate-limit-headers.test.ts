@@ -7,9 +7,9 @@ import { API_REQUEST_BURST } from "../../../../control-plane/api/access/admissio
 import { Deployment } from "../deployment.ts";
 
 /** The parameters of the header's first members, by name. */
-const membersOf = (field: string | null): Record<string, Record<string, number>> =>
+const membersOf = (header: string | null): Record<string, Record<string, number>> =>
   Object.fromEntries(
-    (field ?? "").split(", ").map((member) => {
+    (header ?? "").split(", ").map((member) => {
       const [name = "", ...parameters] = member.split(";");
       return [
         name,

@@ -4,12 +4,12 @@ import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { formatClientAssertion, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
 import { dictionaryOf, listOf } from "../../config/runtime/http/structured.ts";
-import { groupsIn } from "../../config/runtime/http/tag-fields.ts";
+import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { ACCEPTED_FORMS, acceptedForm } from "../../edge/http/accept-encoding.ts";
 import { deltaSeconds, MAX_DELTA_SECONDS, parseCacheControl } from "../../edge/http/cache-control.ts";
-import { Fields } from "../../edge/http/fields.ts";
 import { loopOf, withoutHopByHop, withoutInternal } from "../../edge/http/forwardable.ts";
+import { HeadersList } from "../../edge/http/headers-list.ts";
 import { parseHttpDate } from "../../edge/http/http-date.ts";
 import { INVALIDATED_GROUPS, invalidatedGroups, invalidatedUrls } from "../../edge/http/invalidate.ts";
 import { membersOf } from "../../edge/http/list.ts";
@@ -26,7 +26,7 @@ import {
 } from "../../edge/http/validate.ts";
 import { normalizeSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";
 import { deviceOf } from "../../edge/request/device.ts";
-import { forwardedFields } from "../../edge/request/forwarded.ts";
+import { forwardedHeaders } from "../../edge/request/forwarded.ts";
 import { alignedRange } from "../../edge/segments/segments.ts";
 import { framingOf } from "../../origin/framing.ts";
 import { CONFIGURATIONS } from "./configurations.ts";
@@ -110,11 +110,11 @@ const names = fc.constantFrom(
   "x-a",
   ...INHERITED,
 );
-const fieldsOf = (value: fc.Arbitrary<string>) =>
-  fc.array(fc.tuple(names, value), { maxLength: 6 }).map((lines) => Fields.from(lines));
+const headersOf = (value: fc.Arbitrary<string>) =>
+  fc.array(fc.tuple(names, value), { maxLength: 6 }).map((lines) => HeadersList.from(lines));
 const anyText = fc.oneof(directives, tags, dates, lists);
 
-export const FIELDS: readonly Target[] = [
+export const HEADERS: readonly Target[] = [
   target("cache-control", directives, (text) => {
     for (const value of Object.values(parseCacheControl(text))) {
       // `max-stale` without a number accepts any age.
@@ -125,17 +125,21 @@ export const FIELDS: readonly Target[] = [
     must(seconds === undefined || (seconds >= 0 && seconds <= MAX_DELTA_SECONDS), "is no lifetime:", seconds);
   }),
 
-  target("targeted-cache-control", fieldsOf(directives), (fields) => {
-    const selected = selectDirectives(fields, ["meridian-cdn-cache-control", "cdn-cache-control", "surrogate-control"]);
+  target("targeted-cache-control", headersOf(directives), (headers) => {
+    const selected = selectDirectives(headers, [
+      "meridian-cdn-cache-control",
+      "cdn-cache-control",
+      "surrogate-control",
+    ]);
     must(typeof selected.targeted === "boolean", "is no answer");
   }),
 
   target("vary", fc.tuple(lists, lists), ([vary, value]) => {
-    const read = varyOf(Fields.from([["vary", vary]]));
-    if (read.kind === "fields") {
-      const again = varyOf(Fields.from([["vary", read.names.join(", ")]]));
+    const read = varyOf(HeadersList.from([["vary", vary]]));
+    if (read.kind === "headers") {
+      const again = varyOf(HeadersList.from([["vary", read.names.join(", ")]]));
       mustEqual(again, read, "varies by others the second time:");
-      variantKey(read.names, Fields.from([["accept", value]]));
+      variantKey(read.names, HeadersList.from([["accept", value]]));
     }
     for (const name of ["accept", "accept-language", "accept-encoding", "x-a", ...INHERITED]) {
       const once = normalizeSelecting(name, value);
@@ -149,16 +153,16 @@ export const FIELDS: readonly Target[] = [
     must(ACCEPTED_FORMS.includes(form) && acceptedForm(form) === form, "is no form:", form);
   }),
 
-  target("tags", fieldsOf(textOf("a", ",", " ", "product-7", '"', "t".repeat(1025), "é", "(", ")")), (fields) => {
-    const found = tagsOf(fields);
+  target("tags", headersOf(textOf("a", ",", " ", "product-7", '"', "t".repeat(1025), "é", "(", ")")), (headers) => {
+    const found = tagsOf(headers);
     must(found.length <= MAX_TAGS && new Set(found).size === found.length, "has tags twice or many:", found.length);
     must(
       found.every((tag) => tag.length > 0 && tag.length <= LIMITS.tagCharacters),
       "has a strange tag",
     );
-    const groups = invalidatedGroups("POST", 200, fields);
+    const groups = invalidatedGroups("POST", 200, headers);
     must(groups.length <= INVALIDATED_GROUPS, "ends many groups:", groups.length);
-    groupsIn(fields.get("cache-groups"));
+    groupsIn(headers.get("cache-groups"));
   }),
 
   target(
@@ -187,7 +191,7 @@ export const FIELDS: readonly Target[] = [
     "range",
     fc.tuple(textOf("bytes=", "bytes", "=", "0", "-", "1", "99", ",", " ", "9007199254740991"), tags, fc.nat(5000)),
     ([range, ifRange, length]) => {
-      const stored = { status: 200, fields: Fields.from([["etag", '"a"']]) };
+      const stored = { status: 200, headers: HeadersList.from([["etag", '"a"']]) };
       const selected = selectRange(range, ifRange === "" ? undefined : ifRange, stored, length);
       const parts = selected.kind === "part" ? [selected] : selected.kind === "parts" ? selected.parts : [];
       must(parts.length <= MAX_RANGES, "has many parts:", parts.length);
@@ -216,30 +220,30 @@ export const FIELDS: readonly Target[] = [
 
   target(
     "conditions",
-    fc.tuple(fc.oneof(tags, dates), fc.oneof(tags, dates), fieldsOf(fc.oneof(tags, dates))),
-    ([one, other, fields]) => {
-      const request = Fields.from([
+    fc.tuple(fc.oneof(tags, dates), fc.oneof(tags, dates), headersOf(fc.oneof(tags, dates))),
+    ([one, other, headers]) => {
+      const request = HeadersList.from([
         ["if-match", one],
         ["if-none-match", other],
         ["if-modified-since", one],
         ["if-unmodified-since", other],
       ]);
       for (const status of [200, 304, 404]) {
-        const response = { status, fields };
+        const response = { status, headers };
         evaluateConditions(request, response);
-        headSays({ status: 200, fields: Fields.from([["etag", one]]) }, response);
+        headSays({ status: 200, headers: HeadersList.from([["etag", one]]) }, response);
       }
       const stored = {
         status: 200,
-        fields: Fields.from([
+        headers: HeadersList.from([
           ["etag", one],
           ["last-modified", other],
         ]),
       };
       conditionsOf(stored);
-      appliesToStored(stored, fields);
-      const merged = mergeNotModified(stored, { fields });
-      must(merged.get("content-length") === stored.fields.get("content-length"), "changed its length");
+      appliesToStored(stored, headers);
+      const merged = mergeNotModified(stored, { headers });
+      must(merged.get("content-length") === stored.headers.get("content-length"), "changed its length");
     },
   ),
 
@@ -252,12 +256,12 @@ export const FIELDS: readonly Target[] = [
       ),
       { maxLength: 4 },
     ),
-    (fields) => {
-      const framing = framingOf(200, fields);
+    (headers) => {
+      const framing = framingOf(200, headers);
       if (framing.kind === "error") return;
       must(framing.length === undefined || Number.isSafeInteger(framing.length), "has no length:", framing);
       must(
-        framing.fields.filter(([name]) => name.toLowerCase() === "content-length").length <= 1,
+        framing.headers.filter(([name]) => name.toLowerCase() === "content-length").length <= 1,
         "has two lengths:",
         framing,
       );
@@ -266,22 +270,22 @@ export const FIELDS: readonly Target[] = [
 
   target(
     "forwarding",
-    fc.tuple(fc.constantFrom(...CONFIGURATIONS), fieldsOf(anyText), anyText),
-    ([config, fields, text]) => {
-      const hop = withoutHopByHop(fields);
+    fc.tuple(fc.constantFrom(...CONFIGURATIONS), headersOf(anyText), anyText),
+    ([config, headers, text]) => {
+      const hop = withoutHopByHop(headers);
       mustEqual([...withoutHopByHop(hop)], [...hop], "still has fields of one connection:");
-      const bare = withoutInternal(fields);
+      const bare = withoutInternal(headers);
       must(![...bare].some(([name]) => name.startsWith("meridian-internal-")), "still has internal fields");
       must(loopOf(text) >= 0, "is no count");
       deviceOf(
-        Fields.from([
+        HeadersList.from([
           ["user-agent", text],
           ["sec-ch-ua-mobile", text],
         ]),
       );
       for (const route of config.routes) {
         const client = { scheme: "https", host: "h.example", country: "DE" } as const;
-        const sent = forwardedFields({
+        const sent = forwardedHeaders({
           request: bare,
           route,
           client,
@@ -299,9 +303,9 @@ export const FIELDS: readonly Target[] = [
 
   target(
     "invalidated-urls",
-    fieldsOf(textOf("http://h.example", "/", "a", "..", "//", "evil", "?", "#", ":", "@")),
-    (fields) => {
-      for (const url of invalidatedUrls("POST", 201, "http://h.example/a", fields)) {
+    headersOf(textOf("http://h.example", "/", "a", "..", "//", "evil", "?", "#", ":", "@")),
+    (headers) => {
+      for (const url of invalidatedUrls("POST", 201, "http://h.example/a", headers)) {
         must(new URL(url).origin === "http://h.example", "ends another site's URL:", url);
       }
     },

@@ -3,17 +3,17 @@
 // too long, with a space) are ignored. The cache and the command line both read them here, so they cannot disagree.
 
 import { LIMITS } from "../../limits.ts";
-import type { ReadableFields } from "./sign-of-cache.ts";
+import type { ReadableHeaders } from "./sign-of-cache.ts";
 import { listOf } from "./structured.ts";
 
 /** All tags of a response as they are written, without duplicates, in the order of their headers. */
-export function tagsIn(fields: ReadableFields): string[] {
+export function tagsIn(headers: ReadableHeaders): string[] {
   const found = [
-    ...(fields.get("cache-tag")?.split(",") ?? []),
-    ...(fields.get("edge-cache-tag")?.split(",") ?? []),
+    ...(headers.get("cache-tag")?.split(",") ?? []),
+    ...(headers.get("edge-cache-tag")?.split(",") ?? []),
     // Several lines were joined with commas, which no key contains.
-    ...(fields.get("surrogate-key")?.split(/[ ,]/) ?? []),
-    ...groupsIn(fields.get("cache-groups")),
+    ...(headers.get("surrogate-key")?.split(/[ ,]/) ?? []),
+    ...groupsIn(headers.get("cache-groups")),
   ];
   const tags = new Set<string>();
   for (const text of found) {

@@ -4,13 +4,13 @@
 import type { Advice } from "../../../config/runtime/explain/advice.ts";
 
 /** Each costs the origin one more request. */
-const MAX_FIELDS = 7;
+const MAX_HEADERS = 7;
 
 /** The doctor's guests send these anyway, or they tell an origin nothing. */
 const OF_BROWSERS = /^(?:sec-.*|accept(?:-language)?|user-agent|origin|priority|dnt|upgrade-insecure-requests)$/;
 
 /** The headers for `url`, from the advice of a running CDN. */
-export function visitorFieldsFor(url: URL, advice: readonly Advice[]): Readonly<Record<string, string>> {
+export function visitorHeadersFor(url: URL, advice: readonly Advice[]): Readonly<Record<string, string>> {
   const likely = new Map([
     ["content-type", "application/json"],
     ["x-requested-with", "XMLHttpRequest"],
@@ -19,5 +19,5 @@ export function visitorFieldsFor(url: URL, advice: readonly Advice[]): Readonly<
   const names = advice
     .flatMap(({ paths, withheld = [] }) => (paths.includes(url.pathname) ? withheld : []))
     .filter((name) => /^[\w-]+$/.test(name) && !OF_BROWSERS.test(name));
-  return Object.fromEntries(names.slice(0, MAX_FIELDS).map((name) => [name, likely.get(name) ?? "1"]));
+  return Object.fromEntries(names.slice(0, MAX_HEADERS).map((name) => [name, likely.get(name) ?? "1"]));
 }

@@ -15,7 +15,7 @@ export interface AppliedLimit {
 }
 
 /** Both headers for these limits; none without limits. */
-export function rateLimitFields(limits: readonly AppliedLimit[]): Readonly<Record<string, string>> {
+export function rateLimitHeaders(limits: readonly AppliedLimit[]): Readonly<Record<string, string>> {
   if (limits.length === 0) return {};
   const policies = limits.map(({ name, rate, cost = 1 }) => {
     const quota = Math.floor(rate.burst / cost);

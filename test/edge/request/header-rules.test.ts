@@ -1,17 +1,17 @@
 // Headers that are set or added for the origin, and headers that are removed before the request is evaluated.
 
 import { expect, test } from "vitest";
-import { Fields } from "../../../edge/http/fields.ts";
-import { type ClientInfo, toOrigin, withoutRemoved } from "../../../edge/request/field-rules.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
+import { type ClientInfo, toOrigin, withoutRemoved } from "../../../edge/request/header-rules.ts";
 
 const INFO: ClientInfo = { scheme: "https", host: "h.example", country: "DE", device: "bot", address: "192.0.2.1" };
 const send = (rules: Parameters<typeof toOrigin>[1], info: ClientInfo = INFO) => {
-  const fields = Fields.from([
+  const headers = HeadersList.from([
     ["x-a", "old"],
     ["accept", "*/*"],
   ]);
-  toOrigin(fields, rules, info);
-  return [...fields].map((line) => line.join(": "));
+  toOrigin(headers, rules, info);
+  return [...headers].map((line) => line.join(": "));
 };
 
 test.each([
@@ -35,20 +35,20 @@ test("unknown client information sets nothing, and removes the client's header o
 });
 
 test("removed headers lose all their lines, and the others stay unchanged", () => {
-  const fields = Fields.from([
+  const headers = HeadersList.from([
     ["cookie", "a=1"],
     ["accept", "x"],
     ["cookie", "b=2"],
     ["accept", "y"],
   ]);
-  expect([...withoutRemoved(fields, ["cookie"])]).toEqual([
+  expect([...withoutRemoved(headers, ["cookie"])]).toEqual([
     ["accept", "x"],
     ["accept", "y"],
   ]);
 });
 
 test("a removed header also goes in the spellings that a gateway reads as that header", () => {
-  const fields = Fields.from(["x-market", "x_market", "x.market"].map((name) => [name, "EU"] as const));
-  expect([...withoutRemoved(fields, ["x-market"])]).toEqual([]);
-  expect(withoutRemoved(fields, ["x_market"]).has("x-market")).toBe(true);
+  const headers = HeadersList.from(["x-market", "x_market", "x.market"].map((name) => [name, "EU"] as const));
+  expect([...withoutRemoved(headers, ["x-market"])]).toEqual([]);
+  expect(withoutRemoved(headers, ["x_market"]).has("x-market")).toBe(true);
 });

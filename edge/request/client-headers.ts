@@ -5,8 +5,8 @@
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { Fields } from "../http/fields.ts";
-import { forwardedFields } from "./forwarded.ts";
+import { HeadersList } from "../http/headers-list.ts";
+import { forwardedHeaders } from "./forwarded.ts";
 
 /** Two clients with nothing in common. The addresses are those for documentation (RFC 5737). */
 const ONE = { address: "192.0.2.1", country: "DE", isMobile: "?0", proxy: "one", requestId: "1".repeat(32) };
@@ -16,7 +16,7 @@ const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "oth
 const FROM_REAL_IP = ["cf-connecting-ip", "true-client-ip"];
 
 /** The lower-case names of the headers that Meridian sets differently for clients that have the same cache key. */
-export const clientFieldsOf = memoizedFor((route: Route): readonly string[] => {
+export const clientHeadersOf = memoizedFor((route: Route): readonly string[] => {
   const [one, other] = [setFor(route, ONE), setFor(route, OTHER)];
   const all = new Set([...one, ...other].map(([name]) => name));
   const names = [...all].filter((name) => one.get(name) !== other.get(name));
@@ -24,13 +24,15 @@ export const clientFieldsOf = memoizedFor((route: Route): readonly string[] => {
 });
 
 /** The headers that Meridian adds to a client's whole request, or changes in it. */
-function setFor(route: Route, client: typeof ONE): Fields {
+function setFor(route: Route, client: typeof ONE): HeadersList {
   const { country } = route.key.country ? ONE : client;
   const { isMobile } = route.key.device ? ONE : client;
   // Only such a route's fills tell the origin which proxies a request has passed.
   const { proxy } = route.forward === "all" ? client : ONE;
-  const request = Fields.from(Object.entries({ "sec-ch-ua-mobile": isMobile, via: `1.1 ${proxy}`, "cdn-loop": proxy }));
-  const sent = forwardedFields({
+  const request = HeadersList.from(
+    Object.entries({ "sec-ch-ua-mobile": isMobile, via: `1.1 ${proxy}`, "cdn-loop": proxy }),
+  );
+  const sent = forwardedHeaders({
     request,
     route,
     client: { address: client.address, country, scheme: "https", host: "site.invalid" },

@@ -1,11 +1,11 @@
 // Headers that a route removes, sets and adds: in the client's request (as if they had not been sent), in the origin's
 // request, and in the response to the client. The order is always: remove, set, add. The allowed names are checked with
-// the configuration (config/schema/action-fields.ts). On shared fills the values are constants or client details that
+// the configuration (config/schema/action-headers.ts). On shared fills the values are constants or client details that
 // are in the key: callers of `toOrigin` pass only those, and an unknown detail sets nothing.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { asGatewaysRead, readsAs } from "../../config/schema/reserved-fields.ts";
-import type { Fields } from "../http/fields.ts";
+import { asGatewaysRead, readsAs } from "../../config/schema/reserved-headers.ts";
+import type { HeadersList } from "../http/headers-list.ts";
 import type { Device } from "./device.ts";
 
 /** Information about a client that the origin may be sent. */
@@ -18,30 +18,30 @@ export interface ClientInfo {
 }
 
 /** The client's request without the headers that the route removes. */
-export function withoutRemoved(fields: Fields, names: readonly string[]): Fields {
+export function withoutRemoved(headers: HeadersList, names: readonly string[]): HeadersList {
   // A gateway such as PHP's reads `X_Market` as `X-Market`.
-  return fields.only((name) => !names.includes(name) && !names.includes(asGatewaysRead(name)));
+  return headers.only((name) => !names.includes(name) && !names.includes(asGatewaysRead(name)));
 }
 
 /**
  * Sets and adds the route's headers in the origin's request. If a client detail is unknown, `set` removes the header.
  */
-export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>, client: ClientInfo): void {
+export function toOrigin(headers: HeadersList, rules: NonNullable<Actions["request"]>, client: ClientInfo): void {
   for (const [name, value] of Object.entries(rules.set ?? {})) {
     const text = typeof value === "string" ? value : client[value.client];
     // Also removes other spellings by the client, which gateways in front of an origin would read as the same header.
-    for (const [other] of [...fields]) if (readsAs(other, name.toLowerCase())) fields.delete(other);
-    if (text !== undefined) fields.set(name, text);
+    for (const [other] of [...headers]) if (readsAs(other, name.toLowerCase())) headers.delete(other);
+    if (text !== undefined) headers.set(name, text);
   }
   for (const [name, value] of Object.entries(rules.add ?? {})) {
     const text = typeof value === "string" ? value : client[value.client];
-    if (text !== undefined) fields.append(name, text);
+    if (text !== undefined) headers.append(name, text);
   }
 }
 
 /** Applies the route's rules to a response's headers. */
-export function toClient(fields: Fields, rules: NonNullable<Actions["response"]>): void {
-  for (const name of rules.remove ?? []) fields.delete(name.toLowerCase());
-  for (const [name, value] of Object.entries(rules.set ?? {})) fields.set(name, value);
-  for (const [name, value] of Object.entries(rules.add ?? {})) fields.append(name, value);
+export function toClient(headers: HeadersList, rules: NonNullable<Actions["response"]>): void {
+  for (const name of rules.remove ?? []) headers.delete(name.toLowerCase());
+  for (const [name, value] of Object.entries(rules.set ?? {})) headers.set(name, value);
+  for (const [name, value] of Object.entries(rules.add ?? {})) headers.append(name, value);
 }

@@ -1,10 +1,10 @@
 // What an origin says only in headers that Cloudflare keeps for its own cache.
 
 import { expect, it, test } from "vitest";
-import { type FieldLoss, lossText, lostFields } from "../../../../config/runtime/http/lost-fields.ts";
+import { type HeaderLoss, lossText, lostHeaders } from "../../../../config/runtime/http/lost-headers.ts";
 
-const lossesIn = (...responses: Record<string, string>[]): readonly FieldLoss[] =>
-  lostFields(responses.map((fields) => ({ get: (name) => fields[name] })));
+const lossesIn = (...responses: Record<string, string>[]): readonly HeaderLoss[] =>
+  lostHeaders(responses.map((headers) => ({ get: (name) => headers[name] })));
 
 test.each<[string, Record<string, string>, string | undefined]>([
   ["is lost if no other field has it", { "cache-tag": "a,b" }, "a"],
@@ -15,8 +15,8 @@ test.each<[string, Record<string, string>, string | undefined]>([
   ["survives in any field", { "cache-tag": "a,b", "edge-cache-tag": "a", "cache-groups": '"b"' }, undefined],
   ["survives in another case", { "cache-tag": "Shop", "surrogate-key": "sHOP" }, undefined],
   ["is no loss if no purge can name it", { "cache-tag": " , a b" }, undefined],
-])("a tag in Cache-Tag %s", (_name, fields, example) => {
-  expect(lossesIn(fields)).toEqual(example === undefined ? [] : [{ kind: "tags", example }]);
+])("a tag in Cache-Tag %s", (_name, headers, example) => {
+  expect(lossesIn(headers)).toEqual(example === undefined ? [] : [{ kind: "tags", example }]);
 });
 
 test.each<[string, Record<string, string>, boolean]>([

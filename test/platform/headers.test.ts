@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { gunzipSync, gzipSync, zstdDecompressSync } from "node:zlib";
 import { beforeAll, describe, expect, test } from "vitest";
-import { WORKER_ADDRESS } from "./fixture/fields.ts";
+import { WORKER_ADDRESS } from "./fixture/headers.ts";
 import { addressOf } from "./fixture/places.ts";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
 
@@ -21,7 +21,7 @@ const TEXT = Array.from({ length: 2_000 }, (_, line) => `line ${line}\n`).join("
 
 /** Serves `TEXT` and ranges of it. `negotiates`: the origin has a gzip copy. */
 const file =
-  (manner: "plain" | "negotiates", fields: Record<string, string> = {}) =>
+  (manner: "plain" | "negotiates", responseHeaders: Record<string, string> = {}) =>
   ({ headers }: IncomingMessage, response: ServerResponse): void => {
     const isPacked = manner === "negotiates" && /gzip/.test(`${headers["accept-encoding"]}`);
     const whole = isPacked ? gzipSync(TEXT) : Buffer.from(TEXT);
@@ -34,7 +34,7 @@ const file =
       ...(manner === "negotiates" && { vary: "Accept-Encoding" }),
       ...(isPacked && { "content-encoding": "gzip" }),
       ...(last !== undefined && { "content-range": `bytes ${first}-${last}/${whole.byteLength}` }),
-      ...fields,
+      ...responseHeaders,
     });
     response.end(body);
   };
@@ -92,7 +92,7 @@ describe.each([
     const requests = site.serve("/form", (_, response) => response.end());
     for (const headers of [{ "accept-encoding": "deflate" }, { "accept-encoding": "gzip, br, zstd" }, {}])
       await site.platform.fetch("/form", { method: "POST", body: "a=1", headers });
-    expect(requests.map((fields) => fields["accept-encoding"])).toEqual(["deflate", "gzip, br, zstd", undefined]);
+    expect(requests.map((headers) => headers["accept-encoding"])).toEqual(["deflate", "gzip, br, zstd", undefined]);
   });
 });
 
@@ -168,12 +168,12 @@ describe("CF-Connecting-IP at the origin", () => {
   ])("is the visitor's address for %s", async (_name, method, path) => {
     const requests = site.serve(path, (_, response) => response.writeHead(200, { "cache-control": "private" }).end());
     await site.platform.fetch(path, { from: "apac", method, headers });
-    expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([addressOf("apac")]);
+    expect(requests.map((received) => received["cf-connecting-ip"])).toEqual([addressOf("apac")]);
   });
 
   test("names no visitor for the shared fill that follows a scout", async () => {
     const requests = site.serve("/visitor.css", (_, response) => response.writeHead(200, CACHEABLE).end());
     await site.platform.store("/visitor.css", { from: "apac", headers: { accept: "text/css" } });
-    expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([addressOf("apac"), WORKER_ADDRESS]);
+    expect(requests.map((received) => received["cf-connecting-ip"])).toEqual([addressOf("apac"), WORKER_ADDRESS]);
   });
 });

@@ -11,13 +11,13 @@ import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import { ORIGIN_PAGES, originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
 import { runCommand } from "../cli/run-command.ts";
 
-/** A site whose first page is a redirect away. Only its articles have `fields`, and each links to a further one. */
-async function siteWith(fields: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly requests: string[] }> {
+/** A site whose first page is a redirect away. Only its articles have `headers`, and each links to a further one. */
+async function siteWith(headers: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly requests: string[] }> {
   const requests: string[] = [];
   const server = createServer(({ url = "" }, response) => {
     requests.push(url);
     if (url === "/") return void response.writeHead(302, { location: "/en", "x-amz-bucket-region": "eu-west-1" }).end();
-    response.writeHead(200, { "content-type": "text/html", ...(url.startsWith("/articles/") && fields) });
+    response.writeHead(200, { "content-type": "text/html", ...(url.startsWith("/articles/") && headers) });
     response.end(`<a href="/logout">Bye</a><a href="/articles/${url.length}${url}">More</a>`);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

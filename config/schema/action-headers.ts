@@ -3,7 +3,7 @@
 // explain the response, and that frame or identify its body. Names are in lower case; a reason completes "must not be
 // NAME:".
 
-import { HOP_BY_HOP, whyReserved } from "./reserved-fields.ts";
+import { HOP_BY_HOP, whyReserved } from "./reserved-headers.ts";
 
 /**
  * Names that other software uses for the client's address and host: from clients they are claims, from Meridian they

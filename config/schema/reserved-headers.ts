@@ -86,8 +86,8 @@ const PROTOCOL: ReadonlySet<string> = new Set([
  * Why a route's key or variants cannot use a request header of this name, in any case, and what to do; undefined if
  * they can.
  */
-export function whyReserved(fieldName: string): string | undefined {
-  const name = fieldName.toLowerCase();
+export function whyReserved(headerName: string): string | undefined {
+  const name = headerName.toLowerCase();
   if (name === "cookie") return "list the cookies that matter in key.cookies instead";
   if (name === "authorization")
     return 'responses to it are one client\'s own; list it in key.headers, or use mode: "bypass" for such a route';

@@ -1,7 +1,7 @@
 // Filters the headers that a proxy forwards, keeping order and spelling (RFC 9110 section 7.6.1). Works on Node's raw
 // headers: a flat list of name, value, name, value.
 
-import { HOP_BY_HOP } from "../../../config/schema/reserved-fields.ts";
+import { HOP_BY_HOP } from "../../../config/schema/reserved-headers.ts";
 
 /**
  * The headers of `raw`, except those of the connection, those that `connection` names, and those in `dropped`:

@@ -4,17 +4,17 @@
 // `Cloudflare-CDN-Cache-Control` is not passed downstream ("CDN-Cache-Control"), and it is not said whether that
 // includes Workers. Origins behind a service binding or an R2 binding are not fetched through that proxy.
 
-import type { ReadableFields } from "./sign-of-cache.ts";
-import { tagsIn } from "./tag-fields.ts";
+import type { ReadableHeaders } from "./sign-of-cache.ts";
+import { tagsIn } from "./tag-headers.ts";
 
 /** What a deployment would not learn from an origin, with an example: a tag, or the header's value. */
-export interface FieldLoss {
+export interface HeaderLoss {
   readonly kind: "tags" | "lifetime";
   readonly example: string;
 }
 
 /** The losses in these responses of one origin, at most one of each kind. */
-export function lostFields(responses: readonly ReadableFields[]): readonly FieldLoss[] {
+export function lostHeaders(responses: readonly ReadableHeaders[]): readonly HeaderLoss[] {
   return (
     [
       ["tags", lostTag],
@@ -27,23 +27,23 @@ export function lostFields(responses: readonly ReadableFields[]): readonly Field
 }
 
 /** A tag that is in `Cache-Tag` and in no other header. Purges ignore case. */
-function lostTag(fields: ReadableFields): string | undefined {
-  if (fields.get("cache-tag") === undefined) return undefined;
-  const arriving = tagsIn({ get: (name) => (name === "cache-tag" ? undefined : fields.get(name)) });
+function lostTag(headers: ReadableHeaders): string | undefined {
+  if (headers.get("cache-tag") === undefined) return undefined;
+  const arriving = tagsIn({ get: (name) => (name === "cache-tag" ? undefined : headers.get(name)) });
   const arrived = new Set(arriving.map((tag) => tag.toLowerCase()));
-  return tagsIn(fields).find((tag) => !arrived.has(tag.toLowerCase()));
+  return tagsIn(headers).find((tag) => !arrived.has(tag.toLowerCase()));
 }
 
 /** The value of Cloudflare's header, unless Meridian's own overrides it, or the next one says the same. */
-function lostControl(fields: ReadableFields): string | undefined {
-  const value = fields.get("cloudflare-cdn-cache-control");
-  if (!value || fields.get("meridian-cdn-cache-control") !== undefined) return undefined;
-  const next = fields.get("cdn-cache-control") ?? fields.get("surrogate-control") ?? fields.get("cache-control");
+function lostControl(headers: ReadableHeaders): string | undefined {
+  const value = headers.get("cloudflare-cdn-cache-control");
+  if (!value || headers.get("meridian-cdn-cache-control") !== undefined) return undefined;
+  const next = headers.get("cdn-cache-control") ?? headers.get("surrogate-control") ?? headers.get("cache-control");
   return value === next ? undefined : value;
 }
 
 /** The words for a loss, without final full stops. `finding` follows the origin's name. */
-export function lossText({ kind, example }: FieldLoss): { readonly finding: string; readonly advice: string } {
+export function lossText({ kind, example }: HeaderLoss): { readonly finding: string; readonly advice: string } {
   // The origin wrote it, and it goes to a terminal.
   const shown = example.replace(/[^ -~]/g, "?").replace(/^(.{60}).+/, "$1...");
   switch (kind) {

@@ -1,7 +1,7 @@
 // Control characters in header values, and the characters next to them.
 
 import { expect, test } from "vitest";
-import { hasControl, withoutControls } from "../../../../config/runtime/http/field-value.ts";
+import { hasControl, withoutControls } from "../../../../config/runtime/http/header-value.ts";
 
 test.each([0x00, 0x01, 0x08, 0x0a, 0x0b, 0x0d, 0x1f, 0x7f])(
   "the character %i is a control, and becomes a space",

@@ -4,7 +4,7 @@
 import { memoized } from "../../config/runtime/memoized.ts";
 
 /** One header line: lower-case name and value. */
-export type FieldLine = readonly [name: string, value: string];
+export type HeaderLine = readonly [name: string, value: string];
 
 /**
  * A name in lower case. As the key of a property it is interned, so V8 compares it with other names by its address. A
@@ -19,25 +19,25 @@ interface NativeHeaders {
 
 const isHeaders = (lines: object): lines is NativeHeaders => "getSetCookie" in lines;
 
-/** An ordered list of header lines. It is mutable; copy it with `Fields.from`. */
-export class Fields implements Iterable<FieldLine> {
-  #lines: FieldLine[] = [];
+/** An ordered list of header lines. It is mutable; copy it with `HeadersList.from`. */
+export class HeadersList implements Iterable<HeaderLine> {
+  #lines: HeaderLine[] = [];
 
-  /** Copies lines from native `Headers`, another `Fields` or an array, and lower-cases their names. */
-  static from(lines: Iterable<readonly [string, string]>): Fields {
-    const fields = new Fields();
-    if (lines instanceof Fields) fields.#lines = [...lines.#lines];
+  /** Copies lines from native `Headers`, another `HeadersList` or an array, and lower-cases their names. */
+  static from(lines: Iterable<readonly [string, string]>): HeadersList {
+    const headers = new HeadersList();
+    if (lines instanceof HeadersList) headers.#lines = [...lines.#lines];
     // The runtime needs a third less time for this than for the iterator of `Headers`.
-    else if (isHeaders(lines)) lines.forEach((value, name) => void fields.append(name, value));
-    else for (const [name, value] of lines) fields.append(name, value);
-    return fields;
+    else if (isHeaders(lines)) lines.forEach((value, name) => void headers.append(name, value));
+    else for (const [name, value] of lines) headers.append(name, value);
+    return headers;
   }
 
   /** A copy of the lines whose names `keeps` accepts. */
-  only(keeps: (name: string) => boolean): Fields {
-    const fields = new Fields();
-    fields.#lines = this.#lines.filter((line) => keeps(line[0]));
-    return fields;
+  only(keeps: (name: string) => boolean): HeadersList {
+    const headers = new HeadersList();
+    headers.#lines = this.#lines.filter((line) => keeps(line[0]));
+    return headers;
   }
 
   /** The combined value: lines joined by ", " (RFC 9110 section 5.3), or undefined if there is none. */
@@ -80,7 +80,7 @@ export class Fields implements Iterable<FieldLine> {
     return this.#lines.reduce((sum, [name, value]) => sum + 2 * (name.length + value.length) + 32, 0);
   }
 
-  [Symbol.iterator](): IterableIterator<FieldLine> {
+  [Symbol.iterator](): IterableIterator<HeaderLine> {
     return this.#lines[Symbol.iterator]();
   }
 }
