@@ -1,19 +1,22 @@
-// Probes an object's clock for `meridian doctor`. Meridian relies on two things when a timer is late: the event after
-// the timer's callback has the true time, and so has a reading after an overdue timer was cleared
-// (config/runtime/time/timers.ts, config/runtime/time/request-clock.ts). A computation makes two timers late, and calls to another
-// object then show how much time has really passed. It observes, and judges nothing.
+// Probes a Durable Object's clock for `meridian doctor`. Meridian relies on two things when a timer is late: the event
+// after the timer's callback has the true time, and so has a reading after an overdue timer was cleared
+// (config/runtime/time/timers.ts, config/runtime/time/request-clock.ts). A computation makes two timers late, and calls
+// to another object then show how much time has really passed. This file only measures, and evaluates nothing.
 
 import { keepBusy } from "../../config/rpc/node-info.worker.ts";
 import type { ProbedClock } from "../../config/rpc/probes.ts";
 import { NATIVE_TIMERS } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 
-/** One slow call must not decide the result. */
+/** The number of samples. One slow call must not decide the result. */
 const SAMPLES = 3;
 /** Steps of each computation: 30 to 90 ms on an idle processor. */
 const STEPS = 30_000_000;
 
-/** `call` sends a message to another object. Neither it nor anything else in this object may start a timer. */
+/**
+ * Samples this object's clock. `call` sends a message to another object. Neither `call` nor anything else in this
+ * object may start a timer.
+ */
 export async function probeClock(call: () => Promise<unknown>): Promise<ProbedClock[]> {
   const samples: ProbedClock[] = [];
   // The first call starts the other object.

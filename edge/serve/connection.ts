@@ -1,7 +1,7 @@
-// Connects a WebSocket from the edge directly to the origin. It belongs to one client, no cache takes part, and a
+// Connects a WebSocket from the edge directly to the origin. A socket belongs to one client, no cache takes part, and a
 // Durable Object in between would be billed for its whole duration. The handshake is sent like any other request that
-// no cache can answer (direct.ts): with the same fields, limiter and breaker, and to another origin of the site if
-// the first one fails. A handshake for a URL that may be a stored page first waits for an attempt
+// no cache can serve (direct.ts): with the same headers, limiter and breaker, and to another origin of the site if the
+// first one fails. A handshake for a URL that may be a stored page first waits for one of a limited number of attempts
 // (request/handshakes.ts). Open connections are not counted: the platform carries them without this code, and the
 // origin, which accepts each one, has its own limit.
 
@@ -17,7 +17,7 @@ import { directRequestOf } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/** How often a waiting handshake checks whether it may go: requests of a Worker cannot notify each other. */
+/** How often a waiting handshake polls for its verdict: requests of a Worker cannot notify each other. */
 const HANDSHAKE_POLL_MILLIS = 50;
 
 const NO_CONNECTION = refused(502, "no-connection", "The origin did not accept the connection.", "connection_refused");
@@ -31,9 +31,9 @@ const TOO_MANY_HANDSHAKES = refused(
 type HandshakeResponse = ClientResponse | RefusedRequest;
 
 /**
- * The origin's response to a handshake: 101 with the socket, or another status with content. A refusal of ours if no
- * origin accepted the connection in time, or if too many handshakes are in progress. "ordinary": nothing was sent,
- * because the URL is a page.
+ * Returns the origin's response to a handshake: 101 with the socket, or another status with content. Returns Meridian's
+ * own refusal if no origin accepted the connection in time, or if too many handshakes are in progress. "ordinary" means
+ * that nothing was sent, because the URL is a page.
  */
 export async function connect(
   serving: AdmittedRequest,
@@ -51,7 +51,7 @@ export async function connect(
   return response;
 }
 
-/** "wait" if the handshake may not wait any longer. */
+/** Polls for the handshake's verdict. Returns "wait" if the handshake may not wait any longer. */
 async function awaitVerdict(
   handshake: Handshake,
   { handshakes, now }: EdgeIsolate,
@@ -83,6 +83,6 @@ async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePort
   return { kind: "response", status, headers, body, upgrade, answered, region: ports.ownRegion, took: millis(0) };
 }
 
-/** The fields of a handshake that is served as an ordinary request. */
+/** The headers of a handshake that is served as an ordinary request. */
 export const withoutHandshake = (headers: HeadersList): HeadersList =>
   headers.only((name) => name !== "upgrade" && !name.startsWith("sec-websocket-"));

@@ -1,5 +1,6 @@
-// Which rules make a URL's response depend on the visitor's country. The requests of `explain` and `prefetch` have no
-// country unless one is given, while nearly every real visitor has one, so these tools must name the difference.
+// Finds the rules that make a URL's response depend on the visitor's country. The requests of `explain` and `prefetch`
+// have no country unless one is given, while nearly every real visitor has one, so these tools must point out the
+// difference.
 
 import type { CountryRule } from "../../config/runtime/explain/explanation.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -7,7 +8,7 @@ import { actionsOf } from "../action/route-actions.ts";
 import type { Admitted } from "../request/admit.ts";
 import { comparable, compiled, possibleMatches } from "../route/match-route.ts";
 
-/** The routes among which the country chooses for this URL; empty if it chooses none. */
+/** The routes among which the visitor's country selects for this URL; empty if the country has no effect. */
 export function routesByCountry({ config, url }: Admitted, method: string): Route[] {
   const { host, pathname: path } = new URL(url);
   const routes = possibleMatches(compiled(config.routes), { host, path, method }, (one) => one.paths(comparable(path)));
@@ -15,7 +16,7 @@ export function routesByCountry({ config, url }: Admitted, method: string): Rout
   return named.length === 0 ? [] : [...named, ...[routes.at(-1) ?? []].flat()];
 }
 
-/** What the country decides for this request; undefined if nothing. */
+/** The kinds of rule that depend on the visitor's country for this request; undefined if there are none. */
 export function countryRules(admitted: Admitted, method: string): CountryRule[] | undefined {
   const { route, guardedBy = [] } = admitted;
   const lists = [route, ...guardedBy].flatMap((one) => actionsOf(one)?.access ?? []);

@@ -1,6 +1,7 @@
-// The edge's own clients of origins, for requests in which no cache takes part (direct.ts). **Decided: each isolate has
-// a limiter and a breaker of its own for these requests.** The platform may end a Worker's request at any time, so the
-// limiter has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
+// The edge's own origin clients, for requests in which no cache takes part (direct.ts). **Decided: each isolate has a
+// limiter and a breaker of its own for these requests.** The platform may terminate a Worker's request at any time, so
+// the limiter has no queue: it only bounds the isolate's concurrent requests. The origin's `maxConcurrent` limits what
+// shields send.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { Counters } from "../../config/runtime/metrics/counters.ts";
@@ -13,20 +14,20 @@ import { OriginClient } from "../../origin/origin.ts";
 import { noteTransition } from "../upstream/fetch-from-origin.worker.ts";
 
 /**
- * Such requests of one isolate that may wait for an origin's header at once, even if all are polls of one page: far
- * more than an isolate gets on the platform, and what one process can take in the local run. A third as many again
- * are reserved for other pages and clients.
+ * How many direct requests of one isolate may wait for an origin's response headers at once, even if all are polls of
+ * one page. That is far more than an isolate receives on the platform, and as many as one process can handle in the
+ * local run. A third as many again are reserved for other pages and clients.
  */
 const DIRECT_REQUESTS = 3_072;
 /**
- * After this time an isolate's limiter and breaker for an origin start anew. A request that the platform ends never
- * returns its slot, and only few can end like that within a minute.
+ * After this time an isolate's limiter and breaker for an origin are replaced. A request that the platform terminates
+ * never returns its slot, and only a few requests can be terminated within a minute.
  */
 const DIRECT_CLIENT_MILLIS = 60_000;
 /** The precision of a body's timeouts at an edge. A silent event stream wakes its isolate this often. */
 const DIRECT_TICK_MILLIS = 400;
 
-/** The clients of origins at one edge by name, and when each was made. */
+/** One edge's origin clients, by the origin's name, and when each client was created. */
 export type DirectClients = Map<
   string,
   { readonly origin: Origin; readonly client: WorkerOriginClient; readonly madeAt: EpochMillis }
@@ -41,16 +42,16 @@ export function clientFor(
 ): WorkerOriginClient {
   if (origin === undefined) throw new Error(`origin ${name} is not configured`);
   const known = clients.get(name);
-  // The platform may end an invocation in the middle of the code, which then never returns its slot or settles its
-  // probe.
+  // The platform may terminate an invocation at any point. That invocation never returns its slot or settles its probe.
   if (known?.origin === origin && now() - known.madeAt < DIRECT_CLIENT_MILLIS) return known.client;
-  // No share refuses a request below the bound. Beyond it, a reserve remains for other pages and clients.
+  // The limiter's shares refuse no request below `DIRECT_REQUESTS`. Beyond that, a reserve remains for other pages and
+  // clients.
   const maxConcurrent = Math.ceil(DIRECT_REQUESTS / ORIGIN_LIMITS.largestShare);
   const bounded = { ...origin, maxConcurrent, maxQueued: 0 };
   const client: WorkerOriginClient = new OriginClient(name, bounded, {
     now,
     after,
-    // Without a queue, an upload may begin at once: no other request waits for its client.
+    // Without a queue, an upload may begin at once: no other request waits for the upload's client.
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
     count: (metric) => noteTransition(counters, name, metric),
     // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/time/timers.ts).

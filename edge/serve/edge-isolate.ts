@@ -1,5 +1,5 @@
-// All that an edge remembers between requests. Each request gets it from its caller, so a test or the simulator can have
-// any number of edges.
+// The state that an edge retains between requests. Each request receives this state from its caller, so a test or the
+// simulator can have any number of edges.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -20,11 +20,11 @@ import type { Change } from "../tier/wire.ts";
 import { EdgeVersion } from "../version/edge-version.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/** The parts that the emulated edges of one local process have in common. Each is the edge's own if absent. */
+/** The state that the emulated edges of one local process share. For each absent part, an edge creates its own. */
 export interface CommonMemory extends RegionMemory {
   readonly version?: EdgeVersion;
   readonly handshakes?: Handshakes;
-  /** Counts evictions of copies. Without it, they are not counted. */
+  /** Counts evictions of copies. If absent, evictions are not counted. */
   readonly countersOf?: CountersOf;
 }
 
@@ -37,7 +37,10 @@ export class EdgeIsolate {
   readonly logins = new KnownLogins();
   readonly privateRequests = new PrivateRequests();
   readonly #countersOf: CountersOf | undefined;
-  /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
+  /**
+   * The copies under the latest version of the configuration. Another version may have other cache keys, and may forbid
+   * some copies.
+   */
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache } | undefined;
 
   constructor(now: () => EpochMillis, common: CommonMemory = {}) {
@@ -61,7 +64,10 @@ export class EdgeIsolate {
     return this.#copies.cache;
   }
 
-  /** Stops using the copies of what a request through this edge has changed, under the version of its next request. */
+  /**
+   * Invalidates the copies of what a request through this edge has changed. It applies the version of the configuration
+   * that the edge's next request will use.
+   */
   async forgetCopies(admitted: Admitted, change: Pick<Change, "urls" | "groups">, ports: EdgePorts): Promise<void> {
     const config = this.version.config(ports);
     const cache = this.copiesUnder(config);
@@ -75,8 +81,9 @@ export class EdgeIsolate {
   }
 
   /**
-   * Withdraws the data centre's long lease, under which other isolates would answer from copies that a change has
-   * outdated. Deleting those would miss their other variants, and the isolates' memory. The next lease lists the change.
+   * Withdraws the data centre's long lease, under which other isolates would serve copies that a change has outdated.
+   * Deleting those copies would miss their other variants, and the copies in the isolates' memory. The next lease lists
+   * the change.
    */
   async #withdrawLeases(admitted: Admitted, change: Pick<Change, "urls" | "groups">, ports: EdgePorts): Promise<void> {
     const { config, place } = admitted;
@@ -99,7 +106,7 @@ export class EdgeIsolate {
     if (isDue) this.#renew({ admitted, region }, requestId, ports);
   }
 
-  /** Any shard can grant a lease, so `key` only spreads the requests. */
+  /** Renews a lease in the background. Any shard can grant a lease, so `key` only spreads the load. */
   #renew(leaseKey: LeaseKey, key: string, ports: EdgePorts): void {
     const { admitted, region } = leaseKey;
     const { config } = admitted;

@@ -1,5 +1,5 @@
-// What goes into a request's state machine (edge-request.ts): the request as it arrived, and everything that has an
-// effect. ports.worker.ts implements that for workerd, and the simulator for its own network.
+// The inputs of a request's state machine (edge-request.ts): the request as it arrived, and the ports for all its
+// effects. ports.worker.ts implements the ports for workerd, and the simulator implements them for its own network.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -26,7 +26,7 @@ import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import type { ProbeOptions } from "../upstream/only-once.ts";
 import type { VersionPorts } from "../version/edge-version.ts";
 
-/** A client's request, and the trusted facts about that client. */
+/** A client's request, and the trusted information about that client. */
 export interface ArrivedRequest
   extends Partial<Pick<Arrival, "cf" | "assertedAddress" | "assertedScheme">>,
     Pick<Arrival, "recordOf"> {
@@ -45,25 +45,25 @@ export interface ShardCall extends ProbeOptions {
 /** The effects of one request. No promise here rejects. */
 export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPorts {
   actions(): BeforePorts;
-  /** Reads the request's content if the cache needs it, or takes it as an upload. */
+  /** Reads the request's content if the cache needs it, or treats the content as an upload. */
   settle(admitted: Admitted, headers: HeadersList): Promise<SettledRequest | RefusedRequest>;
-  /** The request's context limits the time until the response's header. */
+  /** Sends a request to a shard. The request's context limits the wait for the response's headers. */
   fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamResponse>>;
-  /** Undefined if there is no response in time. */
+  /** Requests a new lease from a shard. Undefined if there is no response in time. */
   renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */
   fetchFromOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
-  /** Renews or returns a slot that this shard has lent. A report may be lost. */
+  /** Renews or returns a slot that the shard `to` has lent. A report may be lost. */
   reportSlot(to: ShardId, report: SlotReport): Promise<void>;
-  /** Tells a shard what a request has shown. A report may be lost. */
+  /** Reports a finding to a shard, such as that a URL is cacheable. A report may be lost. */
   reportSharing(to: ShardId, report: SharingReport): Promise<void>;
-  /** Now and then compares a hit with what its origin sends, in the background. */
+  /** Occasionally compares a hit with the origin's current response, in the background. */
   checkOrigin(
     serving: AdmittedRequest,
     reply: { readonly response: UpstreamResponse; readonly region: RegionId },
   ): void;
-  /** Counts and logs an answered request. */
+  /** Counts and logs a request and its response. */
   record(request: RecordedRequest, response: RecordedResponse): void;
-  /** The body to send for a miss. The advisor reads a few on their way. */
+  /** Returns the body to send for a miss. A few of these bodies are read for the advisor on their way to the client. */
   watchPage?(request: RecordedRequest, response: RecordedResponse, body: Body): Body;
 }

@@ -1,9 +1,10 @@
-// When an edge asks the origin itself, because no shard can help. The origin then gets the visitor's whole request, and
-// its response is stored nowhere. The route's actions have run before, so access rules and waiting rooms hold.
-// **Decided: only a failure of Meridian itself is a reason.** A full `maxConcurrent` or an open breaker protects the
-// origin, and an overloaded shard keeps a crowd away from it. A challenge of a shard's fetch counts as such a failure: the
-// visitor has passed the zone's rules, but a Durable Object may be a stranger to them.
-// docs/reference/origins.md lists the requests that are refused.
+// Decides when an edge fetches from the origin itself, because no shard can help. The origin then receives the
+// visitor's whole request, and its response is stored nowhere. The route's actions have already run, so access rules
+// and waiting rooms still apply.
+// **Decided: only a failure of Meridian itself is a reason to fall back.** A full `maxConcurrent` or an open breaker
+// protects the origin, and an overloaded shard keeps a crowd away from the origin. A Cloudflare challenge of a shard's
+// fetch counts as Meridian's failure: the visitor has passed the zone's rules, but those rules may not recognize a
+// Durable Object. docs/reference/origins.md lists the requests that are refused.
 
 import type { FallbackCause } from "../../config/runtime/explain/causes.ts";
 import { isSafe } from "../http/invalidate.ts";
@@ -17,9 +18,12 @@ import { isChallenge } from "../upstream/origin-response.ts";
 import { withoutShards } from "./direct.ts";
 
 /**
- * Why no shard has helped. `unreached`: none was there. `declined`: one runs, but has not sent the request on, as
- * if it lacks the version, the route or disk space. `broken`: one has taken the request, and may have sent it to the origin.
- * `challenged`: one has sent it, and got a challenge.
+ * Why no shard has helped.
+ * - `unreached`: no shard could be reached.
+ * - `declined`: a shard runs but has not forwarded the request, for example because it lacks the version, the route or
+ *   disk space.
+ * - `broken`: a shard has accepted the request, and may have sent it to the origin.
+ * - `challenged`: a shard has sent the request, and received a Cloudflare challenge.
  */
 export type ShardTrouble = "unreached" | "declined" | "broken" | "overloaded" | "no-free-connection" | "challenged";
 
@@ -42,17 +46,20 @@ const CAUSES: Readonly<Record<ShardTrouble, FallbackCause>> = {
   challenged: "shard-challenged",
 };
 
-/** The trouble that an error's code stands for; undefined if the error is no reason to ask the origin. */
+/** The trouble that an error's code stands for; undefined if the error is no reason to fall back. */
 export const troubleOf = (code: string): ShardTrouble | undefined =>
   FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
 
-/** The trouble that a shard's answer shows, if any. A shard of an earlier release forwards a challenge as it came. */
+/** The trouble that a shard's response shows, if any. A shard of an earlier release forwards a challenge unchanged. */
 export function troubleIn({ headers, meta }: Pick<UpstreamResponse, "headers" | "meta">): ShardTrouble | undefined {
   if (meta?.failure !== undefined) return troubleOf(meta.failure);
   return isChallenge(headers) ? "challenged" : undefined;
 }
 
-/** The request as the edge sends it to the origin after this trouble; undefined if the request or its route forbids that. */
+/**
+ * The request as the edge sends it to the origin after this trouble; undefined if the request or its route forbids a
+ * fallback.
+ */
 export function fallbackOf(serving: AdmittedRequest, trouble: ShardTrouble): AdmittedRequest | undefined {
   const { admitted, method, headers, upload } = serving;
   const { route, config } = admitted;

@@ -1,8 +1,9 @@
-// Asks the regions for one request, in turn, until one replies. The request is sent again in three cases:
+// Sends one request to the regions in turn, until one region replies. The request is sent again in three cases:
 //
-//     to the next region    the region is lost; at most `regionAttempts` are asked
-//     to the same region    its response has outlived its lease; it gets at most `regionSends` requests
-//     from that region on   its shard has held the request back, and no other has forwarded it (upstream/only-once.ts)
+//     to the next region    the region is lost; at most `regionAttempts` regions are tried
+//     to the same region    the response has outlived its lease; a region gets at most `regionSends` requests
+//     from that region on   the region's shard has held the request back, and no other shard has forwarded it
+//                           (upstream/only-once.ts)
 
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -36,19 +37,21 @@ import { fallbackOf } from "./fallback.ts";
 import { SilentCall } from "./silent-call.ts";
 import { sendWarmHints } from "./warm-hints.ts";
 
-/** What the regions are asked. */
+/** A request to send to the regions, and how to send it. */
 export interface RegionQuery {
   readonly serving: AdmittedRequest;
   readonly keyed: CacheKey;
-  /** Best first. */
+  /** The regions to try, best first. */
   readonly regions: readonly RegionId[];
   /** Absent if no copy takes part. */
   readonly lookup?: CopyLookup | undefined;
-  /** Absent unless it is a client's request that a cache may answer. */
+  /** Absent unless the request comes from a client and a cache may serve it. */
   readonly visitor?: VisitorInfo;
-  /** A shard without a free connection hands the request back. Otherwise the request waits for one. */
+  /** If true, a shard without a free connection hands the request back, instead of queueing it. */
   readonly takesOver?: boolean;
-  /** A shard has held the request back only because its clock is ahead, so it is sent without a time. */
+  /**
+   * A shard has held the request back only because the shard's clock is ahead, so the request is sent without `sentAt`.
+   */
   readonly isUndated?: boolean;
 }
 
@@ -61,7 +64,7 @@ interface Client {
 
 type Decoded = CallResult<Content | Referral>;
 
-/** The calls of one request. Without `client`, the request is Meridian's own. */
+/** One request's calls to the regions. Without `client`, the request is Meridian's own. */
 export class RegionCalls {
   readonly #edge: EdgeIsolate;
   readonly #ports: EdgePorts;
@@ -74,7 +77,7 @@ export class RegionCalls {
     this.#client = client;
   }
 
-  /** The reply, with the query as it was sent last. */
+  /** Fetches from the regions. Returns the reply, and the query as it was last sent. */
   async fetch<Query extends RegionQuery>(query: Query): Promise<{ query: Query; reply: RegionsReply }> {
     const given = await this.#inOrder(query);
     const silent = this.#silent;
@@ -132,7 +135,10 @@ export class RegionCalls {
     return failureOf(order.failure);
   }
 
-  /** Sends the request to a region that has had it `sends` times. A silent shard counts as lost, but its call continues. */
+  /**
+   * Sends the request to a region that has already received it `sends` times. A silent shard counts as lost, but the
+   * call to it continues.
+   */
   async #send(query: RegionQuery, region: RegionId, sends: number): Promise<Decoded> {
     const { serving, keyed, lookup } = query;
     const { method, headers, upload, content, arrivedAt } = serving;
@@ -173,7 +179,7 @@ export class RegionCalls {
     return { kind: "lost" };
   }
 
-  /** Learns from a shard's answer, and decodes it. */
+  /** Updates the edge's state from a shard's response, and decodes that response. */
   async #take(
     query: RegionQuery,
     from: ChosenShard,
@@ -186,12 +192,14 @@ export class RegionCalls {
     const leader = this.#client?.leader;
     regions.learnShards(from, keyed.key, response);
     if (response.meta?.isNews) this.#ports.waitUntil(sendWarmHints(query, from.region, this.#edge, this.#ports));
-    // A safe request waits for the other version and is served again, so it needs no renewal in the background.
+    // A safe request waits for the other version and is served again, so the version needs no renewal in the
+    // background.
     const isConfirmed = version.heard(response.requestAt, response.meta?.version, this.#ports);
     if (!isConfirmed && !isSafe(method)) version.renewSoon(this.#ports);
     const decoded = replyOf(response);
     const reply = exchange ? await exchange.take(decoded) : decoded;
-    // Its body failed while it was being copied, or it confirms a copy that was not named.
+    // The response's body failed while it was being copied, or the response confirms a copy that the request did not
+    // name.
     if (reply === undefined || reply.kind === "confirmation") return { kind: "refused" };
     const sharing = query.visitor && sharingOf(serving, reply, now());
     if (query.visitor && sharing) this.#edge.privateRequests.learn(keyed.key, query.visitor, sharing);
@@ -201,7 +209,10 @@ export class RegionCalls {
   }
 }
 
-/** The reply to a GET or HEAD of Meridian's own, such as a prefetch. It uses no copy. `only` selects the region. */
+/**
+ * Sends a GET or HEAD of Meridian's own, such as a prefetch, and returns the reply. No copy is used. `only` restricts
+ * the request to one region.
+ */
 export async function fetchAsMeridian(
   edge: EdgeIsolate,
   ports: EdgePorts,
@@ -217,7 +228,7 @@ export async function fetchAsMeridian(
   return "again" in joined ? fetchAsMeridian(edge, ports, joined.again, only) : joined;
 }
 
-/** A large object in place of its manifest, or the request to send again if the manifest is of no use. */
+/** Assembles a large object from its manifest. If the manifest is unusable, returns the request to send again. */
 export async function joinObject(
   serving: AdmittedRequest,
   manifest: RegionsReply & { readonly kind: "manifest" },
@@ -226,7 +237,7 @@ export async function joinObject(
 ): Promise<RegionsReply | { readonly again: AdmittedRequest }> {
   const replaced = serving.replaced ?? 0;
   const ring = edge.regions.rings.of(serving.admitted.config, manifest.region).version;
-  // A manifest that lacks its bytes is asked for once more, because no copy answers the second time.
+  // A manifest that lacks its bytes is requested only once more, because no copy is served the second time.
   const isLast = replaced + 1 >= SHARD_LIMITS.fetchAttempts;
   const direct = withoutShards(serving);
   const fetchFromOrigin = direct && ((part: HeadersList) => fetchPart(direct, part, edge, ports));
@@ -235,10 +246,14 @@ export async function joinObject(
   return { again: response === "replaced" ? { ...serving, replaced: replaced + 1 } : serving };
 }
 
-/** A response may be released only under the lease of the shard that sent it: rule 2 in control-plane/purge/README.md. */
+/**
+ * Whether a response has outlived its lease. A response may be released only under the lease of the shard that sent it:
+ * rule 2 in control-plane/purge/README.md.
+ */
 function isOutlived({ isOwn, response: { meta, requestAt } }: Content | Referral, now: number): boolean {
   if (meta?.validFor === undefined || isOwn) return false;
-  // No purge concerns an error of Meridian's own. As a late reply, it would lead round a full limiter or an open breaker.
+  // No purge concerns an error of Meridian's own. If such an error counted as a late reply, the fallback would bypass a
+  // full limiter or an open breaker.
   if (meta.answered.by === "none") return false;
   // mutant: reply-outlives-lease
   return now - requestAt > meta.validFor;

@@ -1,5 +1,6 @@
-// The state of this isolate's edges. Deployed, an isolate has one edge. In the local run it has one more for each emulated
-// data centre (local/data-centres.worker.ts), and they have all in common except copies, crowds and clients of origins.
+// The state of this isolate's edges. Deployed, an isolate has one edge. In the local run it has one more edge for each
+// emulated data centre (local/data-centres.worker.ts). These edges share everything except copies, crowds and origin
+// clients.
 
 import { perEdge } from "../../config/rpc/per-edge.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -25,7 +26,7 @@ const common = {
   sample: new OriginSample(Math.random),
 } as const;
 
-/** An edge, with what only its ports in workerd use. */
+/** An edge, with the additional state that only its ports in workerd use. */
 export class WorkerEdge extends EdgeIsolate {
   readonly common = common;
   readonly clients: DirectClients = new Map();

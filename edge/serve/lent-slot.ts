@@ -1,6 +1,7 @@
-// An edge's origin request under a slot that a shard has lent to it (origin/admission/lent-slots.ts). The edge renews the slot for as
-// long as the shard would have kept it: usually until the body has ended. It reports the response's header. From that the
-// shard learns what a scout would have shown, so the visitors who wait there share one fill.
+// Runs an edge's origin request under a limiter slot that a shard has lent to the edge
+// (origin/admission/lent-slots.ts). The edge renews the slot for as long as the shard would have held it: usually until
+// the body has ended. The edge also reports the response's head. From that head the shard learns what a scout would
+// have shown, so the visitors who wait at the shard share one fill.
 
 import { millis } from "../../config/runtime/units.ts";
 import type { SlotReport } from "../../origin/admission/lent-slots.ts";
@@ -13,12 +14,17 @@ import type { Handover } from "../tier/wire.ts";
 import type { ClientResponse } from "./deliver.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/** How long the report of a header waits for the end of its body. Most bodies end sooner, and need only one report. */
+/**
+ * How long the report of a response's head waits for the body to end. Most bodies end sooner, and need only one report.
+ */
 const SHORT_BODY_MILLIS = 50;
 
 type SlotPorts = Pick<EdgePorts, "after" | "waitUntil" | "reportSlot">;
 
-/** Holds the slot while the origin is busy with `fetching`. Undefined if the origin fails or hangs, and the shard has a stale response. */
+/**
+ * Holds the slot while the origin is busy with `fetching`, and returns the response. Returns undefined if the origin
+ * fails or hangs while the shard has a stale response.
+ */
 export async function underLentSlot(
   fetching: Promise<ClientResponse>,
   { region, slot, hasStale }: Handover,

@@ -1,6 +1,6 @@
-// Times each origin from every region that may be its shield, with the objects of the probes (probe.worker.ts).
-// `meridian doctor` and `meridian deploy` judge the times. Regions take turns, because concurrent requests would wait
-// for each other at a small origin. The caller chooses no URL and no region: both follow from the configuration.
+// Times each origin from every region that may be its shield, with the probes' Durable Objects (probe.worker.ts).
+// `meridian doctor` and `meridian deploy` evaluate the times. Regions take turns, because concurrent requests would
+// wait for each other at a small origin. The caller chooses no URL and no region: both follow from the configuration.
 
 import { coversHost, hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -17,19 +17,19 @@ import { shieldRegions } from "../../config/schema/shields.ts";
 import { WorkerPorts } from "./ports.worker.ts";
 import { type ProbeTarget, timeFrom } from "./probe.worker.ts";
 
-/** No turn begins after this time. The last one then ends before the command line gives up, after a minute. */
+/** No region's turn begins after this time. The last turn then ends before the command line's timeout of a minute. */
 const ORIGIN_TIMES_MILLIS = 40_000;
-/** The origins that one run times. */
+/** The maximum number of origins that one run times. */
 const TIMED_ORIGINS = 4;
 
-/** The times of the origins that could have another shield. `controlHost` identifies the deployment. Never rejects. */
+/** Times the origins that could have another shield. `controlHost` identifies the deployment. Never rejects. */
 export async function timeOrigins(env: Environment, controlHost: string): Promise<OriginTimes[]> {
   const ports = new WorkerPorts(env);
   await ports.edge.version.renew(ports);
   const config = ports.config();
   const { routes, bindings } = deployedAs(env, controlHost);
   const sites = siteRoutes(routes, controlHost).map(hostPattern);
-  // A Worker runs where it is called.
+  // An origin that is a Worker runs wherever it is called.
   const isWorker = (name: string): boolean =>
     trialInfo(env)?.boundOrigins.includes(name) ?? bindings[originBinding(name)] === "worker";
   const origins = shieldedOrigins(config).filter(({ name }) => !isWorker(name));
@@ -55,8 +55,8 @@ export async function timeOrigins(env: Environment, controlHost: string): Promis
 }
 
 /**
- * Each region has a turn, the shield first. If another was faster, both have a second one, so that a busy moment at the
- * origin does not decide.
+ * Gives each region a turn, the shield first. If another region was faster, both get a second turn, so that a busy
+ * moment at the origin does not decide the result.
  */
 async function takeTurns(
   regions: readonly RegionId[],
@@ -76,7 +76,10 @@ async function takeTurns(
   return all;
 }
 
-/** A host of the deployment whose visitors reach this origin. Another origin's host must not get this one's secret. */
+/**
+ * A host of the deployment whose visitors reach the origin `name`. Another origin's host must not receive this origin's
+ * secret.
+ */
 function siteOf(name: string, { routes, origins }: Config, sites: readonly string[]): string | undefined {
   const originOf = (site: string): string | undefined =>
     routes.findLast(({ match }) => match.hosts?.some((host) => coversHost({ pattern: host }, site)))?.origin ??

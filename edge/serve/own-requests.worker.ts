@@ -1,5 +1,5 @@
-// Requests that Meridian has sent itself: the check after a deployment, and a fetch from the origin that has returned
-// to the edge. They are no client's, so neither a team's own Worker nor a route sees them.
+// Handles requests that Meridian has sent itself: the check after a deployment, and an origin fetch that has looped
+// back to the edge. They come from no client, so neither a team's own Worker nor a route sees them.
 
 import { DEPLOYMENT_HEADER, type DeploymentMatch } from "../../config/deployment/deployment-check.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -13,13 +13,13 @@ import { matchOfRegions } from "./regions-deployment.worker.ts";
 export const isOwnRequest = ({ headers }: Request): boolean =>
   headers.has(DEPLOYMENT_HEADER) || headers.has(OWN_FETCH_HEADER);
 
-/** Answers such a request. */
+/** Responds to a request that claims to be Meridian's own (`isOwnRequest`). */
 export async function serveOwnRequest(request: Request, env: Environment): Promise<Response> {
   if (!request.headers.has(OWN_FETCH_HEADER)) {
     const isSame = env.VERSION?.id === request.headers.get(DEPLOYMENT_HEADER);
     // Only a client that knows the version's id causes calls to the regions.
     const match: DeploymentMatch = env.VERSION === undefined ? "unknown" : isSame ? await matchOfRegions(env) : "other";
-    // An error that must not be stored: no cache in front may keep it as the page.
+    // The response is an error that must not be stored, so that no cache in front of Meridian serves it as the page.
     return refuse(409, "deployment-check", "This request only asks which deployment answers.", [
       DEPLOYMENT_HEADER,
       match,

@@ -1,7 +1,8 @@
-// Meridian's compression takes no range away. What it has compressed supports none (http/compression.ts), so the edge
-// asks once more, without `Accept-Encoding`. The client then gets the bytes that the origin would have sent.
-// **Decided: the first request keeps that header.** Only a response shows whether the origin compresses by itself, and
-// its ranges must stay as they are.
+// Keeps range requests working despite Meridian's compression. A body that Meridian has compressed supports no ranges
+// (http/compression.ts), so the edge sends the request once more, without `Accept-Encoding`. The client then gets the
+// bytes that the origin would have sent.
+// **Decided: the first request still has `Accept-Encoding`.** Only a response shows whether the origin compresses by
+// itself, and such an origin's ranges must stay as they are.
 
 import { discard } from "../body/source.ts";
 import { decodedHeaders, plainMeta } from "../http/compression.ts";
@@ -9,7 +10,10 @@ import { selectRange } from "../http/range.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 
-/** The request for a range of the plain bytes, if `reply` is a whole compressed body instead. That is then discarded. */
+/**
+ * The request for a range of the uncompressed bytes, if `reply` has a whole compressed body instead of the range. That
+ * body is then discarded.
+ */
 export function forPlainRange(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { method, headers } = serving;
   if (method !== "GET" || !headers.has("range") || !headers.has("accept-encoding")) return undefined;

@@ -1,6 +1,7 @@
-// Shows Meridian's own 403, 429 and 5xx as a page to a person with a browser. It happens last, so a team's own code
-// still gets the problem document, and a route's `errorPages` have precedence. Accept alone does not show a person:
-// test clients and prefetchers send a browser's. Browsers add one of two other headers to a navigation.
+// Shows Meridian's own 403, 429 and 5xx as a page to a person with a browser. This conversion happens last, so a team's
+// own code still gets the problem document, and a route's `errorPages` have precedence. Accept alone does not identify
+// a person: test clients and prefetchers send a browser's Accept too. Browsers add `Sec-Fetch-Mode` or
+// `Upgrade-Insecure-Requests` to a navigation.
 
 import { isJsonObject, parseJson } from "../../config/runtime/parse-json.ts";
 import { PROBLEM_TYPE } from "../http/problem.ts";
@@ -16,7 +17,10 @@ const REFUSALS: Readonly<Record<number, Wording>> = {
   429: { title: "Too many requests", sentence: "Please wait before you try again." },
 };
 
-/** Whether a browser would show this response's JSON. An origin's own problem document has no Proxy-Status. */
+/**
+ * Whether a browser would show the JSON of Meridian's own problem document. An origin's problem document has no
+ * Proxy-Status.
+ */
 export const needsProblemPage = (
   { method, headers: requestHeaders }: Request,
   { status, headers }: Response,
@@ -28,7 +32,7 @@ export const needsProblemPage = (
   (requestHeaders.get("accept")?.startsWith("text/html") ?? false) &&
   (requestHeaders.get("sec-fetch-mode") === "navigate" || requestHeaders.has("upgrade-insecure-requests"));
 
-/** The response with a page as its body, and the same status and explaining headers. */
+/** Replaces a response's problem document by an HTML page. The status and the diagnostic headers are preserved. */
 export async function problemPage(response: Response): Promise<Response> {
   const text = await response.text();
   const problem = parseJson(text);

@@ -1,5 +1,5 @@
-// Final response headers, added just before the client: removes the fields that control caches and tiers, and adds
-// those that explain the response, from the facts that the tiers reported.
+// Builds the final response headers, just before the client: removes the headers that control caches and tiers, and
+// adds diagnostic headers from the metadata that the tiers reported.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -16,13 +16,13 @@ import { wholeStatus } from "../sharing/outline.ts";
 import { type ResponseMeta, timeSpent } from "../tier/wire.ts";
 
 export interface ResponseContext {
-  /** Absent if neither a region nor an origin has made the response. */
+  /** Absent if neither a region nor an origin has produced the response. */
   readonly meta?: ResponseMeta | undefined;
   readonly region: RegionId | undefined;
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
   readonly now: EpochMillis;
-  /** From sending the request to the region that answered until the response's header. */
+  /** The time from sending the request to the region that responded until the response's headers arrived. */
   readonly regionTook?: Millis;
 }
 
@@ -44,8 +44,8 @@ export function responseHeaders(headers: HeadersList, context: ResponseContext):
 }
 
 /**
- * Where the route sets the lifetime, a client's `Age` counts from Meridian's fetch, as that lifetime does. Days in a
- * host's cache would make the browser's copy stale on arrival.
+ * Where the route sets the lifetime, a client's `Age` counts from Meridian's fetch, as that lifetime does. Days of age
+ * from a hosting provider's cache would otherwise make the browser's copy stale on arrival.
  */
 export function discountOriginAge(
   outgoing: HeadersList,
@@ -62,8 +62,9 @@ export function discountOriginAge(
 }
 
 /**
- * The route's `resetAge`: a browser's `max-age` counts from its own request. Errors, and responses that are stale or not
- * cached, keep their age, so that browsers soon ask again. Removing `Age` would leave the earlier one in place after a 304.
+ * Applies the route's `resetAge`: a browser's `max-age` counts from the browser's own request. Errors, and responses
+ * that are stale or not cached, keep their age, so that browsers soon request them again. Removing `Age` would leave
+ * the earlier value in place after a 304.
  */
 export function resetAge(
   headers: HeadersList,
@@ -79,11 +80,12 @@ export function resetAge(
 /** Sets the age that a client computes, in seconds. */
 function setAge(headers: HeadersList, age: number, now: EpochMillis): void {
   headers.set("age", `${age}`);
-  // Some hosts keep the first `Date` too, and a browser takes the greater of both ages (RFC 9111 section 4.2.3).
+  // Some hosting providers preserve the first `Date` too, and a browser takes the greater of both ages (RFC 9111
+  // section 4.2.3).
   headers.set("date", new Date(now - age * 1000).toUTCString());
 }
 
-/** Our own members of a list, after those that the field has already. */
+/** Appends Meridian's own members to a list header, after the members that the header already has. */
 const listed = (before: string | undefined, own: string): string =>
   before === undefined || before === "" ? own : own === "" ? before : `${before}, ${own}`;
 
@@ -102,7 +104,10 @@ function timingsOf({ meta, arrivedAt, now, regionTook = millis(0) }: ResponseCon
 // `Server-Timing` (W3C): the time that each tier took, shown by browsers' developer tools. Missing and impossible
 // values are omitted, never shown as zero. Milliseconds have one decimal, because clocks here are no more precise.
 
-/** The field's value in the order of the keys; empty if nothing was measured. Names that are not tokens are omitted. */
+/**
+ * The value of `Server-Timing`, in the order of the keys; empty if nothing was measured. Names that are not tokens are
+ * omitted.
+ */
 export function serverTiming(timings: Readonly<Record<string, Millis | undefined>>): string {
   const metrics: string[] = [];
   for (const name of Object.keys(timings)) {

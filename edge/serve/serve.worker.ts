@@ -1,5 +1,5 @@
-// Turns a client's `Request` into the input of the edge's state machine (edge-request.ts), and its output into a
-// `Response`. It decides only which facts about the client are trusted.
+// Turns a client's `Request` into the input of the edge's state machine (edge-request.ts), and the machine's output
+// into a `Response`. This file decides only which information about the client is trusted.
 
 import { LIMITS } from "../../config/limits.ts";
 import { CLIENT_HEADER, parseClientAssertion, signedText } from "../../config/rpc/client-assertion.ts";
@@ -22,8 +22,8 @@ import { WorkerPorts } from "./ports.worker.ts";
 import { needsProblemPage, problemPage } from "./problem-page.worker.ts";
 
 /**
- * Answers a client. Never throws: errors become problem documents. `recordOf` returns the place of an address in the
- * local run. In production, the platform knows it.
+ * Responds to a client. Never throws: errors become problem documents. `recordOf` returns the place of an address in
+ * the local run. In production, the platform knows the place.
  */
 export const serve: typeof serveClient = (request, env, waitUntil, recordOf) =>
   withRequestClock(() => serveClient(request, env, waitUntil, recordOf));
@@ -51,7 +51,7 @@ async function serveClient(
   const request = new EdgeRequest(ports.edge, ports, arrived);
   try {
     const response = responseOf(await request.respond(), sent);
-    // own-worker.worker.ts does that after the team's code.
+    // If a team has its own `fetch` handler, own-worker.worker.ts builds the problem page after that handler.
     return needsProblemPage(sent, response) && !ownHandlers().includes("fetch")
       ? await problemPage(response)
       : response;
@@ -70,7 +70,8 @@ function responseOf({ status, headers: headersList, body, upgrade }: Delivery, s
   return new Response(streamOf(body, sent), { status, headers, encodeBody: "manual" });
 }
 
-// The platform's facts about a client. Only in production, and never from a field that the client could have sent.
+// The platform's information about a client. Only in production, and never from a header that the client could have
+// sent.
 
 function cfInfo(request: Request, headers: HeadersList): CfInfo {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
@@ -86,8 +87,9 @@ function cfInfo(request: Request, headers: HeadersList): CfInfo {
 }
 
 /**
- * Gives a request's fields the client's own Accept-Encoding back. The platform decodes a whole response for a client
- * that cannot, but not a range, the length in the answer to HEAD, or a response with `no-transform`.
+ * Restores the client's own Accept-Encoding in a request's headers. The platform decodes a whole response for a client
+ * that cannot decode it. It does not do so for a range, for the length in the response to HEAD, or for a response with
+ * `no-transform`.
  */
 function restoreAcceptEncoding(request: Request, headers: HeadersList): void {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
@@ -98,8 +100,9 @@ function restoreAcceptEncoding(request: Request, headers: HeadersList): void {
   else headers.set("accept-encoding", value);
 }
 
-// Verifies the client address that the local front door asserts (config/rpc/client-assertion.ts): signed with the
-// cluster key, and recent. Only in local mode; in production the platform identifies clients.
+// Verifies the client address that the local front door asserts (config/rpc/client-assertion.ts). The assertion must be
+// recent, and signed with the cluster key. This applies only in local mode; in production the platform identifies
+// clients.
 
 type VouchedClient = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;
 const NOT_VOUCHED: VouchedClient = {};

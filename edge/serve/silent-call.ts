@@ -1,6 +1,7 @@
-// The call to a region that an edge has left because it was silent. The region may only be slow, and may have forwarded
-// the request (upstream/only-once.ts). Only a response that is the client's own is taken from it. A shared one has
-// outlived its lease by then. Invariant: the body of a late answer is either taken or cancelled.
+// Tracks the call to a silent region after the edge has moved on to the next region. The silent region may only be
+// slow, and may have forwarded the request (upstream/only-once.ts). The edge accepts a late response only if it is the
+// client's own. A shared response has outlived its lease by then.
+// Invariant: the body of a late response is either accepted or cancelled.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { discard } from "../body/source.ts";
@@ -9,14 +10,14 @@ import { type Content, type Referral, replyOf } from "../tier/reply.ts";
 import type { CallResult, UpstreamResponse } from "../tier/tier.ts";
 import { isHeldBack } from "../upstream/only-once.ts";
 
-/** Learns from a shard's answer, and decodes it. */
+/** Updates the edge's state from a shard's response, and decodes that response. */
 type Take = (response: UpstreamResponse) => Promise<CallResult<Content | Referral>>;
 
-/** Whether another region's reply answers the client without a further request to the origin. */
+/** Whether another region's reply serves the client without a further request to the origin. */
 const isFromCache = (reply: RegionsReply): boolean =>
   (reply.kind === "response" || reply.kind === "manifest") && reply.response.meta?.answered.by !== "none";
 
-/** One such call. Its owner must call `choose`. */
+/** A call, still in progress, to a silent region. The code that creates this object must call `choose`. */
 export class SilentCall {
   readonly #region: RegionId;
   readonly #reply: Promise<CallResult<UpstreamResponse>>;
@@ -29,8 +30,8 @@ export class SilentCall {
   }
 
   /**
-   * The client's own response from this call, or else the `other` regions' reply. Unless a cache has answered, the
-   * request goes on only once the silent region has shown that it has not forwarded it.
+   * Returns the client's own response from this call, or else the `other` regions' reply. Unless `other` comes from a
+   * cache, the request continues only once the silent region has shown that it has not forwarded the request.
    */
   async choose(other: RegionsReply): Promise<RegionsReply> {
     // mutant: silent-shard-not-awaited
@@ -41,7 +42,7 @@ export class SilentCall {
     return own ?? other;
   }
 
-  /** Waits for the end of the call. Undefined if it brings nothing that is the client's own. */
+  /** Waits for the end of the call. Undefined unless the call returns a response that is the client's own. */
   async #ownReply(): Promise<RegionsReply | undefined> {
     const late = await this.#reply;
     if (late.kind !== "response") return undefined;

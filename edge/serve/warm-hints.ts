@@ -1,5 +1,6 @@
-// Reports a newly stored response to the route's other regions, which then fetch it from the shield (shard/warming.ts).
-// The edge sends these reports because a shard needs its few connections for visitors. A lost one is not repeated.
+// Sends warm hints, which report a newly stored response to the route's other regions. Those regions then fetch the
+// response from the shield (shard/warming.ts). The edge sends the hints because a shard needs its few connections for
+// visitors. A lost hint is not resent.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -13,12 +14,15 @@ import type { Finding } from "../tier/wire.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/** Time for the rest of the body to reach the shield, which passes on only a complete one. */
+/** Time for the rest of the body to reach the shield, which passes on only a complete body. */
 const DELAY_MILLIS = 500;
-/** The receiver learns all else from the shield's response. */
+/** The finding that every warm hint carries. The receiving shard learns everything else from the shield's response. */
 const FINDING: Finding = { kind: "cacheable", outline: { status: 200, allowsOrigins: false, vary: [] } };
 
-/** `source` has answered the request. Regions that are lost, drained or outside the residency get no report. */
+/**
+ * Sends a warm hint to the other regions. `source` is the region that served the request. Regions that are lost,
+ * drained or outside the residency get no hint.
+ */
 export async function sendWarmHints(
   { serving, keyed }: { readonly serving: AdmittedRequest; readonly keyed: CacheKey },
   source: RegionId,

@@ -1,6 +1,7 @@
-// Which variants of a URL a prefetch requests. Its first request accepts anything, as a script's does. That response's
-// type and `Vary`, and the route's key, show whether browsers would get other variants. Values of Accept and classes of
-// devices are few, so those of common browsers are all requested. Languages are many: one is requested, and reported.
+// Decides which variants of a URL a prefetch requests. The first request accepts any type, as a script's request does.
+// The first response's type and `Vary`, and the route's key, show whether browsers would get other variants. Values of
+// Accept and classes of devices are few, so those of common browsers are all requested. Languages are many: only one is
+// requested, and reported.
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/http/browser-headers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -12,13 +13,15 @@ import type { Admitted } from "../request/admit.ts";
 import { shareabilityOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 
-/** Request fields, by lower-case name. */
+/** Request headers, by lower-case name. */
 export type VariantHeaders = Readonly<Record<string, string>>;
 
-/** The fields of the first request for a URL. */
+/** The headers of the first request for a URL. */
 export const FIRST_VARIANT: VariantHeaders = { accept: "*/*", "accept-encoding": "gzip, br" };
 
-/** Whether browsers would not get this response although it is stored, as with a page that has only an entity tag. */
+/**
+ * Whether browsers would not be served this response although it is stored, as with a page that has only an entity tag.
+ */
 export function lacksLifetime(
   { url, route, config }: Admitted,
   { status, headers }: Pick<StoredResponse, "status" | "headers">,
@@ -33,17 +36,17 @@ export function lacksLifetime(
 export interface BrowserVariants {
   /** The requests to send after the first one; at most eight. */
   readonly requests: readonly VariantHeaders[];
-  /** The only language that they cover, if the URL varies by language. */
+  /** The only language that `requests` cover, if the URL varies by language. */
   readonly onlyLanguage: string | undefined;
 }
 
-/** The variants that browsers need besides the first one, whose response has these fields. */
+/** The variants that browsers need besides the first one. `response` has the first response's headers. */
 export function browserVariants(route: Route, response: HeadersList): BrowserVariants {
   const vary = varyOf(response);
   const keyed = route.key.headers.map((name) => name.toLowerCase());
   const selecting = new Set([...(vary.kind === "headers" ? vary.names : []), ...ownNames(route), ...keyed]);
   const destination = destinationOf(response.get("content-type") ?? "");
-  // A URL that gives scripts JSON or text may give browsers a page.
+  // A URL that returns JSON or text to scripts may return a page to browsers.
   const negotiated = destination === "empty" ? ["*/*", ...BROWSER_ACCEPT.document] : BROWSER_ACCEPT[destination];
   const onlyLanguage = selecting.has("accept-language") ? BROWSER_LANGUAGE : undefined;
   const language: VariantHeaders = onlyLanguage === undefined ? {} : { "accept-language": onlyLanguage };

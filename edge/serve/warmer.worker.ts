@@ -1,7 +1,9 @@
-// An object in a region that warms a list of URLs there, for a refill. The control API could not do that quickly enough
-// itself: an invocation waits for six answers at a time, and each would travel to the region and back.
-// It stores nothing, and belongs to the meters' class, because another class would need a migration in every
-// wrangler.toml. Invariant: it works on one order at a time, so simultaneous refills do not add up at the origin.
+// A warmer is a Durable Object that warms a list of URLs in its region, for a refill. The control API could not do that
+// quickly enough itself: an invocation waits for six responses at a time, and each request would travel to the region
+// and back.
+// A warmer stores nothing, and belongs to the meters' class, because another class would need a migration in every
+// wrangler.toml.
+// Invariant: a warmer works on one order at a time, so simultaneous refills do not add up at the origin.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after, now } from "../../config/runtime/time/timers.worker.ts";
@@ -9,7 +11,7 @@ import { isWorthRepeating, type Warmed, type WarmOrder, type WarmQuery } from ".
 import { WorkerPorts } from "./ports.worker.ts";
 import { warm } from "./warm.worker.ts";
 
-/** Answers a `WarmOrder` with a result for each query, or null if it has none in time. */
+/** Responds to a `WarmOrder` with a result for each query, or null for a query that has no result in time. */
 export class Warmer {
   readonly #env: Environment;
   #last: Promise<unknown> = Promise.resolve();
@@ -18,7 +20,7 @@ export class Warmer {
     this.#env = env;
   }
 
-  /** The response's header is sent at once, so that the caller's connection is free for other warmers. */
+  /** The response's headers are sent at once, so that the caller's connection is free for other warmers. */
   async fetch(request: Request): Promise<Response> {
     const order = await request.json<WarmOrder>();
     const giveUpAt = now() + order.withinMillis;

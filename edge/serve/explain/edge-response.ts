@@ -1,13 +1,13 @@
-// What the edge answers to a request by itself, because of the route's actions: a refusal, a redirect, a preflight. An
-// explanation runs the same code as a request, but counts for no client. So rate limits and waiting rooms, which depend
-// on earlier requests, let it pass.
+// Explains a response that the edge generates itself because of the route's actions: a refusal, a redirect, or the
+// response to a preflight. An explanation runs the same code as a request, but is not counted against any client. So it
+// passes rate limits and waiting rooms, which depend on earlier requests.
 
 import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Before, BeforePorts } from "../../action/before.ts";
 import { RateTable } from "../../action/rate-limit.ts";
 
-/** The actions' ports for an explanation: it takes no request from a client's rate, and no turn of a waiting room. */
+/** The actions' ports for an explanation. They use up no client's rate limit, and no waiting room's turn. */
 export const countingNobody = (ports: BeforePorts): BeforePorts => ({
   ...ports,
   rates: new RateTable(1),
@@ -15,7 +15,7 @@ export const countingNobody = (ports: BeforePorts): BeforePorts => ({
   room: (route, rule) => ({ ...ports.room(route, rule), turn: async () => ({ turn: epochMillis(0) }) }),
 });
 
-/** The edge's answer; undefined if the request goes on to a region or to the origin. */
+/** The edge's own response; undefined if the request goes on to a region or to the origin. */
 export function edgeResponse(before: Before): Explanation["edgeAnswer"] {
   switch (before.kind) {
     case "on":

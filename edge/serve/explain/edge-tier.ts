@@ -1,5 +1,6 @@
-// Says whether edges may keep a copy of a response, and what the next request in the client's data centre would get.
-// An edge has no address, so none is asked: this follows from the route, and from what the region's shard has stored.
+// Explains whether edges may store a copy of a response, and what the next request in the client's data centre would
+// get. An edge has no address, so no edge is queried. The result follows from the route, and from what the region's
+// shard has stored.
 
 import type { EdgeTier, NotCopied } from "../../../config/runtime/explain/explanation.ts";
 import { MiB } from "../../../config/runtime/units.ts";
@@ -17,7 +18,7 @@ const NOT_COPIED: Readonly<Record<NotCopied, string>> = {
   changed: `a write such as a POST has changed the URL in the last ${SHARD_LIMITS.changedUncopiedMillis / 1000} seconds`,
 };
 
-/** `report`: that of the client's first region, if it was asked. */
+/** Explains the edge's part in a request. `report` comes from the client's first region, if that region was queried. */
 export function edgeTier(admitted: Pick<Admitted, "handling" | "route">, report?: InspectedRegion): EdgeTier {
   const because = whyNotCopied(admitted, report);
   if (because !== undefined) return { copies: false, because, text: `No copy, because ${NOT_COPIED[because]}.` };

@@ -1,6 +1,6 @@
-// The part of an explanation that names an image's width and format, or says why the visitor gets the original.
-// The request shows some reasons. Those that depend on the original are known only while a shard has a note
-// or the original itself. Until then, a size is named with its conditions.
+// The part of an explanation that names an image's width and format, or says why the visitor gets the original. Some
+// reasons follow from the request. The reasons that depend on the original are known only while a shard has a note or
+// the original itself. Until then, a size is named with its conditions.
 // Nothing is fetched or transformed.
 
 import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
@@ -10,7 +10,9 @@ import type { ImageChoice } from "../../request/admit.ts";
 import type { Inspection } from "../../shard/inspect.ts";
 
 type Reports = ReadonlyMap<string, Inspection | string>;
-/** That a rendition is stored, or why there is none. Undefined if the shards cannot tell. */
+/**
+ * "made" if a rendition is stored, or else the reason why there is none. Undefined if the shards' reports show neither.
+ */
 type Known = "made" | ImageReason | undefined;
 
 const inspectionsIn = (reports: Reports = new Map()): Inspection[] =>
@@ -24,7 +26,7 @@ export function knownOfRendition(reports: Reports | undefined): Known {
   return noted ?? (isMade ? "made" : undefined);
 }
 
-/** What their reports on the original show. A purged or expired file may have been replaced by a smaller one. */
+/** What the shards' reports on the original show. A purged or expired file may have been replaced by a smaller one. */
 export function knownOfOriginal(reports: Reports): Known {
   const fresh = inspectionsIn(reports).filter(({ lookup }) => lookup === "fresh");
   return fresh.some(({ stored }) => (stored[0]?.bytes ?? 0) > EDGE_LIMITS.entryBytes) ? "too-large" : undefined;
@@ -32,7 +34,7 @@ export function knownOfOriginal(reports: Reports): Known {
 
 const CONDITIONS = ", if the original is a public JPEG, PNG or WebP of at most 8 MiB";
 
-/** The size that a visitor gets, or why it is the original. */
+/** The size that a visitor gets, or why the visitor gets the original. */
 export function explainImage(image: ImageChoice, known: Known): Explanation["image"] {
   if (image.kind === "scout") return undefined;
   if (image.kind !== "rendition") return original(image.reason);

@@ -1,4 +1,5 @@
-// Says in one sentence what the next request to a region would get, from what its shard and the shield have stored.
+// Says in one sentence what the next request to a region would get, from what the region's shard and the shield have
+// stored.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import type { Explanation, LiveRegion, StoredVariant } from "../../../config/runtime/explain/explanation.ts";
@@ -6,21 +7,21 @@ import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Inspection } from "../../shard/inspect.ts";
 
 /**
- * What a region's shard reports; `silent` if it did not answer, `excluded` if the route's residency excludes the
+ * What a region's shard reports; `silent` if it did not respond, `excluded` if the route's residency excludes the
  * region.
  */
 export type InspectedRegion = Inspection | "silent" | "excluded";
 
-/** Where a request for a URL goes if the region cannot answer it. */
+/** Where a request for a URL goes if the region cannot serve it. */
 export interface Beyond {
-  /** What the edge answers by itself. */
+  /** The response that the edge generates itself, if any. */
   readonly edgeAnswer?: Explanation["edgeAnswer"];
   /** Whether a cache takes part in the request at all. */
   readonly isCached: boolean;
-  /** The region of the shield, and whether it has a fresh response, in any encoding. */
+  /** The region of the shield, and whether the shield has a fresh response, in any encoding. */
   readonly shield: RegionId | undefined;
   readonly isAtShield: boolean;
-  /** Why the shield would send the request whole. */
+  /** Why the shield would send the whole request to the origin. */
   readonly wholeAtShield?: string | undefined;
 }
 
@@ -79,7 +80,7 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
   }
 }
 
-/** The response to a request that reaches the origin whole; undefined if it does not. */
+/** Describes the response if the origin would receive the whole request; undefined otherwise. */
 function wholeResponse(report: Inspection, { isAtShield, wholeAtShield }: Beyond): LiveRegion["next"] | undefined {
   // The shield decides again about a region's scout, and may know more.
   const isScout = report.wholeBy !== undefined && report.lookup !== "unshared";
@@ -98,7 +99,7 @@ function wholeResponse(report: Inspection, { isAtShield, wholeAtShield }: Beyond
   };
 }
 
-/** What is fetched if the region cannot answer, and who is asked for it. */
+/** Describes the response that is fetched if the region cannot serve the request, and the source of that response. */
 function sourceOf(region: RegionId, beyond: Beyond): Record<"response" | "source", string> {
   if (contactsOrigin(region, beyond)) return { response: "A new response from the origin", source: "the origin" };
   const { shield, isAtShield } = beyond;

@@ -1,5 +1,6 @@
-// Which server of an origin with `replicas` would get a request, and why. The request passes the real rules
-// (upstream/replicas.ts), and is not sent. Rules that need the replica's answer can only be named.
+// Explains which server of an origin with `replicas` would receive a request, and why. The request runs through the
+// real rules (upstream/replicas.ts), but is not sent. Rules that depend on the replica's response can only be
+// mentioned.
 
 import type { ReplicaChoice } from "../../../config/runtime/explain/explanation.ts";
 import type { Coordinates } from "../../../config/runtime/geo/regions.ts";
@@ -26,7 +27,10 @@ const BECAUSE: Readonly<Record<PrimaryReason, string>> = {
   checked: "a replica may not have the page or the login yet, and cannot write",
 };
 
-/** The servers in their order. `shard`: the one that would send the request; without it, the edge does. */
+/**
+ * The servers in the order in which they would be tried. `shard` is the shard that would send the request. Without
+ * `shard`, the edge sends it.
+ */
 export async function chooseServers(
   serving: AdmittedRequest,
   shard: { readonly place: Coordinates; readonly doubt: Doubt | undefined } | undefined,
@@ -55,7 +59,7 @@ export async function chooseServers(
       return {
         kind: "response",
         status: 200,
-        // A shard is taken to get a cacheable response, and an edge a private one.
+        // A shard is assumed to receive a cacheable response, and an edge a private one.
         headers: HeadersList.from(shard ? [["cache-control", "max-age=60"]] : []),
         body: { kind: "none" },
         origin: servers[0],

@@ -1,6 +1,6 @@
-// Asks the owner of a key in every region what it has stored, all at once and for a bounded time. Only descriptions of
-// responses leave a region, never content. A region that a route's residency excludes is not asked, because it cannot
-// have anything.
+// Queries a key's owner in every region for what it has stored, concurrently and with a timeout. Only descriptions of
+// responses leave a region, never content. A region that a route's residency excludes is not queried, because it cannot
+// have stored anything.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { NODE_URL } from "../../../config/rpc/call-node.worker.ts";
@@ -20,14 +20,14 @@ import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { type Beyond, type InspectedRegion, nextResponse } from "./next-response.ts";
 
 /**
- * Every client has an address, which a fill withholds. Without one, a request that has no fields would be explained as a
- * fill. This one is reserved for documentation (RFC 5737).
+ * Every client has an address, which a fill withholds. Without an address, a request that has no headers would be
+ * explained as a fill. This address is reserved for documentation (RFC 5737).
  */
 const SOME_ADDRESS = "192.0.2.1";
 
 /**
- * What every region has, in the order of `regionsOf`, and the shards' own reports. `shieldOf`: the region through which
- * a region's fills reach the origin.
+ * What every region has stored, in the order of `regionsOf`, and the shards' own reports. `shieldOf` returns the region
+ * through which a region's fills reach the origin.
  */
 export async function storedInRegions(
   env: Environment,
@@ -89,7 +89,7 @@ async function inspect(
       return "silent";
     });
   } catch {
-    // A region that cannot be reached is an expected state, and the answer says so.
+    // A region that cannot be reached is an expected state, and the result says so.
     return "silent";
   }
 }

@@ -1,5 +1,5 @@
-// Compares what a store has answered with what the origin sends now. They differ if the origin has published something
-// without a purge, which nobody would notice otherwise until the response expires.
+// Compares a response that was served from a cache with the origin's current response. They differ if the origin has
+// published something without a purge, which nobody would notice otherwise until the response expires.
 
 import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { HeadersList } from "../../http/headers-list.ts";
@@ -13,14 +13,14 @@ import { wholeStatus } from "../../sharing/outline.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { Answered } from "../../tier/wire.ts";
 
-/** A response, as far as versions of it are compared. */
+/** The parts of a response that are needed to compare its versions. */
 export interface ComparedResponse {
   readonly status: number;
   readonly headers: HeadersList;
   readonly answered: Answered;
 }
 
-/** Chooses one of the responses from stores now and then. */
+/** Occasionally samples one of the responses that were served from a cache. */
 export class OriginSample {
   readonly #random: () => number;
   #dueAt: EpochMillis | undefined;
@@ -31,14 +31,17 @@ export class OriginSample {
     this.#random = random;
   }
 
-  /** Counts a response, and returns whether it is time to take one. */
+  /** Counts a response, and returns whether it is time to take a sample. */
   isDue(now: EpochMillis): boolean {
     this.#responses += 1;
     this.#dueAt ??= this.#next(now);
     return now >= this.#dueAt && this.#responses >= EDGE_LIMITS.originCheckHits;
   }
 
-  /** Takes the response that was counted last. Returns for how many it stands: all since the one before. */
+  /**
+   * Samples the response that was counted last. Returns how many responses it represents: all since the previous
+   * sample.
+   */
   take(now: EpochMillis): number {
     const responses = this.#responses;
     this.#responses = 0;
@@ -46,13 +49,16 @@ export class OriginSample {
     return responses;
   }
 
-  /** Isolates that start together, as after a deploy, ask at different times. */
+  /**
+   * When the next sample is due. The time is random, so that isolates that start together, as after a deploy, contact
+   * the origin at different times.
+   */
   #next(now: EpochMillis): EpochMillis {
     return addMillis(now, millis(EDGE_LIMITS.originCheckMillis * (1 + this.#random())));
   }
 }
 
-/** Whether the origin can say if a response is its present one, without sending it again. */
+/** Whether the origin can confirm that a response is still current, without sending the response again. */
 export const isComparable = (
   { method, content, admitted }: AdmittedRequest,
   { answered, headers }: ComparedResponse,
@@ -64,8 +70,8 @@ export const isComparable = (
   versionOf(headers) !== undefined;
 
 /**
- * The same request, but the origin must confirm the response. It has none of the client's credentials: with
- * them, the origin would send that client's own response, and might renew a session whose new cookie nobody gets.
+ * A variation of `serving` for which the origin must confirm the response. It has none of the client's credentials:
+ * with them, the origin would send that client's own response, and might renew a session whose new cookie nobody gets.
  */
 export function confirming(serving: AdmittedRequest): AdmittedRequest {
   const { admitted } = serving;
@@ -75,7 +81,10 @@ export function confirming(serving: AdmittedRequest): AdmittedRequest {
   return { ...serving, headers, sharing: { fill: fillFor(visitorOf(serving.headers, admitted, admitted.route)) } };
 }
 
-/** Compares a stored response with the one to the confirming request. "failed": the origin gave no usable one. */
+/**
+ * Compares a stored response with the response to the `confirming` request. "failed" means that the origin sent no
+ * usable response.
+ */
 export function compareVersions(stored: ComparedResponse, present: ComparedResponse): "same" | "different" | "failed" {
   const { outcome } = present.answered;
   if (outcome === "revalidated") return "same";

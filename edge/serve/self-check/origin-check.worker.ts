@@ -1,5 +1,5 @@
-// Requests a response again that a store has just answered, and counts whether the origin now sends another version
-// (origin-check.ts). The client does not wait for that. The region then stores the present version.
+// Repeats a request that a cache has just served, and counts whether the origin now sends another version of the
+// response (origin-check.ts). The client does not wait for this check. The region then stores the current version.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addTop } from "../../../config/runtime/metrics/tops.ts";
@@ -16,7 +16,7 @@ import { fetchAsMeridian } from "../fetch-from-regions.ts";
 import type { WorkerEdge } from "../isolate.worker.ts";
 import { type ComparedResponse, compareVersions, confirming, isComparable } from "./origin-check.ts";
 
-/** Compares a region's response with its origin's present one, if it is in the sample. */
+/** Compares a region's response with the origin's current one, if the response is sampled. */
 export function checkOrigin(
   serving: AdmittedRequest,
   { response, region }: { readonly response: UpstreamResponse; readonly region: RegionId },
@@ -39,7 +39,7 @@ async function compare(
   edge: WorkerEdge,
   ports: EdgePorts,
 ): Promise<void> {
-  // With the client's id, `meridian explain` would report this request instead of the client's.
+  // With the client's request id, `meridian explain` would report this request instead of the client's.
   const own = { ...confirming(serving), requestId: newRequestId(), arrivedAt: now() };
   const present = await fetchAsMeridian(edge, ports, own, region);
   const counters = edgeCounters(region);
