@@ -1,4 +1,5 @@
-// A crowd: the requests of one isolate that ask the same question, and what its leaders and followers both use.
+// A crowd consists of an isolate's requests that have the same question (likeness.ts). This file has the types and
+// helpers that a crowd's leaders and followers both use.
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -10,63 +11,72 @@ import type { UpstreamResponse } from "../tier/tier.ts";
 import type { SharedResponse } from "./likeness.ts";
 import type { Waiting, WaitingList } from "./waiting-list.ts";
 
-/** What a request needs to wait for others, and to ask for them. All of it belongs to that request's invocation. */
+/**
+ * The effects that a request needs to wait as a follower, or to fetch as a leader. They all belong to that request's
+ * own invocation.
+ */
 export interface CrowdPorts {
   readonly after: After;
-  /** Keeps the invocation running until this is done, even if its client disconnects. */
+  /** Keeps the invocation running until `work` is done, even if the client disconnects. */
   readonly waitUntil: (work: Promise<unknown>) => void;
-  /** A signal that fires when the client disconnects. Making one takes time, and a hit needs none. */
+  /** Returns a signal that fires when the client disconnects. Creating a signal takes time, and a hit needs none. */
   signal(): CancelSignal | undefined;
 }
 
-/** A request that may wait for others. */
+/** A request that may be coalesced with equal requests, as a leader or a follower of their crowd. */
 export interface Member extends Waiting {
   readonly request: CopyRequest;
   readonly question: string;
-  /** Whether its route has copies. */
+  /** Whether the request may use copies. */
   readonly hasCopies: boolean;
-  /** Its position among all requests of the isolate. */
+  /** The member's sequence number among all members that the isolate has had. */
   readonly number: number;
   readonly arrivedAt: EpochMillis;
-  /** The fields that are known to select its variant. */
+  /** The names of the headers that are known to select the request's variant. */
   names: readonly string[];
-  /** It was sent to a copy before, and could not use it. */
+  /** The request was already told to look for a copy. If it is waiting again, it could not use that copy. */
   hasLooked: boolean;
 }
 
-/** A response to take, a copy to look for, or the fields that select variants. */
+/**
+ * What a leader reports to a follower: a response to take, a copy to look for ("copied"), or the names of the headers
+ * that select variants.
+ */
 export type CrowdEvent = SharedResponse | "copied" | { readonly names: readonly string[] };
 
 export interface Crowd {
-  /** The hash of its key. */
+  /** The hash of the crowd's key, which consists of region, cache key, question and variant. */
   readonly hash: number;
   readonly waitingList: WaitingList<Member, CrowdEvent>;
-  /** The fields by which its requests are known to be the same variant. */
+  /** The names of the headers by which the crowd's requests are known to select the same variant. */
   readonly names: readonly string[];
   hadScout: boolean;
-  /** Leaders in a row whose responses were late. */
+  /** How many leaders in a row have got no response in time. */
   lateLeaders: number;
-  /** The last body could not be read whole. */
+  /** The body of the crowd's last response could not be read whole. */
   isStreaming: boolean;
   /** When a leader last got a response that a purge had overtaken. */
   overtakenAt?: EpochMillis;
 }
 
-/** What outlasts a crowd. */
+/** The state that an isolate's crowds share, and that outlasts each crowd. */
 export interface CrowdMemory {
   readonly now: () => EpochMillis;
-  /** By the hash of a crowd's key: how many leaders it had, if more than usual. */
+  /** How many leaders a crowd was allowed at once, if more than usual. Indexed by the hash of the crowd's key. */
   readonly widths: Map<number, number>;
-  /** By the hash of a cache key: the fields that select its variants. */
+  /** The names of the headers that select a cache key's variants. Indexed by the hash of the cache key. */
   readonly names: Map<number, readonly string[]>;
-  /** How many members there have been. */
+  /** How many members the isolate's crowds have had in total. */
   requests: number;
 }
 
-/** How many leaders a crowd has until a response shows otherwise. */
+/** How many leaders a crowd may have at once, until a response shows that it needs another number. */
 export const usualWidth = ({ hasCopies }: Member): number => (hasCopies ? 1 : EDGE_LIMITS.leadersOfHits);
 
-/** A reply whose bytes many clients read. The runtime copies what it gets, so it gets a long body in pieces. */
+/**
+ * Prepares a reply whose bytes many clients read. The runtime copies each chunk that it is handed, so a long body is
+ * streamed in pieces.
+ */
 export function inPieces<Reply extends { readonly response: UpstreamResponse }>(
   reply: Reply,
   { now }: CrowdMemory,

@@ -1,6 +1,6 @@
-// Coalescing at the edge: requests of one isolate that ask the same question (likeness.ts) share a request to the
+// Coalescing at the edge: requests of one isolate that have the same question (likeness.ts) share one request to the
 // region. A request that waits here takes a fraction of the memory that it would take at the shard, and adds no load
-// there. A request joins its crowd, and is told what to do next. It never runs another request's code.
+// there. A request joins its crowd, and gets its next step as a `Joined`. No request ever runs another request's code.
 
 import { LIMITS } from "../../config/limits.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -24,20 +24,29 @@ import { Leader } from "./leader.ts";
 import { collapsed, mayTake, questionOf } from "./likeness.ts";
 import { WaitingList } from "./waiting-list.ts";
 
-/** What a follower keeps in the heap, besides the text of its URL and fields, and what the runtime needs for it. */
+/**
+ * The memory of one follower, besides the text of its URL and headers: its objects in the heap, and the runtime's
+ * overhead for its request.
+ */
 export const FOLLOWER_BYTES = 4 * KiB;
-/** Followers leave so much of the flights' memory to fills and bodies. Further requests get 503. */
+/**
+ * Followers must leave this much of the flights' memory free for fills and bodies. A request that would take some of
+ * this reserve gets 503.
+ */
 export const LEFT_BY_FOLLOWERS_BYTES = 6 * MiB;
 
-/** What a member does next. */
+/** A member's next step after it has joined its crowd. */
 export type Joined =
-  /** It asks the region: with `lead` for its crowd, otherwise for itself. After a wait, there may be a copy by now. */
+  /**
+   * The member fetches from the region: for its crowd if `leader` is set, otherwise only for itself. If the member has
+   * waited, a copy may exist by now.
+   */
   | { readonly kind: "lead"; readonly leader: Leader | undefined; readonly hasWaited: boolean }
-  /** It takes a leader's response. */
+  /** The member takes a leader's response. */
   | { readonly kind: "take"; readonly reply: RegionsReply }
-  /** It looks for a copy, and joins again if there is none. */
+  /** The member looks for a copy, and joins again if there is none. */
   | { readonly kind: "look" }
-  /** Its client or its time is gone, or there is no memory for it. */
+  /** The member fails: its client has disconnected, its deadline has passed, or there is no memory for it to wait. */
   | { readonly kind: "gone"; readonly failure: RegionFailure };
 
 const LOOK: Joined = { kind: "look" };
@@ -55,7 +64,10 @@ export class Crowds {
     this.#flights = flights;
   }
 
-  /** A request that no copy in memory has answered, as a member. Undefined if it waits for no other. */
+  /**
+   * Builds the `Member` for a request that no copy in memory has served. Undefined if the request must not be
+   * coalesced.
+   */
   memberOf(request: CopyRequest, hasCopies: boolean): Member | undefined {
     const question = questionOf(request);
     if (question === undefined) return undefined;
@@ -69,13 +81,13 @@ export class Crowds {
     return { request, question, hasCopies, number, arrivedAt, deadline, bytes, names, hasLooked: false };
   }
 
-  /** Takes a slot in the member's crowd, or waits for one or for a leader's news. */
+  /** Takes a leader's slot in the member's crowd. If none is free, waits for a slot or for a leader's event. */
   join(member: Member, ports: CrowdPorts): Joined | Promise<Joined> {
     const crowd = this.#crowdOf(member);
     const slot = crowd.waitingList.enter();
     if (slot !== undefined)
       return { kind: "lead", leader: new Leader(crowd, slot, member, this.#memory, ports), hasWaited: false };
-    // The fill that they wait for needs memory, too.
+    // The fill that the followers wait for needs memory, too.
     if (this.#flights.free < member.bytes + LEFT_BY_FOLLOWERS_BYTES)
       return { kind: "gone", failure: { ...REGION_FAILURES.crowded, region: member.request.region } };
     return crowd.waitingList.wait(member, ports.after, ports.signal()).then((call): Joined => {
@@ -123,7 +135,7 @@ export class Crowds {
     return crowd;
   }
 
-  /** Now and then returns the memory of requests that have vanished. */
+  /** Frees the memory of requests that the platform has terminated. Runs at most once every `lineCheckedMillis`. */
   #sweep(): void {
     const now = this.#memory.now();
     if (Math.abs(now - this.#sweptAt) < EDGE_LIMITS.lineCheckedMillis) return;

@@ -1,17 +1,19 @@
-// A request that asks the region for its crowd. It outlives its own client for as long as followers wait, and passes
-// its reply on to them. A large object's manifest counts as a complete response: each follower joins the segments itself.
+// A leader is a request that fetches from the region for its crowd. It outlives its own client for as long as followers
+// wait, and passes the reply on to them. A large object's manifest counts as a complete response: each follower joins
+// the segments itself.
 //
-// Waiting must not delay requests that gain nothing from it. So the last response decides how many leaders ask at once:
+// Waiting must not delay requests that gain nothing from it. So the last response decides how many leaders may fetch at
+// once:
 //
-// | the last response                              | leaders         | why                                            |
-// |------------------------------------------------|-----------------|------------------------------------------------|
-// | late, a scout's, a fill, or a hit with a copy  | 1               | the next one serves all, or its copy does      |
-// | a hit without a copy                           | `leadersOfHits` | it cannot serve a request that arrives later   |
-// | a scout's whose visitor has traits             | `leadersOfHits` | their comparisons run side by side             |
-// | a client's own, a referral, or a lost region   | 256             | each request needs its own                     |
-// | one with a slow or long body                   | 256 a second    | each reader takes memory at the shard          |
+// | the last response                             | leaders         | why                                             |
+// |-----------------------------------------------|-----------------|-------------------------------------------------|
+// | late, a scout's, a fill, or a hit with a copy | 1               | the next response or its copy serves all        |
+// | a hit without a copy                          | `leadersOfHits` | the hit cannot serve later requests             |
+// | a scout's whose visitor has traits            | `leadersOfHits` | the traits' comparisons run side by side        |
+// | a client's own, a referral, or a lost region  | 256             | each request needs its own response             |
+// | one with a slow or long body                  | 256 a second    | each reader takes memory at the shard           |
 //
-// These are hints. A wrong one costs time or requests, and never lets a response reach the wrong client.
+// These numbers are hints. A wrong hint costs time or requests, but never lets a response reach the wrong client.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -35,31 +37,44 @@ import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, u
 import { arrivedInTime, releasableUntil, type SharedResponse } from "./likeness.ts";
 import type { Slot } from "./waiting-list.ts";
 
-/** Leaders of a crowd if each request needs its own response: an eighth of what a shard has memory for. */
+/**
+ * How many leaders a crowd may have if each request needs its own response. This is an eighth of the requests that a
+ * shard has memory for.
+ */
 export const LEADERS_OF_OWN = 256;
 /**
- * A leader of so many is never refused as excess load. In an overload every popular page has a few followers, so with
- * fewer nothing would be refused, and the shard's queue would grow until all its responses are late.
+ * A leader with this many followers is never refused as excess load. In an overload every popular page has a few
+ * followers. With a lower threshold nothing would be refused, and the shard's queue would grow until all its responses
+ * are late.
  */
 export const UNREFUSED_FOLLOWERS = 16;
-/** How long a leader without a client keeps its slot. The platform ends it after 30 s; another must be waiting. */
+/**
+ * How long a leader keeps its slot after its client has disconnected. The platform terminates that leader after 30 s,
+ * so a successor must be waiting for the response by then.
+ */
 export const LEADS_WITHOUT_CLIENT_MILLIS = 20_000;
-/** Characters of the field names that an edge remembers as selecting the variants of one URL. */
+/** The longest list of header names, in characters, that an edge remembers as selecting the variants of one URL. */
 const SELECTING_NAMES_CHARACTERS = 256;
-/** The longest body that followers get from their edge. By default, longer ones are stored in segments. */
+/** The longest body that followers get from their edge. By default, longer bodies are stored in segments. */
 const SHARED_BODY_BYTES = 2 * MiB;
-/** How long a leader waits for the end of a body that is stored, and of one that the origin is still sending. */
+/**
+ * How long a leader waits for the end of a body that the shard has stored. `ARRIVING_BODY_MILLIS` is the wait for a
+ * body that the origin is still sending.
+ */
 const STORED_BODY_MILLIS = 400;
 export const ARRIVING_BODY_MILLIS = 50;
-/** How long a request that reads a slower or longer body from the shard keeps its slot. */
+/** How long a leader keeps its slot if it streams a body from the shard that is too slow or too long to share. */
 export const STREAM_KEEPS_SLOT_MILLIS = 1_000;
-/** Objects of which an isolate remembers, by hash, how many leaders they need, and what they vary by. */
+/**
+ * For how many objects an isolate remembers, by hash, the number of leaders that they need and the headers that they
+ * vary by.
+ */
 const CROWD_HINTS = 2_048;
 
 type Replied = Exclude<RegionsReply, RegionFailure>;
 
 export class Leader {
-  /** Replaces the client's signal: it fires once the followers have left, too. */
+  /** Replaces the client's signal for the leader's fetch. It fires only once the client and all followers have left. */
   readonly signal = new Cancellation();
   readonly #crowd: Crowd;
   readonly #slot: Slot;
@@ -68,9 +83,9 @@ export class Leader {
   readonly #ports: CrowdPorts;
   readonly #client: CancelSignal | undefined;
   readonly #ended = Promise.withResolvers<void>();
-  /** Requests up to this number had arrived before it was last sent. */
+  /** Members with a `number` up to this one had arrived before the leader last sent its request. */
   #sentAfter = 0;
-  /** Counts its body while that is read and passed on. */
+  /** Accounts for the memory of the body that `gather` has read, while that body is passed on. */
   #reservation: Reservation<unknown> | undefined;
   #leftAt: EpochMillis | undefined;
   #stopTimer: () => void;
@@ -88,18 +103,24 @@ export class Leader {
     ports.waitUntil(this.#ended.promise);
   }
 
-  /** Whether this is the only request for many clients, which a sender must not refuse as excess load. */
+  /**
+   * Whether this leader makes the only request for many clients. A sender must not refuse such a request as excess
+   * load.
+   */
   get isForAll(): boolean {
     const { followers, leaders } = this.#crowd.waitingList;
     return followers >= UNREFUSED_FOLLOWERS && leaders === 1;
   }
 
-  /** The requests that wait for it, and its own. */
+  /** How many requests want this leader's response: the followers and the leader itself. */
   get visitors(): number {
     return 1 + this.#crowd.waitingList.followers;
   }
 
-  /** How long it has waited, if that was for a response which a purge had overtaken. Its own fetch is then a repetition. */
+  /**
+   * How long this leader has waited, if it waited for a response that a purge had overtaken. The leader's own fetch is
+   * then a repetition.
+   */
   get waitedFor(): Millis | undefined {
     const { arrivedAt } = this.#member;
     const { overtakenAt } = this.#crowd;
@@ -111,14 +132,17 @@ export class Leader {
     this.#sentAfter = this.#memory.requests;
   }
 
-  /** Reads the body whole, if followers can use that. It takes time, so the reply's lease must be checked afterwards. */
+  /**
+   * Reads the reply's body whole, if followers can use it. Reading takes time, so the caller must check the reply's
+   * lease afterwards.
+   */
   async gather(reply: Content | Referral): Promise<Content | Referral> {
     const crowd = this.#crowd;
     const { now } = this.#memory;
     const { response, share } = reply;
     const { body, meta } = response;
     if (share === undefined || meta === undefined || body.kind !== "stream") return reply;
-    // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
+    // A body that is still arriving at the shard gets one try. After that, only a stored body is worth the wait.
     if (crowd.isStreaming ? !isStored(response) : crowd.waitingList.followers === 0) return reply;
     const max = body.length ?? SHARED_BODY_BYTES;
     const size = { byteLength: max };
@@ -127,7 +151,7 @@ export class Leader {
     const holder = { now, waitUntil: this.#ports.waitUntil };
     const reading = bodyMemory.reserveFor(size, undefined, holder);
     const usual = isStored(response) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
-    // The leader's own client must get the response while its lease lasts.
+    // The leader's own client must get the response while the response's lease lasts.
     const leaseLeft = releasableUntil({ response: { ...response, meta } }) - now();
     const whole = await gathered(body, max, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
     reading.end();
@@ -139,7 +163,7 @@ export class Leader {
 
   /** Passes the reply on to the followers in the background, and returns what the leader's own client gets. */
   finish(reply: RegionsReply): RegionsReply {
-    // The invocation runs until `end`, as the constructor has asked.
+    // The invocation runs until `end`, because the constructor has called `waitUntil`.
     void this.#share(reply).finally(() => this.end());
     if (reply.kind === "refused") return this.#client?.aborted ? REGION_FAILURES.late : reply;
     if (!this.#client?.aborted) return this.#reservation ? inPieces(reply, this.#memory, this.#ports) : reply;
@@ -149,13 +173,13 @@ export class Leader {
 
   /**
    * Whether the leader should wait like a follower instead of failing. The arrival of a crowd can stall an isolate, and
-   * its leader must not be the one client that gets an error for that.
+   * the leader must not be the only client that gets an error from that stall.
    */
   shouldWait(reply: RegionsReply): boolean {
     return isFromLoad(reply) && this.#crowd.waitingList.followers > 0 && !this.#client?.aborted;
   }
 
-  /** Returns the slot. `finish` does that by itself. */
+  /** Frees the leader's slot. `finish` calls this by itself. */
   end(): void {
     this.#stopTimer();
     this.#client?.removeEventListener("abort", this.#onLeft);
@@ -174,14 +198,18 @@ export class Leader {
 
   readonly #onLeft = (): void => {
     this.#leftAt = this.#memory.now();
-    // The last follower leaves in another invocation. Through a promise, the request is cancelled in its own.
+    // The last follower leaves in another invocation. The promise ensures that the leader's request is cancelled in the
+    // leader's own invocation.
     const unwanted = Promise.withResolvers<void>();
     void unwanted.promise.then(() => this.signal.abort());
     this.#slot.onUnwanted = unwanted.resolve;
     if (this.#crowd.waitingList.followers === 0) unwanted.resolve();
   };
 
-  /** Learns from the reply, and calls the followers that it concerns. The leader keeps its slot meanwhile. */
+  /**
+   * Updates the crowd's hints from the reply, and wakes the followers that the reply concerns. The leader keeps its
+   * slot meanwhile.
+   */
   async #share(reply: RegionsReply): Promise<void> {
     if (this.signal.aborted) return;
     const crowd = this.#crowd;
@@ -189,7 +217,7 @@ export class Leader {
     const { after } = this.#ports;
     if (reply.kind === "refused") {
       if (reply.code === REGION_FAILURES.late.code) crowd.lateLeaders += 1;
-      // If the regions are lost or too far, each follower finds that out without waiting for those before it.
+      // If the regions are lost or too far, each follower finds that out without waiting for the followers before it.
       const mayEnd = isFromLoad(reply) && crowd.lateLeaders <= EDGE_LIMITS.leaderAttempts;
       waitingList.width = mayEnd ? 1 : LEADERS_OF_OWN;
       return;
@@ -224,7 +252,10 @@ export class Leader {
     await new Promise<void>((resolve) => after(millis(STREAM_KEEPS_SLOT_MILLIS), resolve));
   }
 
-  /** Remembers which fields select variants, so that each variant has its own leader. Even a scout's response shows them. */
+  /**
+   * Remembers which headers select variants, so that each variant gets its own leader. Even a scout's response shows
+   * those headers.
+   */
   #learnNames({ response, share }: Replied): readonly string[] {
     const { key, serving } = this.#member.request;
     const vary = varyOf(response.headers);
@@ -248,13 +279,16 @@ export class Leader {
       if (hasTraits) crowd.waitingList.width = Math.max(crowd.waitingList.width, EDGE_LIMITS.leadersOfHits);
       return;
     }
-    // The data centre's store may answer requests for which the memory has no copy.
+    // The data centre's store may serve requests for which the memory has no copy.
     crowd.waitingList.width = reply.response.meta?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
     if (width === usual) widths.delete(crowd.hash);
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }
 
-  /** Whether a response is one client's own only because its request was whole or got no connection, so that a fill follows. */
+  /**
+   * Whether a response is one client's own only because its request was a whole request or got no connection. In both
+   * cases a fill follows.
+   */
   #isScouts({ kind, isOwn, response }: Replied): boolean {
     if (response.meta?.handover !== undefined) return true;
     const isPlain = isOwn && kind !== "referral" && response.meta?.withheld === undefined;
@@ -262,11 +296,11 @@ export class Leader {
   }
 }
 
-/** Whether a request failed because responses were late. More requests would make that worse. */
+/** Whether a request failed because responses were late. More requests would make the delay worse. */
 const isFromLoad = (reply: RegionsReply): boolean =>
   reply.kind === "refused" &&
   (reply.code === REGION_FAILURES.late.code || reply.code === REGION_FAILURES.overloaded.code);
 
-/** Whether the shard had the whole response when it answered. */
+/** Whether the shard had the whole response when it responded. */
 const isStored = ({ meta }: UpstreamResponse): boolean =>
   meta?.answered.outcome === "hit" || meta?.answered.outcome === "stale";

@@ -1,8 +1,9 @@
-// Which requests of an edge ask a shard the same question, and which of them may take the response to another one.
-// **Decided: conditions, ranges and request directives are a part of the question.** So a response is passed on as it
-// is, even a 304 or a 206, and the first request is sent unchanged, as a scout must be. The shard decides whether a
-// response may be shared at all (shard/response/share-grant.ts). Invariant: a request takes only what the shard would
-// have sent to it.
+// Decides which requests of an edge are equal, and which of them may take the response to another request. A request's
+// *question* is all that must be equal besides its cache key and variant.
+// **Decided: conditions, ranges and request directives are a part of the question.** So a response is passed on
+// unchanged, even a 304 or a 206. The first request is sent unchanged too, as a scout must be. The shard decides
+// whether a response may be shared at all (shard/response/share-grant.ts). Invariant: a request takes only a response
+// that the shard would have sent to it.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
@@ -19,15 +20,21 @@ import { unclearedTraits } from "../sharing/suitability.ts";
 import type { UpstreamResponse } from "../tier/tier.ts";
 import { lastOf, type ResponseMeta, type ShareGrant } from "../tier/wire.ts";
 
-/** An edge's clock measures at least this part of a time that a shard's clock has measured: each may drift. */
+/**
+ * An edge's clock measures at least this fraction of a duration that a shard's clock has measured, because both clocks
+ * may drift.
+ */
 const SLOWEST_CLOCK = 1 - 2 * PURGE_LIMITS.driftMargin;
 
-/** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
+/**
+ * A response that waiting requests may take. It is plain data, because a stream can be used only by the request that
+ * received the stream.
+ */
 export interface SharedResponse {
   readonly response: UpstreamResponse & { readonly meta: ResponseMeta };
   readonly region: RegionId;
   readonly grant: ShareGrant;
-  /** The variant of the request that received it, by the grant's fields. */
+  /** The variant of the request that received the response, as selected by the headers in `grant.vary`. */
   readonly variant: string;
 }
 
@@ -35,17 +42,18 @@ const CONDITIONS = ["range", "if-range", "if-match", "if-none-match", "if-modifi
 const WITH_DIRECTIVES = [...CONDITIONS, "cache-control", "pragma"];
 
 /**
- * What requests must have in common besides their cache key and variant. Undefined for a request that waits for no
- * other: its response is its own, or it may be a part of what it would wait for (RFC 8586).
+ * Returns a request's question: all that coalesced requests must have in common besides their cache key and variant.
+ * Undefined if the request must not wait for another. Either its response is for it alone, or it has passed through
+ * Meridian before (RFC 8586) and may be a part of the fetch that it would wait for.
  */
 export function questionOf(request: CopyRequest): string | undefined {
   const { admitted, method, headers, upload, sharing, replaced } = request.serving;
   const { route, config, requiredPurges } = admitted;
   if (method !== "GET" || sharing?.referable !== true) return undefined;
-  // The boundary between several ranges has the request's id.
+  // The boundary of a response with several ranges contains the request's id.
   if (upload !== undefined || replaced !== undefined || headers.get("range")?.includes(",")) return undefined;
   if (loopOf(headers.get("cdn-loop")) > 0) return undefined;
-  // Every other fact about a visitor must be equal. Cookies and other traits are checked by `mayTake`.
+  // All other information about a visitor must be equal. `mayTake` checks cookies and other traits.
   const { url: _url, clientHeaders: _ofRoute, parameters, ...ofVisitor } = request.visitor;
   const { cookies: _cookies, traits: _traits, agent: _agent, withheld: _withheld, ...visitor } = ofVisitor;
   const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
@@ -59,22 +67,22 @@ export function questionOf(request: CopyRequest): string | undefined {
 }
 
 /**
- * Whether a request certainly arrived while it could have joined the response at the shard. A later one may follow a
- * change by an unsafe method that the response lacks.
+ * Whether a request certainly arrived while the shard would still have sent it the same response. A later request may
+ * follow a change by an unsafe method, which the response does not reflect.
  */
 export const arrivedInTime = ({ response, grant }: SharedResponse, arrivedAt: EpochMillis): boolean =>
   arrivedAt - response.requestAt < Math.floor(grant.joinableFor * SLOWEST_CLOCK) - 1;
 
 /**
- * Until when the response may be released: rule 2 in control-plane/purge/README.md. One that needs no lease is not kept for
- * longer than others.
+ * Until when the response may be released: rule 2 in control-plane/purge/README.md. A response that needs no lease is
+ * not held for longer than a response under a lease.
  */
 export const releasableUntil = ({
   response: { meta, requestAt, responseAt },
 }: Pick<SharedResponse, "response">): EpochMillis =>
   epochMillis(meta.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + meta.validFor);
 
-/** Whether a request with the same question may take the response now, or why not. */
+/** Whether a request with the same question as the leader's may take the shared response now, or why not. */
 export function mayTake(
   shared: SharedResponse,
   request: CopyRequest,
@@ -91,7 +99,7 @@ export function mayTake(
   return now > releasableUntil(shared) ? "expired" : "yes";
 }
 
-/** The response for a request that has waited for it. Its times are those of its own wait. */
+/** Adapts a shared response for a follower. The result's times and timings are those of the follower's own wait. */
 export function collapsed({ response }: SharedResponse, { arrivedAt }: AdmittedRequest): UpstreamResponse {
   const { meta, responseAt } = response;
   const requestAt = epochMillis(Math.min(responseAt, Math.max(arrivedAt, response.requestAt)));

@@ -1,9 +1,10 @@
-// The requests of one isolate that ask the same question: a few *leaders* have a slot and ask the region, and the
-// *followers* wait in the order of their arrival. It knows nothing of HTTP.
+// The waiting list for equal requests of one isolate. A few *leaders* hold a slot and fetch from the region, and the
+// *followers* wait in the order of their arrival. The list knows nothing of HTTP.
 //
-// Requests of a Worker are separate invocations, and the platform may end each without running any more of its code. So
-// a follower waits on a promise and a timer of its own, others only resolve that promise with plain data, and a slot
-// lapses unless its leader renews it. Invariant: whichever requests vanish, every other one gets a call.
+// Requests of a Worker are separate invocations, and the platform may terminate any of them without running more of its
+// code: the request *vanishes*. So a follower waits on a promise and a timer of its own, and other requests only
+// resolve that promise with plain data. A slot lapses unless its leader renews it. Invariant: whichever requests
+// vanish, every remaining follower is woken with a `Call`.
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
@@ -11,19 +12,25 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import type { Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** A leader that has not renewed its slot for this long has vanished: it has missed two renewals. */
+/** A leader that has not renewed its slot for this long has missed two renewals, and counts as terminated. */
 export const SLOT_LAPSES_MILLIS = 3_000;
-/** Followers that are answered before the isolate does other work: they take it about 50 ms. */
+/** How many followers are woken before the isolate does other work. Serving that many takes about 50 ms. */
 export const CALLED_TOGETHER = 256;
 
-/** The right to ask the region. */
+/** A leader's right to fetch from the region. */
 export interface Slot {
   lapsesAt: EpochMillis;
-  /** Set once the leader's own client has left. It is called when no follower waits either. */
+  /**
+   * Set once the leader's own client has left. The waiting list calls this function when the last follower has left
+   * too.
+   */
   onUnwanted?: () => void;
 }
 
-/** Why a follower stops waiting: it gets a slot, `CrowdEvent` from a leader, or its client or its time is gone. */
+/**
+ * Why a follower stops waiting: it gets a slot ("lead") or a `ListEvent` from a leader ("event"), or its client has
+ * disconnected or its deadline has passed ("gone").
+ */
 export type Call<ListEvent> =
   | { readonly kind: "lead"; readonly slot: Slot }
   | { readonly kind: "event"; readonly event: ListEvent }
@@ -32,12 +39,12 @@ export type Call<ListEvent> =
 /** What a waiting list must know of a follower. */
 export interface Waiting {
   readonly deadline: EpochMillis;
-  /** The memory that it takes. */
+  /** The memory that the follower takes while it waits. */
   readonly bytes: number;
 }
 
 export class WaitingList<Follower extends Waiting, ListEvent> {
-  /** How many leaders may ask at once. */
+  /** How many leaders may fetch at once. */
   width: number;
   readonly #now: () => EpochMillis;
   readonly #hold: Hold;
@@ -61,7 +68,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     return this.#followers.size;
   }
 
-  /** A slot, if one is free. */
+  /** Takes a slot, if one is free. */
   enter(): Slot | undefined {
     if (this.#slots.size >= this.width) this.#dropLapsed();
     if (this.#slots.size >= this.width) return undefined;
@@ -75,13 +82,13 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     slot.lapsesAt = addMillis(this.#now(), millis(SLOT_LAPSES_MILLIS));
   }
 
-  /** Returns a slot, and gives the free ones to the followers that have waited longest. */
+  /** Frees a slot, and assigns all free slots to the followers that have waited longest. */
   leave(slot: Slot): void {
     this.#slots.delete(slot);
     this.advance();
   }
 
-  /** Gives the free slots to the followers that have waited longest. */
+  /** Assigns the free slots to the followers that have waited longest. */
   advance(): void {
     for (const follower of this.#followers.keys()) {
       const slot = this.enter();
@@ -91,18 +98,22 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     if (this.#slots.size === 0) this.#onEmpty();
   }
 
-  /** Waits for a call. `after` and `signal` must be the follower's own. */
+  /**
+   * Waits as a follower until a `Call` ends the wait. `after` and `signal` must belong to the follower's own
+   * invocation.
+   */
   wait(follower: Follower, after: After, signal: CancelSignal | undefined): Promise<Call<ListEvent>> {
     if (signal?.aborted) return Promise.resolve({ kind: "gone" });
     const { promise, resolve } = Promise.withResolvers<Call<ListEvent>>();
     const giveUp = (): void => this.#call(follower, { kind: "gone" });
     let stopTimer = (): void => undefined;
     const check = (): void => {
-      // The longer the waiting list, the rarer each follower's checks: one of them is enough to replace a leader.
+      // The longer the waiting list, the less often each follower checks, because one check is enough to replace a
+      // leader.
       const pause = Math.min(EDGE_LIMITS.slotRenewedMillis + 5 * this.followers, EDGE_LIMITS.lineCheckedMillis);
       stopTimer = after(millis(Math.max(0, Math.min(pause, follower.deadline - this.#now()))), () => {
         if (!this.#followers.has(follower)) return;
-        // The follower takes a slot itself, because those before it may have vanished as well.
+        // The follower takes a slot itself, because the followers before it may have vanished as well.
         const isLate = this.#now() >= follower.deadline;
         const slot = isLate ? undefined : this.enter();
         if (isLate) giveUp();
@@ -114,7 +125,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     this.#followers.set(follower, resolve);
     this.#hold(follower.bytes);
     signal?.addEventListener("abort", giveUp);
-    // This runs in the follower's invocation, the only one that may touch its timer and signal.
+    // This runs in the follower's invocation, the only one that may touch the follower's timer and signal.
     return promise.finally(() => {
       stopTimer();
       signal?.removeEventListener("abort", giveUp);
@@ -122,8 +133,9 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
   }
 
   /**
-   * Calls the present followers for which `eventFor` has news, some at a time. In between the isolate does its other
-   * work, and a response that has expired is offered to no more of them. `after` is the leader's.
+   * Wakes the current followers for which `eventFor` returns an event, in batches. Between batches the isolate does its
+   * other work, and a response that has expired meanwhile is offered to no further followers. `after` must belong to
+   * the leader's invocation.
    */
   async tell(eventFor: (follower: Follower) => ListEvent | undefined, after: After): Promise<void> {
     let called = 0;
@@ -136,7 +148,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     }
   }
 
-  /** Forgets requests that have vanished. */
+  /** Removes the requests that have vanished: followers past their deadline, and leaders whose slots have lapsed. */
   sweep(): void {
     const now = this.#now();
     for (const follower of this.#followers.keys()) if (now >= follower.deadline) this.#call(follower, { kind: "gone" });
@@ -155,7 +167,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     this.#followers.delete(follower);
     this.#hold(-follower.bytes);
     resolve(call);
-    // A follower that is called for another reason may return, and a new leader is about to join the fill.
+    // Only "gone" counts: a follower that is woken by an event may return, and a new leader is about to join the fill.
     if (call.kind === "gone" && this.followers === 0) for (const slot of this.#slots) slot.onUnwanted?.();
   }
 }

@@ -1,8 +1,10 @@
-// The store of a data centre on the platform's Cache API. A record is an opaque 200 in a named cache, which neither
-// `fetch` nor a client's request reads, under a secret address on the request's host (record-seal.worker.ts). So the
-// platform acts on none of a response's fields. Whatever the cache does, a call ends by its deadline and never rejects.
-// A call cannot be aborted, and occupies one of its request's six connections until the cache answers. So a request
-// waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
+// Implements a data centre's store on the platform's Cache API. A record is an opaque 200 in a named cache, which
+// neither `fetch` nor a client's request reads, at a secret address on the request's host (record-seal.worker.ts). So
+// the platform acts on none of a stored response's headers. Whatever the cache does, a call to the store ends by its
+// deadline and never rejects.
+// A call to the Cache API cannot be aborted, and occupies one of its request's six connections until the cache
+// responds. So a request waits for the head of only one read, and for only one write, at a time. While a read or write
+// hangs, the request starts no other call of that kind.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
@@ -18,32 +20,41 @@ import { FolderCache, type RecordCache, SIZE_HEADER } from "./folder-cache.worke
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
 import { StoreHealth } from "./store-health.ts";
 
-/** Records that an isolate is reading, within the flights' share, and as much for writes. Others are skipped. */
+/**
+ * The memory for records that an isolate is reading, within the flights' share. Writes get the same amount. A read or
+ * write that does not fit is skipped.
+ */
 export const STORE_TRANSIT_BYTES = 8 * MiB;
-/** What a call takes of that besides its record, which limits the calls to about 500. */
+/** How much of `STORE_TRANSIT_BYTES` a call takes besides its record. This limits concurrent calls to about 500. */
 const STORE_CALL_BYTES = 16 * KiB;
-/** Calls of the Cache API for one response. The platform allows a request 1,000, and its self-check needs a few. */
+/**
+ * The most calls to the Cache API for one response. The platform allows a request 1,000 calls, and the request's
+ * self-check needs a few of them.
+ */
 export const STORE_CALLS = 980;
 
-/** How a call ended. */
+/** How a call to the store ended. */
 export type StoreOutcome = (typeof LABEL_VALUES.result)[number];
 
-/** Whose store a request uses. */
+/** Selects the store that a request uses. */
 export interface StoreSetup {
-  /** The host of the client's request: the platform advises against keys on others. */
+  /** The host of the client's request. The platform advises against cache keys on other hosts. */
   readonly host: string;
   /** Only for the local run, where one process emulates several data centres. */
   readonly dataCentre?: string | undefined;
   readonly count?: (outcome: StoreOutcome) => void;
 }
 
-/** What the requests of an isolate share. */
+/** The state and effects that all requests of an isolate share when they use the store. */
 export interface StoreIsolate {
   readonly open: (env: Environment) => Promise<RecordCache>;
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly health: StoreHealth;
-  /** The memory of records on their way. Writes have their own, so that they cannot keep clients from reading. */
+  /**
+   * The memory for records that are being read. Writes have their own pool, so that they cannot keep clients from
+   * reading.
+   */
   readonly reading: MemoryPool;
   readonly writing: MemoryPool;
 }
@@ -67,20 +78,20 @@ const isolate: StoreIsolate = {
 };
 
 /**
- * The store for one request, which must not pass it to another. Undefined if the script does not know its version,
- * because it could then take the records of another deployment for its own.
+ * Returns the store for one request. Other requests must not use that instance. Undefined if the script does not know
+ * its version, because it could then mistake the records of another deployment for its own.
  */
 export function dataCentreStore(env: Environment, setup: StoreSetup, state = isolate): DataCentreStore | undefined {
   const deployment = env.VERSION?.id || env.MERIDIAN_STARTED_AT;
   return deployment === undefined ? undefined : new CacheApiStore(env, deployment, setup, state);
 }
 
-/** Calls of one request that run one after another. */
+/** Runs one request's calls to the cache one after another. */
 class Lane {
   #last: Promise<unknown> = Promise.resolve();
   #isStuck = false;
 
-  /** Calls that are still waiting behind a late one are skipped. */
+  /** Runs `call` after the earlier calls. It is skipped if an earlier call has timed out and is still running. */
   run<Result>(call: () => Promise<Result>, timeout: number, after: After): Promise<Result | "late" | "skipped"> {
     const result = this.#last.then(async () => {
       if (this.#isStuck) return "skipped";
@@ -127,7 +138,7 @@ class CacheApiStore implements DataCentreStore {
     const { health, writing, now } = this.#isolate;
     const [size, seconds] = [sealedSize(record), Math.floor(storedFor / 1000)];
     const isWanted = !health.isFailing && seconds > 0 && size <= STORE_RECORD_BYTES && this.#takeCall();
-    // It is held as plain text and as cipher text.
+    // The record is held as plain text and as cipher text.
     const held = isWanted ? writing.reserve(2 * size + STORE_CALL_BYTES, now()) : undefined;
     if (held === undefined) {
       this.#ended("skipped");
@@ -150,7 +161,10 @@ class CacheApiStore implements DataCentreStore {
     await this.#write(async (cache) => cache.delete(this.#urlOf(await this.#sealOf(name))));
   }
 
-  /** Whether the request has a call left. Further ones would throw, and their failures would pause the whole isolate. */
+  /**
+   * Counts a call, and returns whether the request may still make it. Calls beyond the platform's limit would throw,
+   * and their failures would pause the store for the whole isolate.
+   */
   #takeCall(): boolean {
     this.#calls += 1;
     return this.#calls <= STORE_CALLS;
@@ -219,7 +233,7 @@ class CacheApiStore implements DataCentreStore {
 
 const noLongerNeeded = (): void => undefined;
 
-/** The first `size` bytes of a body, or all if it has fewer. */
+/** Reads the first `size` bytes of a body, or the whole body if it is shorter. */
 async function readUpTo(reader: ReadableStreamBYOBReader, size: number): Promise<Uint8Array> {
   let buffer: ArrayBufferLike = new ArrayBuffer(size);
   for (let length = 0; length < size; ) {

@@ -1,23 +1,23 @@
-// The store that the edges of one data centre share. It promises nothing: a record may be lost, may arrive late, and
-// may return after it was replaced or deleted. So whoever reads one judges it again. It only guarantees that a record
-// is one that an edge of this deployment has put under that name.
+// The store that the edges of one data centre share. It is unreliable: a record may be lost, may arrive late, and may
+// reappear after it was replaced or deleted. So a reader must check each record again before using it. The only
+// guarantee is that an edge of this deployment has put the record under that name.
 
 import { MiB, type Millis } from "../../config/runtime/units.ts";
 
-/** The largest record, with its head. It is decrypted in one piece. */
+/** The size of the largest record, including its head. A record is decrypted in one piece. */
 export const STORE_RECORD_BYTES = 3 * MiB;
 
 export interface StoreRecord {
-  /** What the writer says about the body. */
+  /** The writer's metadata about the body. */
   readonly head: string;
   readonly body: Uint8Array;
 }
 
-/** No function rejects. */
+/** A data centre's store of named records. None of its methods rejects. */
 export interface DataCentreStore {
-  /** Undefined if there is none, or if the store does not answer soon. */
+  /** Returns the record with this name. Undefined if there is none, or if the store does not respond soon. */
   get(name: string): Promise<StoreRecord | undefined>;
-  /** Keeps a record for at most `storedFor`. False if it is known to be lost. */
+  /** Stores a record for at most `storedFor`. Returns false if the record is known to be lost. */
   put(name: string, record: StoreRecord, storedFor: Millis): Promise<boolean>;
   delete(name: string): Promise<void>;
 }

@@ -1,8 +1,9 @@
-// Everything this isolate stores, for all its shards, bounded in bytes. `lru-cache` holds the items and counts their
-// bytes. By default worth.ts decides what is evicted, and what is not stored at all. With `eviction: "lru"`, the order of
-// `lru-cache` decides, and everything that fits is stored. Freshness and purges are decided elsewhere.
-// The isolate's memory outlives a Durable Object instance, and so do the entries; a new instance first needs knowledge
-// of purges, not entries. Clients choose URLs, key fields and variants, so an item is charged for its strings
+// The entries that this isolate stores in memory for all its shards, bounded in bytes. `lru-cache` holds the items and
+// counts their bytes. By default worth.ts decides which items are evicted, and which are not stored at all. With
+// `eviction: "lru"`, the order of `lru-cache` decides, and every item that fits is stored. Freshness and purges are
+// checked elsewhere.
+// The isolate's memory outlives a Durable Object instance, and so do the entries. A new instance first needs its purge
+// state, not entries. Clients choose URLs, the headers in keys, and variants, so an item is charged for its strings
 // (held-bytes.ts) as well as for its body. Each string is held once: shards, keys and variants are nested maps, not
 // joined names.
 
@@ -16,18 +17,18 @@ import { bytesHeld } from "./held-bytes.ts";
 import { type Valued, Worth } from "./worth.ts";
 
 /**
- * What an entry may take in addition to its body: the fields that an origin may send, its URL in key and target, tags
- * and variant.
+ * The memory that an entry may take in addition to its body. It covers the headers that an origin may send, the URL in
+ * the entry's key and purge target, the tags and the variant.
  */
 export const ENTRY_HEAD_BYTES = 256 * KiB;
-/** Variants of one key; the oldest goes first. */
+/** The most variants of one cache key. Beyond this limit, the oldest variant is deleted. */
 export const MAX_VARIANTS = 32;
 
-/** What one shard has stored. */
+/** The index and the totals of one shard's entries. */
 interface ShardEntries {
   readonly name: string;
   readonly buckets: Map<string, KeyVariants>;
-  /** The buckets of a URL: one for each cache key that contains it. */
+  /** The buckets of each URL: one for each cache key that contains the URL. */
   readonly bucketsByUrl: Map<string, KeyVariants[]>;
   entries: number;
   bodyBytes: number;
@@ -37,40 +38,43 @@ interface ShardEntries {
 export interface ItemKey {
   readonly shard: string;
   readonly key: string;
-  /** The canonical URL, by which unsafe methods invalidate. */
+  /** The canonical URL, by which unsafe methods invalidate the item. */
   readonly url: string;
-  /** Request fields that select among the key's variants, sorted, and their values as one text. */
+  /** The request headers that select among the key's variants, sorted. `variant` has their values as one string. */
   readonly vary: readonly string[];
   readonly variant: string;
 }
 
-/** The variants of one cache key. */
+/** A bucket: the variants of one cache key. */
 interface KeyVariants {
   readonly shard: ShardEntries;
   readonly key: string;
   readonly url: string;
-  /** Request fields that select among them, sorted, from the newest response's `Vary`. */
+  /** The request headers that select among the variants, sorted. They come from the newest response's `Vary`. */
   readonly vary: readonly string[];
-  /** In order of storing. */
+  /** The items by variant, in the order in which they were stored. */
   readonly variants: Map<string, StoredItem>;
 }
 
-/** An item and where it is listed. */
+/** An item, with the bucket and variant under which it is listed. */
 interface StoredItem extends Valued {
   readonly item: Entry;
   readonly bucket: KeyVariants;
   readonly variant: string;
 }
 
-/** Hears what a store loses for lack of room, and nothing of what is deleted or replaced. It must not change the store. */
+/**
+ * Is notified of the items that a store evicts or refuses for lack of room, but not of items that are deleted or
+ * replaced. A listener must not change the store.
+ */
 export interface EvictionListener<Of> {
   readonly evicted: (shard: string, item: Of) => void;
   readonly refused: (shard: string) => void;
 }
 
-/** `Of`: the type of the entries, if it extends `Entry`. */
+/** Entries in memory, by shard, cache key and variant. `Of` is the type of the entries, which may extend `Entry`. */
 export class EntryStore<Of extends Entry = Entry> {
-  /** Every item once: recency and bytes. The shards' maps find items by key. */
+  /** Holds every item once, and tracks recency and bytes. Lookups by key use the shards' maps instead. */
   readonly #items: LRUCache<StoredItem, StoredItem>;
   readonly #worth = new Worth<StoredItem>();
   readonly #shards = new Map<string, ShardEntries>();
@@ -80,8 +84,8 @@ export class EntryStore<Of extends Entry = Entry> {
   readonly #listener: EvictionListener<Of> | undefined;
 
   /**
-   * `capacity`: bytes that all items together may take, keys and structures included. `lent`: how many of them are in
-   * use for something else; call `evict` when they have grown.
+   * `capacity`: the bytes that all items together may take, keys and structures included. `lent`: returns how many of
+   * those bytes are in use for something else. Call `evict` when that number has grown.
    */
   constructor(
     capacity: Bytes,
@@ -103,12 +107,12 @@ export class EntryStore<Of extends Entry = Entry> {
     });
   }
 
-  /** Which request fields select a variant of this key; undefined if none is stored. */
+  /** The request headers that select a variant of this key; undefined if no variant is stored. */
   varyOf(shard: string, key: string): readonly string[] | undefined {
     return this.#shards.get(shard)?.buckets.get(key)?.vary;
   }
 
-  /** The item for this variant, made the most recently used. */
+  /** Returns the item for this variant, and marks it as the most recently used. */
   get(shard: string, key: string, variant: string): Of | undefined {
     const held = this.#shards.get(shard)?.buckets.get(key)?.variants.get(variant);
     if (held === undefined) return undefined;
@@ -123,8 +127,8 @@ export class EntryStore<Of extends Entry = Entry> {
   }
 
   /**
-   * Stores an item. If its `vary` differs from the bucket's, the bucket's old variants are deleted. Beyond the limit
-   * the oldest variant is deleted.
+   * Stores an item. If `vary` differs from that of the key's stored variants, those variants are deleted. Beyond
+   * `MAX_VARIANTS`, the oldest variant is deleted.
    */
   put({ shard, key, url, vary, variant }: ItemKey, item: Of): void {
     // An item's purge target has the URL already, so the bucket shares that string.
@@ -132,7 +136,7 @@ export class EntryStore<Of extends Entry = Entry> {
     const before = bucket.variants.get(variant);
     const own = withOwnBody(item);
     const size = bytesHeld(own, bucket, variant);
-    // A segment is of use only with the others.
+    // A segment is useful only together with the other segments of its object.
     const useful = Math.max(size, own.objectBytes ?? 0);
     const values = this.#worth.valuesOf(key + variant, useful, before);
     const held: StoredItem = { item: own, bucket, variant: before?.variant ?? ownCopy(variant), ...values };
@@ -153,7 +157,7 @@ export class EntryStore<Of extends Entry = Entry> {
     }
   }
 
-  /** Evicts items until the others fit beside what is lent. */
+  /** Evicts items until the remaining items fit into the capacity that is not lent. */
   evict(): void {
     while (this.#items.size > 0 && !this.#hasRoomFor(0)) this.#evict(this.#victim());
   }
@@ -167,12 +171,13 @@ export class EntryStore<Of extends Entry = Entry> {
   deleteUrl(shard: string, url: string): void {
     const byUrl = this.#shards.get(shard)?.bucketsByUrl;
     const buckets = byUrl?.get(url) ?? [];
-    // Otherwise each bucket would filter the list, and clients can make it long with the spellings of one URL.
+    // Deleted first, because each dropped bucket would otherwise filter the list. Clients can make the list long with
+    // the spellings of one URL.
     byUrl?.delete(url);
     for (const bucket of buckets) this.#dropBucket(bucket);
   }
 
-  /** Deletes one shard's entries that match. Looks at all of them. */
+  /** Deletes the shard's entries for which `ends` returns true. Scans all entries. */
   deleteWhere(shard: string, ends: (entry: Of) => boolean): void {
     const ended: StoredItem[] = [];
     for (const held of this.#items.values()) {
@@ -199,12 +204,15 @@ export class EntryStore<Of extends Entry = Entry> {
     return { items: this.#items.size, bytes: bytes(this.#items.calculatedSize) };
   }
 
-  /** Bytes that items may take at the moment, without what is lent. */
+  /** The bytes that items may take at the moment: the total capacity minus the lent bytes. */
   get capacity(): Bytes {
     return bytes(Math.max(0, this.#capacity - this.#lent()));
   }
 
-  /** Evicts items for a new one. Returns false if the policy prefers those that are left, or if the item can never fit. */
+  /**
+   * Evicts items to make room for a new item. Returns false if the eviction policy prefers the remaining items, or if
+   * the new item can never fit.
+   */
   #makeRoomFor(held: StoredItem, size: number): boolean {
     if (size > Math.min(this.#items.maxEntrySize, this.#capacity - this.#lent())) return false;
     while (!this.#hasRoomFor(size)) {
@@ -215,7 +223,7 @@ export class EntryStore<Of extends Entry = Entry> {
     return true;
   }
 
-  /** The next item to evict; undefined if there is none, or if `candidate` should rather be refused. */
+  /** The next item to evict; undefined if there is none, or if `candidate` should be refused instead. */
   #victim(candidate?: StoredItem): StoredItem | undefined {
     if (this.#eviction !== "lru") return this.#worth.victim(candidate);
     const [leastRecentlyUsed] = this.#items.rvalues();
@@ -234,8 +242,8 @@ export class EntryStore<Of extends Entry = Entry> {
   }
 
   /**
-   * The bucket of a key. If its `Vary` has changed, the old bucket is deleted, because its variants were selected by
-   * other fields.
+   * Returns the bucket of a key, or a new bucket. If the key's `Vary` has changed, the old bucket is deleted, because
+   * its variants were selected by other headers.
    */
   #bucketFor(name: string, key: string, url: string, vary: readonly string[]): KeyVariants {
     const shard = this.#shardFor(name);
@@ -245,7 +253,10 @@ export class EntryStore<Of extends Entry = Entry> {
     return { shard, key: ownCopy(key), url, vary: vary.map(ownCopy), variants: new Map() };
   }
 
-  /** At most one for each shard of the region, so the map needs no limit of its own. */
+  /**
+   * Returns a shard's index, creating it if needed. There is at most one for each shard of the region, so the map needs
+   * no limit of its own.
+   */
   #shardFor(name: string): ShardEntries {
     let shard = this.#shards.get(name);
     if (shard === undefined) {
@@ -274,7 +285,9 @@ export class EntryStore<Of extends Entry = Entry> {
     account(shard, item, 1);
   }
 
-  /** Removes an item from its bucket, unless a newer one has replaced it, and removes a bucket without variants. */
+  /**
+   * Removes an item from its bucket, unless a newer item has replaced it. Removes the bucket too if no variant is left.
+   */
   #unlist(held: StoredItem): void {
     const { bucket, variant, item } = held;
     const { shard, variants } = bucket;

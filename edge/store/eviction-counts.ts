@@ -1,5 +1,6 @@
-// What a full cache has dropped or refused, in memory or on disk. Fresh victims and refusals show that the cache is too
-// small, and expired victims only that TTLs are short. A purge is no eviction, so purged entries are counted apart.
+// Counts the entries that a full cache has evicted or refused, in memory or on disk. Fresh victims and refusals show
+// that the cache is too small. Expired victims only show that TTLs are short. A purge is not an eviction, so purged
+// entries are counted separately.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Verdict } from "../../control-plane/purge/purge-set.ts";
@@ -7,11 +8,11 @@ import { ttlOf } from "../http/stored-response.ts";
 import type { Entry } from "./entry.ts";
 
 export interface EvictionCounts {
-  /** Evicted while they could still be served without the origin. */
+  /** Entries evicted while they could still be served without the origin. */
   fresh: number;
-  /** Evicted after their TTL or a soft purge. */
+  /** Entries evicted after their TTL or a soft purge. */
   expired: number;
-  /** Dropped for room, after a hard purge had invalidated them. */
+  /** Entries dropped to make room, after a hard purge had invalidated them. */
   purged: number;
   /** New entries for which no room was made. */
   refused: number;
@@ -20,7 +21,7 @@ export interface EvictionCounts {
 /** Counts that begin at zero. */
 export const noEvictions = (): EvictionCounts => ({ fresh: 0, expired: 0, purged: 0, refused: 0 });
 
-/** Counts an entry that was dropped for room. `verdict`: whether a purge has invalidated it. */
+/** Counts an entry that was dropped to make room. `verdict`: whether a purge has invalidated the entry. */
 export function countVictim(counts: EvictionCounts, victim: Entry, verdict: Verdict, now: EpochMillis): void {
   // A segment has no TTL of its own, and outlasts each revalidation of its file.
   const isSegment = victim.objectBytes !== undefined;

@@ -1,18 +1,19 @@
-// What the local run has in place of the Cache API: a file for each sealed record, in a folder that the runtime serves.
-// The folder is empty when the process starts, and this isolate is its only writer. So the index is in memory, and a
-// miss costs no call. The runtime replaces a file at once, so a reader gets a whole record or none.
-// **Decided: not Miniflare's Cache API.** It leads each call through two more isolates, and blocks the region's process
-// until each write is durable, although no later process reads it. test/platform/ runs the store on the Cache API.
+// The local run's substitute for the Cache API: a file for each sealed record, in a folder that the runtime serves. The
+// folder is empty when the process starts, and this isolate is its only writer. So the index is in memory, and a miss
+// costs no call. The runtime replaces a file atomically, so a reader gets a whole record or none.
+// **Decided: not Miniflare's Cache API.** That implementation routes each call through two more isolates. It also
+// blocks the region's process until each write is durable, although no later process reads the data. test/platform/
+// runs the store on the Cache API.
 
 import { MiB } from "../../config/runtime/units.ts";
 
-/** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
+/** How much a region of the local run stores on disk for its data centres. The oldest records are deleted first. */
 export const LOCAL_STORE = { records: 10_000, bytes: 256 * MiB };
 
 /** The header with a record's size. The platform does not promise to return a `Content-Length`. */
 export const SIZE_HEADER = "meridian-record-bytes";
 
-/** The part of the Cache API that a store uses. A response has `SIZE_HEADER` and a `max-age`. */
+/** The part of the Cache API that a store uses. Each response has `SIZE_HEADER` and a `max-age`. */
 export interface RecordCache {
   match(url: string): Promise<Response | undefined>;
   put(url: string, response: Response): Promise<void>;
@@ -29,12 +30,12 @@ interface RecordFile {
 export class FolderCache implements RecordCache {
   readonly #folder: Pick<Fetcher, "fetch">;
   readonly #now: () => number;
-  /** By URL, oldest first. */
+  /** The records' files by URL, oldest first. */
   readonly #files = new Map<string, RecordFile>();
   #bytes = 0;
   #named = 0;
 
-  /** `now` counts milliseconds. */
+  /** `now` returns the time in milliseconds. */
   constructor(folder: Pick<Fetcher, "fetch">, now: () => number) {
     this.#folder = folder;
     this.#now = now;
@@ -44,7 +45,7 @@ export class FolderCache implements RecordCache {
     const file = this.#files.get(url);
     if (file === undefined || file.expiresAt <= this.#now()) return undefined;
     const { ok, body, headers } = await this.#folder.fetch(file.address);
-    // The index is ahead of the folder during a write, and after one that has failed.
+    // The index is ahead of the folder during a write, and after a failed write.
     if (ok) return new Response(body, { headers: { [SIZE_HEADER]: headers.get("content-length") ?? "" } });
     await body?.cancel();
     return undefined;
@@ -62,7 +63,7 @@ export class FolderCache implements RecordCache {
       await this.delete(oldest);
     }
     const { ok, status } = await this.#folder.fetch(address, { method: "PUT", body });
-    // A record that was deleted meanwhile must leave no file, because nothing would count it.
+    // A record that was deleted meanwhile must leave no file, because nothing would count that file.
     if (this.#files.get(url)?.address !== address) await this.#remove(address);
     if (!ok) throw new Error(`the store's folder answered ${status}`);
   }

@@ -1,30 +1,37 @@
-// How many bytes of memory a stored item takes: its body, and every string and structure kept because of it. Clients
-// choose most of those strings, so an attacker could fill an isolate with anything not counted here. The constants are
-// measured, not derived: test/edge/store/held-bytes.test.ts fills a store with each kind of item and compares the
-// count with the live heap. They err on the high side, since an isolate that exceeds its memory is terminated.
+// How many bytes of memory a stored item takes: its body, and every string and structure retained because of the item.
+// Clients choose most of those strings, so an attacker could fill an isolate with anything not counted here. The
+// constants are measured, not derived: test/edge/store/held-bytes.test.ts fills a store with each kind of item and
+// compares the count with the live heap. The constants err on the high side, since an isolate that exceeds its memory
+// is terminated.
 
 import type { PurgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import type { CopyGrant } from "../tier/wire.ts";
 import type { Entry } from "./entry.ts";
 
-/** An item's objects: itself, its bucket, its places in the maps and in the LRU. */
+/** The overhead of an item: the item's own object, its bucket, and its slots in the maps and in the LRU. */
 const ITEM_BYTES = 1_000;
-/** A response: status, terms, the list of fields, and the view of a body. */
+/** The overhead of a response: its status, freshness, list of headers, and the view of its body. */
 const RESPONSE_BYTES = 700;
-/** A field line in addition to its characters: the pair, two string headers, a slot in the list. */
+/**
+ * The overhead of one HTTP header, besides its characters: the pair, the heap headers of two strings, and a slot in the
+ * list.
+ */
 const LINE_BYTES = 144;
 /**
- * A string in addition to its characters: its own header, that of the copy it is a piece of, and the slot that refers
- * to it.
+ * The overhead of a string, besides its characters: its heap header, the heap header of the copy that it is a slice of,
+ * and the slot that refers to the string.
  */
 const STRING_BYTES = 64;
-/** A substring of a text that is kept anyway. */
+/** The size of a substring that refers to a string which is retained anyway. */
 const PIECE_BYTES = 40;
-/** One dot of a vector; the names of hubs are shared. */
+/** The size of one dot of a vector. The names of hubs are shared, so they are not counted. */
 const DOT_BYTES = 32;
 
-/** Bytes that an item takes under these names. Never less than 1, as `lru-cache` requires. */
+/**
+ * The bytes that an item takes when it is stored under this key and variant. Never less than 1, as `lru-cache`
+ * requires.
+ */
 export function bytesHeld(
   item: Entry & Pick<CopyGrant, "cleared">,
   { key, url, vary }: { readonly key: string; readonly url: string; readonly vary: readonly string[] },
@@ -41,7 +48,10 @@ const entryBytes = ({ response, body, segments }: Entry): number =>
   (body?.byteLength ?? 0) +
   (segments === undefined ? 0 : 2 * JSON.stringify(segments).length);
 
-/** Prefixes are pieces of the URL and refer to it; parents of hosts are strings of their own. */
+/**
+ * The bytes of a purge target. Its prefixes are slices that refer to the URL, but its parent hosts are separate
+ * strings.
+ */
 function targetBytes({ url, tags, prefixes, hosts }: PurgeTarget, listedAs: string): number {
   const own = url === listedAs ? 0 : stringBytes(url);
   return own + stringsBytes(tags) + PIECE_BYTES * prefixes.length + stringsBytes(hosts);

@@ -1,33 +1,34 @@
-// Where a record lies in the platform's cache, and the bytes that stand for it there. Other Workers of the zone may be
-// able to read and write that cache. So the address and the key of a record are both derived from the cluster key and
-// its name: nobody else can compute either, and a record opens under no other name.
-// **Decided: AES-GCM instead of a signature.** It takes one pass too, and also hides pages of routes that need a token.
-// Each name has its own key, so random nonces do not repeat however many records a deployment writes.
+// Derives a record's address in the platform's cache, and encrypts the bytes that are stored there. Other Workers of
+// the zone may be able to read and write that cache. So a record's address and encryption key are both derived from the
+// cluster key and the record's name. Nobody else can compute either, and a record cannot be decrypted under another
+// name.
+// **Decided: AES-GCM instead of a signature.** AES-GCM also takes only one pass, and it hides the pages of routes that
+// need a token. Each name has its own key, so random nonces do not repeat however many records a deployment writes.
 
 import { base64url } from "../../config/runtime/digest.worker.ts";
 import type { StoreRecord } from "./data-centre-store.ts";
 
 const NONCE_BYTES = 12;
-/** The head's length comes first, as 32 bits. */
+/** A record's plain text begins with the length of its head, as 32 bits. */
 const LENGTH_BYTES = 4;
 const TAG_BYTES = 16;
-/** Changes with the format, so that other formats have other addresses. */
+/** Must change with the record format, so that records in other formats have other addresses. */
 const PURPOSE = "meridian store 1";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 let master: { readonly secret: string; readonly key: CryptoKey } | undefined;
 
-/** What is derived from a record's name. */
+/** The address and the encryption key that are derived from a record's name. */
 export interface Seal {
   /** 43 characters for the path of a URL. */
   readonly address: string;
   readonly key: Uint8Array;
 }
 
-/** `names`: everything that tells a record from all others. */
+/** Derives a record's seal. `names`: everything that distinguishes the record from all other records. */
 export async function sealOf(secret: string, names: readonly string[]): Promise<Seal> {
-  // No other use of the cluster key has this hash, so none reveals a result of this one.
+  // No other use of the cluster key has this hash function, so no other use reveals a MAC that is computed here.
   const hmac = { name: "HMAC", hash: "SHA-512" };
   if (master?.secret !== secret)
     master = { secret, key: await crypto.subtle.importKey("raw", encoder.encode(secret), hmac, false, ["sign"]) };
@@ -42,7 +43,7 @@ const cipherKey = ({ key }: Seal): Promise<CryptoKey> =>
 export const sealedSize = ({ head, body }: StoreRecord): number =>
   LENGTH_BYTES + 3 * head.length + body.byteLength + TAG_BYTES + NONCE_BYTES;
 
-/** The cipher text, followed by its nonce. */
+/** Encrypts a record. Returns the cipher text, followed by its nonce. */
 export async function sealed(seal: Seal, { head, body }: StoreRecord): Promise<Uint8Array> {
   const text = encoder.encode(head);
   const length = LENGTH_BYTES + text.byteLength + body.byteLength;
@@ -56,7 +57,7 @@ export async function sealed(seal: Seal, { head, body }: StoreRecord): Promise<U
   return bytes;
 }
 
-/** The record in these bytes; undefined unless they are exactly what `sealed` made with this seal. */
+/** Decrypts a record. Undefined unless `bytes` are exactly what `sealed` returned for this seal. */
 export async function unsealed(seal: Seal, bytes: Uint8Array): Promise<StoreRecord | undefined> {
   const [cipher, iv] = [bytes.subarray(0, -NONCE_BYTES), bytes.subarray(-NONCE_BYTES)];
   try {
@@ -65,7 +66,7 @@ export async function unsealed(seal: Seal, bytes: Uint8Array): Promise<StoreReco
     const head = decoder.decode(new Uint8Array(plain, LENGTH_BYTES, headBytes));
     return { head, body: new Uint8Array(plain, LENGTH_BYTES + headBytes) };
   } catch {
-    // The error is the result: the bytes were changed, or belong to another name.
+    // The error is an expected result: the bytes were changed, or belong to another name.
     return undefined;
   }
 }

@@ -1,6 +1,6 @@
 // Builds responses from entries: the client's conditions and range are applied to a stored response (RFC 9110 sections
-// 13 and 14), HEAD gets no body, and every response carries its facts. It decides nothing about freshness or purges:
-// the caller has just checked both.
+// 13 and 14), HEAD gets no body, and every response carries its metadata. This file decides nothing about freshness or
+// purges: the caller has just checked both.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Millis } from "../../config/runtime/units.ts";
@@ -18,19 +18,19 @@ import type { TierRequest, TierResponse, UpstreamFailure } from "../tier/tier.ts
 import type { Answered, ResponseMeta, Tier, Timings } from "../tier/wire.ts";
 import type { Entry } from "./entry.ts";
 
-/** What every response of a shard reports at the moment of release. */
+/** The metadata that a tier reports with every response, as of the moment of release. */
 export interface ReleaseMeta {
   readonly outcome: Outcome;
   readonly vector: Vector;
   readonly drained: readonly RegionId[];
-  /** The weights of the region's shards, if the request named another version of its ring. */
+  /** The weights of the region's shards, if the request named another version of the region's ring. */
   readonly ring?: readonly number[] | undefined;
-  /** Facts of the next tier's response, if it was asked. */
+  /** The metadata of the next tier's response, if that tier was contacted. */
   readonly upstream?: ResponseMeta | undefined;
   readonly timings: Timings;
-  /** The time left on the lease under which it is released. */
+  /** The time left on the lease under which the response is released. */
   readonly validFor?: Millis | undefined;
-  /** The fields it was selected by, and those withheld from its origin. */
+  /** The request headers that selected the response, and the headers that were withheld from the origin. */
   readonly chosen?: Pick<ResponseMeta, "selectedBy" | "withheld" | "vetted">;
 }
 
@@ -38,7 +38,7 @@ const NAMES = { edge: "meridian-edge", shard: "meridian-shard", shield: "meridia
   Tier,
   string
 >;
-/** The facts of a response from this tier. */
+/** Builds the metadata of a response from this tier. */
 export function metaOf(
   tier: Tier,
   releasing: ReleaseMeta,
@@ -66,8 +66,8 @@ function failureOf({ outcome, upstream }: ReleaseMeta): string | undefined {
 }
 
 /**
- * The outcome as metrics name it, and the tier that the response comes from: this one, or the one further up that
- * answered.
+ * The outcome as metrics name it, and the tier that the response comes from: this tier, or the upstream tier that
+ * served the request.
  */
 function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseMeta | undefined): Answered {
   switch (outcome.kind) {
@@ -85,7 +85,7 @@ function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseMeta | undef
   }
 }
 
-/** A response from an entry. `body` is the entry's body, or its stream if it is still arriving. */
+/** Builds a response from an entry. `body` is the entry's body, or a stream if the body is still arriving. */
 export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseMeta): TierResponse {
   const { method, headers, context } = request;
   const stored = entry.response;
@@ -93,7 +93,7 @@ export function releaseEntry(request: TierRequest, entry: Entry, body: Body, rel
   return { ...responseFrom({ method, headers, requestId: context.requestId }, stored, body), meta };
 }
 
-/** A request, as far as it selects what a response contains. */
+/** The parts of a request that select what its response contains. */
 interface Selecting {
   readonly method: string;
   readonly headers: HeadersList;
@@ -105,7 +105,10 @@ function bodiless(status: number, headers: HeadersList, body: Body): Omit<TierRe
   return { status, headers, body: NO_BODY };
 }
 
-/** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
+/**
+ * Builds the response to a request from a stored response. The request's conditions and range are applied, and HEAD
+ * gets no body.
+ */
 export function responseFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "meta"> {
   switch (evaluateConditions(request.headers, stored)) {
     case "not-modified":
@@ -117,7 +120,10 @@ export function responseFrom(request: Selecting, stored: StoredResponse, body: B
   }
 }
 
-/** A whole response for a request whose conditions have passed: its range is applied, and HEAD gets no body. */
+/**
+ * Selects the content of a whole response for a request whose conditions have passed. The request's range is applied,
+ * and HEAD gets no body.
+ */
 export function selectContent(
   request: Selecting,
   stored: Pick<StoredResponse, "status" | "headers">,
@@ -156,8 +162,9 @@ export function selectContent(
 }
 
 /**
- * Adds the length of a body that HEAD does not send. An encoded body has no length field of its own; the platform adds
- * one to the response to GET. Responses that cannot have a body have no length (RFC 9110 section 8.6).
+ * Adds the `Content-Length` of the body that a response to HEAD omits. An encoded body has no such header of its own;
+ * the platform adds one to the response to GET. Responses that cannot have a body have no length (RFC 9110 section
+ * 8.6).
  */
 function withLength(status: number, headers: HeadersList, body: Body): HeadersList {
   const length = body.kind === "none" || status === 204 ? undefined : lengthOf(body);
@@ -167,7 +174,7 @@ function withLength(status: number, headers: HeadersList, body: Body): HeadersLi
   return withLengthHeader;
 }
 
-/** This shard's own error, as a problem document that is never cached. */
+/** Builds the response for this tier's own error, as a problem document that is never cached. */
 export function releaseFailure(request: TierRequest, failure: UpstreamFailure, releasing: ReleaseMeta): TierResponse {
   const { status, headers, body } = problem(failure);
   if (failure.retryAfterSeconds !== undefined) headers.set("retry-after", `${Math.ceil(failure.retryAfterSeconds)}`);

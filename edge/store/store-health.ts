@@ -1,26 +1,29 @@
-// Whether an isolate uses its data centre's store. A broken store costs each request a deadline, so after repeated
-// failures the isolate pauses, and then lets one call try. Successes make up for failures only slowly, because a store
-// that fails every other call costs more than it saves too.
+// Decides whether an isolate uses its data centre's store. A broken store makes each request wait for a timeout. So
+// after repeated failures the isolate pauses its use of the store, and then allows one trial call. Successes make up
+// for failures only slowly, because even a store that fails only every other call costs more than it saves.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** After so many failures an isolate does without the store for `storePauseMillis`. */
+/** After this many failures, an isolate stops using the store for `storePauseMillis`. */
 export const STORE_FAILURES = 5;
-/** So many successes make up for one failure. */
+/** This many successes make up for one failure. */
 const STORE_SUCCESSES = 4;
 
 export class StoreHealth {
-  /** Recent failures, less a part for each success. */
+  /** The number of recent failures, minus a fraction for each success. */
   #failures = 0;
   #pausedAt = 0;
 
-  /** Whether a pause is in effect, or the read after it has not succeeded yet. */
+  /** Whether a pause is in effect, or the read after the pause has not succeeded yet. */
   get isFailing(): boolean {
     return this.#failures >= STORE_FAILURES;
   }
 
-  /** Whether a read may begin. The first read after a pause starts the next one at once, because its request may end without a result. */
+  /**
+   * Whether a read may begin. The first read after a pause starts the next pause at once, because that read's request
+   * may end without reporting a result.
+   */
   admits(now: EpochMillis): boolean {
     if (!this.isFailing) return true;
     // A clock that was set back must not prolong the pause.

@@ -1,40 +1,47 @@
-// Which items are worth their memory. An item's worth grows with how often it was used and falls with its size, because
-// a page that is requested as often as a film saves as many requests, and leaves room for thousands of others. An item
-// that is no longer used is overtaken by newer ones, whose worth begins at the worth of what was evicted last. This is
-// GreedyDual-Size with frequency (Cao and Irani 1997, Cherkasova 1998), with a random sample in place of a sorted
-// queue. What was evicted keeps its frequency for a while. `npm run bench -- traces` measures the result.
+// The default eviction policy, which decides which items are worth their memory. An item's worth grows with how often
+// it was used, and falls with its size. If a page is requested as often as a film, the page saves as many requests, and
+// leaves room for thousands of other pages. A new item's worth begins at the worth of the last evicted item, so new
+// items eventually outrank an item that is no longer used. This is GreedyDual-Size with frequency (Cao and Irani 1997,
+// Cherkasova 1998), with a random sample in place of a sorted queue. An evicted item's frequency is remembered for a
+// while. `npm run bench -- traces` measures the result.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 
-/** Uses of an item that count towards its worth: more would keep yesterday's news for too long. */
+/** The most uses that count towards an item's worth. More would retain once-popular items for too long. */
 const COUNTED_USES = 15;
-/** Items that are compared for each eviction: 16 close a tenth less of the gap to the best possible hit ratio. */
+/**
+ * How many items are compared for each eviction. A sample of 16 closes a tenth less of the gap to the best possible hit
+ * ratio.
+ */
 const SAMPLED_ITEMS = 32;
-/** Frequencies of items that are not stored, one byte each. */
+/** How many frequencies are remembered for items that are not stored. Each takes one byte. */
 const PAST_FREQUENCIES = 65_536;
 
-/** What an item must remember for this. */
+/** The values that the eviction policy stores in each item. */
 export interface Valued {
-  /** Its bytes, or those of the object that it is a piece of, raised to a negative power. */
+  /** The item's size in bytes, raised to a negative power. A segment uses the size of its whole object. */
   readonly lightness: number;
-  /** Uses, up to `COUNTED_USES`. */
+  /** How often the item was used, up to `COUNTED_USES`. */
   frequency: number;
   worth: number;
-  /** Its position among all items. */
+  /** The item's position in the array of all items. */
   index: number;
 }
 
 export class Worth<Item extends Valued> {
   readonly #items: Item[] = [];
-  /** The frequencies of names that are not stored, by hash; names with the same hash share one. */
+  /**
+   * The frequencies of items that are not stored, by the hash of their names. Names with the same hash share a
+   * frequency.
+   */
   readonly #past = new Uint8Array(PAST_FREQUENCIES);
   #noted = 0;
-  /** The worth of what was evicted last. */
+  /** The worth of the last evicted item. */
   #level = 0;
   #random = 1;
 
-  /** The values of a new item; `before` is the item that it replaces. */
+  /** The initial values of a new item. `before` is the item that the new item replaces. */
   valuesOf(name: string, size: number, before: Item | undefined): Valued {
     const frequency = Math.min(COUNTED_USES, before?.frequency ?? (this.#past[this.#slotOf(name)] ?? 0) + 1);
     const lightness = size ** -SHARD_LIMITS.sizeExponent;
@@ -58,11 +65,11 @@ export class Worth<Item extends Valued> {
     item.worth = this.#level + item.frequency * item.lightness;
   }
 
-  /** The item to evict; undefined if there is none, or if `candidate` is worth less than all that were looked at. */
+  /** The item to evict; undefined if there is none, or if `candidate` is worth less than all sampled items. */
   victim(candidate?: Valued): Item | undefined {
     let cheapest: Item | undefined;
     for (let count = 0; count < SAMPLED_ITEMS; count += 1) {
-      // A linear congruential generator: any sequence will do, and the same one makes tests repeatable.
+      // A linear congruential generator: any sequence will do, and a fixed sequence makes tests repeatable.
       this.#random = (Math.imul(this.#random, 1_103_515_245) + 12_345) >>> 0;
       const item = this.#items[(this.#random >>> 8) % this.#items.length];
       if (item !== undefined && (cheapest === undefined || item.worth < cheapest.worth)) cheapest = item;
@@ -72,7 +79,7 @@ export class Worth<Item extends Valued> {
     return isRefused ? undefined : cheapest;
   }
 
-  /** Remembers how often an item was used that is not stored any more, or not at all. */
+  /** Remembers how often an item was used, after the item was evicted or refused. */
   note(name: string, { frequency }: Pick<Valued, "frequency">): void {
     const slot = this.#slotOf(name);
     this.#past[slot] = Math.max(this.#past[slot] ?? 0, frequency);
