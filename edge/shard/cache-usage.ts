@@ -1,6 +1,7 @@
-// How full the memory and the disks of an isolate's shards are, and what they have evicted. A request only marks its
-// shard. The figures are read when a push leaves anyway, so they cause no request and no timer. Shards in one isolate
-// share its memory, and one shard's response evicts another's. So each report covers the neighbours too.
+// Reports how full the memory and the disks of an isolate's shards are, and how many responses the shards have evicted.
+// A request only marks its shard as requested. The figures are read when metrics are pushed to the meter anyway, so
+// they cause no request and no timer. Shards in one isolate share its memory, and one shard's response evicts
+// another's. So each report also covers the other shards in the isolate.
 
 import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
 import type { Counters } from "../../config/runtime/metrics/counters.ts";
@@ -8,29 +9,35 @@ import type { Bytes, EpochMillis } from "../../config/runtime/units.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { type EvictionCounts, noEvictions } from "../store/eviction-counts.ts";
 
-/** A shard that was silent for longer may run in another isolate, whose fill must not be overwritten from here. */
+/**
+ * How long after a shard's last request this isolate still reports the shard's memory usage. A shard that was silent
+ * for longer may run in another isolate, whose figures must not be overwritten from here.
+ */
 export const NEIGHBOUR_MILLIS = 900_000;
-/** The most series that one shard's report adds to a tally. */
+/** The most series that one shard's report adds to the counters. */
 const SERIES_OF_SHARD = 14;
 /**
- * So many of a region's shards report their fill and evictions. The series of all 256 would fill its meter, which then
- * drops those of requests. The ring spreads keys evenly, so these shards stand for the rest.
+ * How many of a region's shards report their usage and evictions. The series of all 256 shards would fill the region's
+ * meter, which then drops the series of requests. The ring spreads keys evenly, so these shards represent the rest.
  */
 export const SAMPLED_SHARDS = 64;
 
-/** A shard's disk. Only its own Durable Object may read the database, so it leaves these figures for the others. */
+/**
+ * The usage of a shard's disk. Only the shard's own Durable Object may read the database, so that object leaves these
+ * figures for the isolate's other shards to report.
+ */
 export interface DiskUsage {
   size: { readonly used: Bytes; readonly capacity: Bytes } | undefined;
-  /** Since the last report, like `evictions`. */
+  /** Rows written since the last report. `evictions` covers the same period. */
   written: number;
   evictions: EvictionCounts;
 }
 
-/** One shard's figures. They outlive its Durable Object. */
+/** One shard's usage of memory and disk. The figures outlive the shard's Durable Object. */
 export class ShardUsage {
-  /** Whether the shard has answered a request since the last report. */
+  /** Whether the shard has responded to a request since the last report. */
   isRequested = false;
-  /** What memory has lost of this shard's responses since the last report. */
+  /** How many of this shard's responses the memory store has evicted or refused since the last report. */
   memory: EvictionCounts = noEvictions();
   readonly disk: DiskUsage = { size: undefined, written: 0, evictions: noEvictions() };
   readonly #name: string;
@@ -45,7 +52,7 @@ export class ShardUsage {
     this.#isSampled = index < SAMPLED_SHARDS;
   }
 
-  /** Adds the shard's counts to the tally, and sets the gauges that this isolate can vouch for. */
+  /** Adds the shard's counts to `counters`, and sets the gauges that this isolate can vouch for. */
   report(counters: Counters, store: EntryStore, now: EpochMillis): void {
     const labels = { shard: this.#shard };
     const { isRequested, disk } = this;
@@ -66,7 +73,7 @@ export class ShardUsage {
       if (this.#isSampled) counters.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
     }
     counters.count("meridian_shelf_rows_total", { change: "written" }, disk.written);
-    // This metric shows billed rows, so it includes the purged ones that were deleted for room.
+    // This metric shows billed rows, so it includes purged rows that were deleted to make room.
     const { fresh, expired, purged } = disk.evictions;
     counters.count("meridian_shelf_rows_total", { change: "evicted" }, fresh + expired + purged);
     this.#count(counters, "memory", this.memory);
@@ -89,8 +96,8 @@ export class ShardUsage {
 }
 
 /**
- * Reports one region's shards, unless the push would be empty otherwise. If the tally runs out of room, the remaining
- * shards go first next time: `shards` is kept in that order.
+ * Adds the usage of one region's shards to `counters`, unless the push to the meter would otherwise be empty. If
+ * `counters` runs out of room, the remaining shards go first next time: `shards` is maintained in that order.
  */
 export function reportUsage(
   shards: Map<string, ShardUsage>,
@@ -99,7 +106,7 @@ export function reportUsage(
   now: EpochMillis,
 ): void {
   if (!counters.dirty && ![...shards.values()].some(({ isRequested }) => isRequested)) return;
-  // What is lent may have grown since the last request.
+  // The memory that the store lends to other uses may have grown since the last request.
   store.evict();
   for (const [name, usage] of [...shards]) {
     if (counters.room < SERIES_OF_SHARD) return;

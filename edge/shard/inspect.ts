@@ -1,5 +1,5 @@
-// A shard's part of `meridian explain`: what is stored for a request, and how it would be answered. It fetches nothing,
-// returns no bodies, and affects neither eviction nor what is written to disk.
+// A shard's part of `meridian explain`: what is stored for a request, and how the request would be served. An
+// inspection fetches nothing, returns no bodies, and affects neither eviction nor what is written to disk.
 
 import type { LearnedTraits, StoredVariant } from "../../config/runtime/explain/explanation.ts";
 import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
@@ -32,9 +32,14 @@ import type { HeldVariant } from "./store/shard-store.ts";
 import { whyNotWarmed } from "./warming.ts";
 
 /**
- * The result of a lookup. `fresh`, `stale`: answers at once; `expired`, `soft-purged`, `unproven` (without a lease),
- * `insisted` (the request or the response requires it): must be confirmed first; `purged`: unusable; `other-variant`:
- * stored for other request fields only; `unshared`: the request is private; `absent`: nothing is stored.
+ * The result of a lookup:
+ * - `fresh`, `stale`: the stored response is served at once.
+ * - `expired`, `soft-purged`, `unproven` (the shard has no lease), `insisted` (the request or the response demands it):
+ *   the stored response must be revalidated first.
+ * - `purged`: the stored response is unusable.
+ * - `other-variant`: responses are stored only for other request headers.
+ * - `unshared`: the request is private.
+ * - `absent`: nothing is stored.
  */
 export type Lookup =
   | "fresh"
@@ -52,19 +57,25 @@ export interface Inspection {
   readonly v: 1;
   readonly trust: Trust;
   readonly drained: readonly RegionId[];
-  /** The variant for this request comes first. */
+  /** The stored variants of the key. The variant for this request comes first. */
   readonly stored: readonly StoredVariant[];
   readonly lookup: Lookup;
-  /** Why the request would be sent whole, as a word of `Cache-Status`. Unless it is `unshared`, it is a scout. */
+  /**
+   * Why the request would be sent whole, as `Cache-Status` names it. Unless `lookup` is `unshared`, it would be a
+   * scout.
+   */
   readonly wholeBy?: string | undefined;
   readonly learned?: LearnedTraits | undefined;
-  /** Whether a fresh response is stored in some encoding, from which the tier that contacts the origin makes others. */
+  /**
+   * Whether a fresh response is stored in any encoding. The tier that contacts the origin builds other encodings from
+   * it.
+   */
   readonly isInAnyCoding: boolean;
   /** Why edges get no copy, if the reason is the fresh entry's size or a recent change by an unsafe method. */
   readonly notCopied?: "large" | "changed" | undefined;
   /** Why a fetch would go to the primary, if the origin has replicas. */
   readonly doubt?: Doubt | undefined;
-  /** Why the image has no such rendition, if that is stored. */
+  /** Why the image lacks the requested rendition, if a note with the reason is stored. */
   readonly whyOriginal?: ImageReason | undefined;
 }
 
@@ -120,7 +131,9 @@ export function inspect(
   };
 }
 
-/** Adds `doubt`. The stored responses' tags stand for those that a replica would send. */
+/**
+ * Adds `doubt` to an inspection. The stored response's tags are used in place of the tags that a replica would send.
+ */
 export async function withDoubt(
   inspection: Inspection,
   request: TierRequest,
@@ -133,7 +146,7 @@ export async function withDoubt(
   return { ...inspection, doubt: await lag.readerFor(fetch, route, regionPlace(config, region)).doubt() };
 }
 
-/** The same decisions as those of a request (cached-request.ts), in the same order. */
+/** Why a request would be sent whole, if so. It makes the same decisions as cached-request.ts, in the same order. */
 function whyWhole(
   ports: ReusePorts,
   reuseCheck: ReuseCheck,
@@ -146,7 +159,7 @@ function whyWhole(
   if (sharing.kind !== "stored" && reuseCheck.hasUnlistedHeader(shardRequest, vary))
     return { cause: "vary-withheld", isPrivate: true };
   if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
-  // One private response does not end the scouts, but the next one is likely to be private for the same reason.
+  // One private response does not end the scouts, but the next response is likely to be private for the same reason.
   const last = lastReason(reuseCheck.knownOf(shardRequest).known.markers, shardRequest.visitor, ports.now());
   return { cause: last ?? (sharing.kind === "compare" ? sharing.cause : "scout"), isPrivate: false };
 }
@@ -168,7 +181,7 @@ function lookupOf(reuseCheck: ReuseCheck, shardRequest: ShardRequest, entry: Ent
   }
 }
 
-/** A variant's key as fields and values. An absent field has an empty value. */
+/** Parses a variant's key into header names and values. An absent header has an empty value. */
 function selectedBy(variant: string): Record<string, string> {
   const lines = variant.split("\n").filter((line) => line !== "");
   return Object.fromEntries(

@@ -1,6 +1,6 @@
 // Tracks the memory of each shard's Durable Object instance. When the platform resets an instance, no cleanup code
-// runs, so the isolate would count its memory for ever. The count is dropped when the shard starts here again. If the
-// shard has moved to another isolate, it is dropped after some minutes without activity.
+// runs, so the isolate would count the instance's memory for ever. The count is dropped when the shard starts here
+// again. If the shard has moved to another isolate, the count is dropped after some minutes without activity.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
@@ -8,16 +8,16 @@ import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
 /** A shard whose memory use is constant for this long has probably moved. No request waits so long for an origin. */
 export const SILENT_INSTANCE_MILLIS = 300_000;
 
-/** What an instance counts: the memory of its flights, and that of its encoders and decoders. */
+/** The functions with which an instance counts the memory of its flights, and of its encoders and decoders. */
 export type Holds = Readonly<Record<"hold" | "holdCoder", Hold>>;
 
 export class Instances {
   readonly #isolate: Holds;
-  /** By the name of the shard: what its latest instance holds. */
+  /** The memory that each shard's latest instance holds, by the shard's name. */
   readonly #latest = new Map<string, readonly ObjectMemory[]>();
   #checkedAt = 0;
 
-  /** `isolate`: the counts of the whole isolate. */
+  /** `isolate`: the functions that count the memory of the whole isolate. */
   constructor(isolate: Holds) {
     this.#isolate = isolate;
   }
@@ -29,7 +29,7 @@ export class Instances {
     return { hold: flights.hold, holdCoder: coders.hold };
   }
 
-  /** Stops counting what silent instances hold. Call it with each request. */
+  /** Stops counting the memory that silent instances hold. Call it with each request. */
   check(now: EpochMillis): void {
     if (Math.abs(now - this.#checkedAt) < SILENT_INSTANCE_MILLIS) return;
     this.#checkedAt = now;

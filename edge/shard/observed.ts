@@ -1,5 +1,5 @@
-// Supports `meridian tail` and look-ups by request id: keeps the listeners' filters, and the latest responses of a
-// region's shards in this isolate. It keeps no bodies, and nothing about clients.
+// Supports `meridian tail` and look-ups by request id: stores the listeners' filters, and the latest responses of a
+// region's shards in this isolate. Bodies and information about clients are never stored.
 
 import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { RecentResponses, type TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
@@ -9,9 +9,11 @@ import { ageAt } from "../http/stored-response.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 
-/** Characters of a URL, and of a member of Cache-Status. */
+/** The most characters that a traced response retains of its URL, and of each member of Cache-Status. */
 export const TRACED_CHARACTERS = 512;
-/** Responses that an isolate remembers: about 700 bytes each, because the memory is needed for stored responses. */
+/**
+ * How many hits an isolate remembers, at about 700 bytes each. They are few, because stored responses need the memory.
+ */
 export const TRACED_HITS = 128;
 const TRACED_OTHERS = 256;
 
@@ -23,13 +25,13 @@ export class Observed {
     this.#watch = { filters, until: addMillis(now, lasts) };
   }
 
-  /** What edges need to know about listeners. Undefined without any. */
+  /** The listeners' filters and how long they last, for edges. Undefined if there are no listeners. */
   watch(now: EpochMillis): TailWatch | undefined {
     if (this.#watch === undefined || this.#watch.until <= now) return undefined;
     return { filters: this.#watch.filters, lasts: millis(this.#watch.until - now) };
   }
 
-  /** Remembers a response, and adds what edges need to know about listeners. */
+  /** Records a response for look-ups by request id, and adds the listeners' filters to its metadata for the edge. */
   released({ context, method }: TierRequest, response: TierResponse, now: EpochMillis): TierResponse {
     const { status, meta } = response;
     const { requestId, tier, route, url, content } = context;
@@ -54,9 +56,9 @@ export class Observed {
     return watch === undefined ? response : { ...response, meta: { ...meta, watch } };
   }
 
-  /** The responses to the request of this id: several, if a shard of this isolate was also its shield. */
+  /** The responses to the request with this id. There are several if the request's shield was in this isolate too. */
   find(requestId: string): TracedResponse[] {
-    // Few responses are ever looked up, so their causes are found only here.
+    // Few responses are ever looked up, so their causes are computed only here.
     return this.#responses.find(requestId).map((response) => {
       const { url, cacheStatus } = response;
       const cause = causeOf(response, cacheStatus, { hasQuery: () => url.includes("?"), isTooLarge: false });

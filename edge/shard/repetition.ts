@@ -1,6 +1,7 @@
-// Who takes a response that a purge has overtaken (tier/overtaken.ts), and what the tier below learns about it.
-// **Decided: the shard repeats, and its shield does not.** Only the shard knows how long each visitor has waited. If the
-// shield repeated, a visitor who joined the shard's flight late would wait for three fetches.
+// Decides which requests may get a response that a purge has overtaken (tier/overtaken.ts), and what the tier below
+// learns about that response.
+// **Decided: the shard repeats the fetch, and its shield does not.** Only the shard knows how long each visitor has
+// waited. If the shield repeated, a visitor who joined the shard's flight late would wait for three fetches.
 
 import { between, millis } from "../../config/runtime/units.ts";
 import { isManifest } from "../store/entry.ts";
@@ -9,7 +10,9 @@ import type { TierResponse } from "../tier/tier.ts";
 import type { StoredResult, UnstoredResult } from "./fetch/flight.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 
-/** Whether a request may take an overtaken response. `overtaken`: how many earlier fetches it has waited for in vain. */
+/**
+ * Whether a request may get an overtaken response. `overtaken`: how many fetches the request has waited for in vain.
+ */
 export function takesOvertaken(
   { request, arrivedAt }: ShardRequest,
   result: StoredResult | UnstoredResult,
@@ -18,7 +21,7 @@ export function takesOvertaken(
   const { tier, takesOvertaken: isOffered, waitedFor, isPrefetch } = request.context;
   // The owners of segments check the manifest again, and a prefetch is sent only to have its response stored.
   if ((result.kind === "stored" && isManifest(result.entry)) || isPrefetch) return false;
-  // A shard of an earlier release would give the response to later requests too.
+  // A shard of an earlier release would serve the response to later requests too.
   if (tier === "shield") return isOffered === true;
   // mutant: overtaken-without-repetition
   if (overtaken === 0 && waitedFor === undefined && !isRepetition(result)) return false;
@@ -29,7 +32,10 @@ export function takesOvertaken(
 const isRepetition = (result: StoredResult | UnstoredResult): boolean =>
   (result.kind === "stored" && result.isRepetition === true) || result.response.meta?.overtaken === "again";
 
-/** Adds when the origin was asked. A shard needs that of every fetch, since it may learn a purge before its shield. */
+/**
+ * Adds `fetchedAfter`: when the origin was contacted. A shard needs that time for every fetch, since the shard may
+ * learn of a purge before its shield does.
+ */
 export function withFetchTime(
   { arrivedAt }: ShardRequest,
   response: TierResponse,
@@ -41,7 +47,9 @@ export function withFetchTime(
     : { ...response, meta: { ...response.meta, fetchedAfter: between(arrivedAt, at) } };
 }
 
-/** Marks a response as overtaken. An edge of an earlier release knows only the limit in `share`. */
+/**
+ * Marks a response as overtaken. An edge of an earlier release ignores the mark, and obeys only the limit in `share`.
+ */
 export function asOvertaken(
   shardRequest: ShardRequest,
   response: TierResponse,

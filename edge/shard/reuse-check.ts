@@ -1,6 +1,7 @@
-// Decides whether a stored or just fetched response may answer a request now, by purges, leases, variants and RFC 9111.
-// It is asked at the lookup, and again at the *release*, when the response's header is sent: during a fetch of three
-// seconds, a purge may arrive and the lease may expire. It changes nothing, except that a lookup evicts a purged entry.
+// Decides whether a stored or just fetched response may serve a request now, according to purges, leases, variants and
+// RFC 9111. The check runs at the lookup, and again at the *release*, when the response's headers are sent: during a
+// fetch of three seconds, a purge may arrive and the lease may expire. The check changes nothing, except that a lookup
+// evicts a purged entry.
 
 import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -35,13 +36,16 @@ export interface ReusePorts {
   readonly now: () => EpochMillis;
 }
 
-/** What a request may share. `found` is an entry only if that may answer the request, now or after its revalidation. */
+/**
+ * What a request may share, given its lookup. `found` is an entry only if that entry may serve the request, now or
+ * after a revalidation.
+ */
 export interface LookupPlan {
   readonly sharing: SharingDecision;
   readonly found: Found;
-  /** The fields that are expected to select variants of its URL. */
+  /** The request headers that are expected to select variants of the URL. */
   readonly vary: readonly string[];
-  /** An entry that the request may get only if the origin fails, because its cookies are not cleared. */
+  /** An entry that the request may get only if the origin fails, because the visitor's cookies are not cleared. */
   readonly standby?: Found | undefined;
 }
 
@@ -61,7 +65,7 @@ export class ReuseCheck {
     return { ...shardRequest, leaseState: await purgeState.ensure(request.context.vector, route) };
   }
 
-  /** Whether the lease under which a request began has ended. */
+  /** Whether the lease under which a request began has expired. */
   hasLostLease({ leaseState, route }: ShardRequest): boolean {
     return leaseState.kind === "leased" && this.#ports.purgeState.leaseLeftFor(route) === 0;
   }
@@ -71,7 +75,7 @@ export class ReuseCheck {
     return trustOf(leaseState, route, request.context.tier, this.#ports.now());
   }
 
-  /** Decides what a request may share, by the result of its lookup. */
+  /** Decides what a request may share, given the result of its lookup. */
   plan(shardRequest: ShardRequest, found: Found = this.look(shardRequest)): LookupPlan {
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
@@ -81,7 +85,10 @@ export class ReuseCheck {
     return { sharing, vary, found: { kind: "miss", reason }, standby };
   }
 
-  /** Whether an entry is such a standby. That includes URLs whose fills fail, since an outage begins that way. */
+  /**
+   * Whether an entry may be the request's `standby`, which is served only if the origin fails. That includes URLs whose
+   * fills fail, since an outage begins that way.
+   */
   #isStandby(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
     const { store, now } = this.#ports;
     const { key, request, visitor, policy } = shardRequest;
@@ -91,13 +98,15 @@ export class ReuseCheck {
     return mayStandBy(this.knownOf(shardRequest).known, visitor, response, now());
   }
 
-  /** What is known of a request's URL, and the fields that are expected to select its variants. */
+  /**
+   * What the predictor knows about a request's URL, and the request headers that are expected to select its variants.
+   */
   knownOf(shardRequest: ShardRequest): { readonly known: Known; readonly vary: readonly string[] } {
     const { known, vary: named } = this.#ports.predictor.knownOf(shardRequest, presentOf(this.#ports));
     return { known, vary: selectingNames(shardRequest.route, { known: [], named, sent: [], isCoded: false }) };
   }
 
-  /** The plan for a request whose lookup has found `entry`. `explain` calls it without a lookup. */
+  /** The plan for a request whose lookup has found `entry`. `meridian explain` calls this method without a lookup. */
   planWith(shardRequest: ShardRequest, entry: Entry | undefined): Pick<LookupPlan, "sharing" | "vary"> {
     const { store, now } = this.#ports;
     const { known, vary } = this.knownOf(shardRequest);
@@ -106,20 +115,20 @@ export class ReuseCheck {
     return { sharing: decide(known, shardRequest, stored, now()), vary };
   }
 
-  /** Whether an entry can answer only after a fill has succeeded. */
+  /** Whether an entry can be served only after a fill has succeeded. */
   #needsFill(shardRequest: ShardRequest, entry: Entry): boolean {
     const reuse = this.reuse(shardRequest, entry, this.entryVerdict(entry));
     if (reuse.kind !== "revalidate" || reuse.reason === "request") return false;
     return (reuse.usableOnErrorUntil ?? 0) <= this.#ports.now();
   }
 
-  /** What a request may share, given the `entry` that a fill has just brought, if any. */
+  /** Decides what a request may share, given the `entry` that a fill has just brought, if any. */
   decide(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
     const stored = entry && { response: entry.response, needsFill: false };
     return decide(this.knownOf(shardRequest).known, shardRequest, stored, this.#ports.now());
   }
 
-  /** Looks up what is stored for a request, and how it may be used. */
+  /** Looks up the entry for a request, and decides how that entry may be used. */
   look(shardRequest: ShardRequest): Found {
     const found = this.#ports.store.lookUp(shardRequest);
     if (found.kind === "miss") return found;
@@ -127,7 +136,10 @@ export class ReuseCheck {
     return { kind: "entry", entry, reuse: this.reuse(shardRequest, entry, verdict), from };
   }
 
-  /** Whether a request has a header that its URL varies by, but that fills never send. `learned` adds to `Vary`. */
+  /**
+   * Whether a request has a header that its URL varies by, but that fills never send. `learned`: header names that
+   * count in addition to the stored `Vary`.
+   */
   hasUnlistedHeader({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
     return unlistedIn(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.headers).length > 0;
   }
@@ -137,7 +149,7 @@ export class ReuseCheck {
     return this.#ports.store.verdictOf(entry);
   }
 
-  /** Whether and how a stored response may answer a request now. */
+  /** Whether and how a stored response may serve a request now. */
   reuse(shardRequest: ShardRequest, entry: Entry, verdict: Verdict): Reuse {
     const { request, policy } = shardRequest;
     const { tier, askedAs, isPrefetch } = request.context;
@@ -146,13 +158,14 @@ export class ReuseCheck {
     // mutant: stale-from-the-shield
     const mayServeStale = isForVisitor && (tier === "shard" || isExpiredPage(shardRequest, entry, { verdict, now }));
     const reuse = decideReuse(entry.response, request, now, { verdict, mayServeStale, policy });
-    // While cut off, the route may require that everything stored is revalidated.
+    // While the shard is cut off, the route may require that everything stored is revalidated.
     if (this.trust(shardRequest) !== "ask" || reuse.kind === "revalidate" || reuse.kind === "unusable") return reuse;
     return { kind: "revalidate", reason: "stale", usableOnErrorUntil: undefined };
   }
 
   /**
-   * The check at release: by now the tags are known, purges may have arrived, and the response may be another variant.
+   * Whether a fetched response may be released to a request. By now the response's tags are known, purges may have
+   * arrived, and the response may turn out to be another variant.
    */
   mayRelease(shardRequest: ShardRequest, result: StoredResult): boolean {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
@@ -161,11 +174,11 @@ export class ReuseCheck {
     return this.#fits(shardRequest, result);
   }
 
-  /** Whether a fetched response has the bytes and the variant that a request asks for. */
+  /** Whether a fetched response has the bytes and the variant that a request needs. */
   #fits(shardRequest: ShardRequest, result: StoredResult): boolean {
     if (result.buffer !== undefined && !result.buffer.joinable) return false;
     if (!canServeFromPart(shardRequest.request, result.entry)) return false;
-    // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
+    // Another variant needs another fill. After any other mismatch, `decide` determines how the request continues.
     const pairing = { requestHeaders: shardRequest.request.headers, madeFor: result };
     return mayServe(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }
@@ -176,19 +189,19 @@ export class ReuseCheck {
     return isPurged || this.#isTooOld(shardRequest, result);
   }
 
-  /** Whether an outdated response may answer all the same. `overtaken`: see `takesOvertaken`. */
+  /** Whether an outdated response may still serve a request. `overtaken`: see `takesOvertaken`. */
   mayTakeOutdated(shardRequest: ShardRequest, result: StoredResult | UnstoredResult, overtaken: number): boolean {
     if (this.#isTooOld(shardRequest, result) || !takesOvertaken(shardRequest, result, overtaken)) return false;
     return result.kind === "unstored" || this.#fits(shardRequest, result);
   }
 
   /**
-   * Until when a response may be sent that was fetched without a lease; undefined if there is a lease, or the route
-   * needs none. A shield's response is good for the rest of the shield's lease. The origin's is good for one lease from
-   * the later of two instants:
-   * 1. when the shard asked the origin;
-   * 2. when the shard last got news from its hub, but at most `hearingMillis` after 1. The hub may be cut off too, and
-   *    after that time a newer purge could be complete without it.
+   * Until when a response that was fetched without a lease may be sent; undefined if there is a lease, or the route
+   * needs none. A shield's response is valid for the rest of the shield's lease. The origin's response is valid for one
+   * lease from the later of two instants:
+   * 1. when the shard contacted the origin;
+   * 2. when the shard last synchronized with its hub, but at most `hearingMillis` after the first instant. The hub may
+   *    be cut off too, and after that time a newer purge could be complete without that hub.
    *
    * A 304 counts only with a strong ETag, which proves that the stored body is still the origin's.
    */
@@ -206,7 +219,10 @@ export class ReuseCheck {
     return epochMillis(Math.max(bySync, response.requestAt + wasLeasedFor));
   }
 
-  /** How long the receiver may use a response, counted from its request: until the lease ends, or else `until`. */
+  /**
+   * How long the receiver may use a response, counted from the receiver's request. The time ends with the shard's
+   * lease, or at `until` if there is no lease.
+   */
   validFor(arrivedAt: EpochMillis, until?: EpochMillis, route?: LeaseUse): Millis | undefined {
     const { purgeState, now } = this.#ports;
     const valid = purgeState.send(until, route);
@@ -238,21 +254,22 @@ export class ReuseCheck {
     return this.#ports.purgeState.purges.verdict(purgeTargetOf(shardRequest.url, response), seen) === "hard";
   }
 
-  /** An entry that may be released, with the stamp for the requesting tier. */
+  /** Returns an entry that may be released, with its stamp (`seen`) raised for the requesting tier where possible. */
   stamped({ context }: TierRequest, entry: Entry): Entry {
     const seen = stampFor(context, this.#ports.purgeState.purges, entry.target, entry.seen);
     return seen === entry.seen ? entry : { ...entry, seen };
   }
 
-  /** The stamp of an unkept response for the requesting tier. */
+  /** The stamp (`seen`) that the requesting tier gets with an unstored response. */
   stampOfUnstored({ url, request }: ShardRequest, { response, seen }: UnstoredResult): Vector {
     return stampFor(request.context, this.#ports.purgeState.purges, purgeTargetOf(url, response), seen);
   }
 }
 
 /**
- * Whether a shield may pass on this entry while it refreshes it: only a page within `pageStaleSeconds`, and only to a
- * visitor who waits. It keeps its age, so the shard has it as expired too, and that shard's refresh waits for the new one.
+ * Whether a shield may serve this expired entry while refreshing it. That is allowed only for a page within
+ * `pageStaleSeconds`, and only for a visitor who waits. The page retains its age, so the shard below stores it as
+ * expired too, and that shard's refresh waits for the new page.
  */
 function isExpiredPage(
   { request, policy, url }: ShardRequest,

@@ -1,11 +1,12 @@
 // Lets a shard work under several versions of the configuration, as during a rollout. A request names its edge's
-// version, and shard and shield both use that. Each version has its own core, and all share the store. Three rules keep
-// that safe:
+// version, and shard and shield both use that version. Each version has its own core, and all cores share the store.
+// Three rules make that safe:
 //
-// - Under a retired version nothing is stored, and a request is answered only if the current residency rules allow it.
+// - Under a retired version nothing is stored, and a request is served only if the current residency rules allow it.
 // - When the residency rules that exclude this region change, the shard deletes everything.
-// - A URL is cached only if every version in use caches it. If version 1 bypasses /news, its edges do not report a POST
-//   to /news, and a page stored under version 2 would stay old. A replaced version counts until no edge can have it.
+// - A URL is cached only if every version in use caches it. If version 1 bypasses /news, edges under that version do
+//   not report a POST to /news, and a page stored under version 2 would remain outdated. A replaced version counts
+//   until no edge can have it.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -27,43 +28,49 @@ import type { VersionRequest, VersionTold } from "../tier/wire.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
 import { ANY_LEASE, type PurgeState } from "./purges/purge-state.ts";
 
-/** How long edges may use a replaced version: their own time to hold it, a lease with its margin, and hubs' gossip. */
+/**
+ * How long edges may still use a replaced version. This covers the time for which an edge holds a version, a lease with
+ * its margin, and the hubs' gossip.
+ */
 export const VERSION_LATE_MILLIS = 10_000;
-/** Longer residency rules are stored as a hash, so that those of all versions fit a row. */
+/** Residency rules that are longer than this are stored as a hash, so that the rules of all versions fit one row. */
 const EXCLUSION_CHARACTERS = 32 * KiB;
 
 /** What the versions in use allow for a URL. */
 export interface VersionRules {
-  /** Whether its response may be stored under this version. */
+  /** Whether the URL's response may be stored under this version. */
   readonly mayStore: (url: string) => boolean;
-  /** Whether every edge reports a change of it by an unsafe method. */
+  /** Whether every edge reports it when an unsafe method changes the URL. */
   readonly isReported: (url: string) => boolean;
 }
 
 interface ShardVersionsContext<Parts> {
   readonly compiled: Config;
   readonly region: RegionId;
-  /** What outlives the object. */
+  /** Storage that outlives the Durable Object's instance. */
   readonly storage: { get(name: string): Promise<unknown>; put(name: string, value: unknown): Promise<unknown> };
   readonly known: KnownVersions;
   readonly purgeState: PurgeState;
   now(): EpochMillis;
-  /** Gets a version from the region's hub. Undefined if that fails, or if this release cannot use it. Never rejects. */
+  /**
+   * Fetches a version from the region's hub. Undefined if that fails, or if this release cannot use the version. Never
+   * rejects.
+   */
   fetch(id: VersionId): Promise<WholeVersion | undefined>;
   make(config: Config, rules: VersionRules): Parts;
   /** Deletes everything that the shard has stored. */
   clear(): void;
 }
 
-/** Under this name a shard remembers the versions in use. */
+/** The storage key under which a shard records the versions in use. */
 const TAKEN_OVER = "versions";
 
 interface TakenOver {
   readonly active: ActiveVersions;
   readonly since: EpochMillis;
-  /** The versions that were in use before. */
+  /** The replaced versions that edges may still use. */
   readonly before: readonly VersionId[];
-  /** The rules that keep responses out of the shard's region, of each version in use. */
+  /** The residency rules that keep responses out of the shard's region, for each version in use. */
   readonly exclusions: readonly (string | undefined)[];
 }
 
@@ -85,9 +92,12 @@ export class ShardVersions<Parts> {
   /** The versions for which `takeOver` has run. */
   #adopted: ActiveVersions | undefined;
   #inUse: ReadonlySet<VersionId> = new Set([COMPILED]);
-  /** Replaced versions that edges may use `until` then. An unknown one is undefined. */
+  /**
+   * The replaced versions that edges may use up to the instant `until`. The configuration of an unknown version is
+   * undefined.
+   */
   #late: { readonly until: number; readonly configs: readonly (Config | undefined)[] } = { until: 0, configs: [] };
-  /** The ids of those versions. */
+  /** The ids of the replaced versions in `#late`. */
   #before: readonly VersionId[] = [];
   readonly #fetching = new Map<VersionId, Promise<WholeVersion | undefined>>();
 
@@ -99,12 +109,15 @@ export class ShardVersions<Parts> {
     this.any = this.#partsOf(COMPILED, context.compiled).parts;
   }
 
-  /** The parts of every version, since an invalidation must reach all of them. */
+  /** The parts of every version, since an invalidation must reach all versions. */
   get all(): readonly Parts[] {
     return [...this.#made.values()].map(({ parts }) => parts);
   }
 
-  /** The version for a request; undefined if this shard must not answer it, or lacks the version. */
+  /**
+   * The configuration and parts of a request's version. Undefined if this shard must not serve the request, or lacks
+   * the version.
+   */
   async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
     const { purgeState, region } = this.#context;
     if (purgeState.leaseLeft === 0) await this.#consult(context.vector);
@@ -118,11 +131,13 @@ export class ShardVersions<Parts> {
     return config && this.#partsOf(id, config);
   }
 
-  /** A provisional lease is enough here, because new versions are pushed to every hub. */
+  /**
+   * Gets the active versions from the hub. A provisional lease is enough, because new versions are pushed to every hub.
+   */
   async #consult(vector: Vector): Promise<void> {
     const { purgeState } = this.#context;
     await purgeState.consult(vector, ANY_LEASE);
-    // Otherwise a shard that restarts while its hub is down would take its edges back to the compiled version.
+    // Otherwise a shard that restarts while its hub is down would revert its edges to the compiled version.
     await purgeState.restoreVersions(async () => (await this.#stored())?.active);
   }
 
@@ -130,12 +145,12 @@ export class ShardVersions<Parts> {
     return (await this.#context.storage.get(TAKEN_OVER)) as TakenOver | undefined;
   }
 
-  /** The configuration that an edge uses; undefined if it cannot be had now. */
+  /** The configuration that an edge uses; undefined if that configuration cannot be fetched now. */
   configOf({ handledUnder }: { readonly handledUnder?: HandledUnder | undefined }): Promise<Config | undefined> {
     return this.#config(handledUnder?.version ?? COMPILED);
   }
 
-  /** The version that the edge should use, if it is another one than that of its request. */
+  /** The version that an edge should use, if it differs from the version that the edge's request names. */
   otherVersionFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
     if (handledUnder === undefined) return undefined;
     const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
@@ -170,7 +185,10 @@ export class ShardVersions<Parts> {
     return true;
   }
 
-  /** The replaced versions that edges may still use. Only the latest count, or they would evict the `inUse` ones. */
+  /**
+   * The replaced versions that edges may still use. Only the latest are included, or they would evict the versions in
+   * use, whose number is `inUse`.
+   */
   #stillUsed({ active, since, before }: TakenOver, inUse: number): VersionId[] {
     const { compiled, now } = this.#context;
     const late = now() < since + VERSION_LATE_MILLIS ? before : [];
@@ -187,7 +205,10 @@ export class ShardVersions<Parts> {
     return all.every((config) => config !== undefined && mayBeStored(config.routes)(url));
   }
 
-  /** The version that an edge should use. Undefined if the hub cannot supply it, so that the edge asks another region. */
+  /**
+   * Returns the version that an edge should use. Undefined if the hub cannot supply that version, so that the edge
+   * tries another region.
+   */
   async tell({ handledUnder }: VersionRequest): Promise<VersionTold | undefined> {
     await this.#consult({});
     const version = versionIn(this.#context.purgeState.isolate.versions, handledUnder.region);
@@ -215,7 +236,7 @@ export class ShardVersions<Parts> {
   #partsOf(id: VersionId, config: Config): VersionParts<Parts> {
     const known = this.#made.get(id);
     if (known !== undefined) return known;
-    // Replaced versions keep their parts, so that late requests under them can still join their flights.
+    // Replaced versions retain their parts, so that late requests under them can still join their flights.
     const needed = [COMPILED, ...this.#inUse, ...this.#before];
     for (const old of this.#made.keys()) if (!needed.includes(old)) this.#made.delete(old);
     const isReported = (url: string): boolean => this.#isReported(id, url);

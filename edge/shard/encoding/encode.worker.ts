@@ -1,8 +1,9 @@
-// Encodes and decodes bodies in br, zstd and gzip with the runtime's `node:zlib`. The reader sets the pace, so a coder's
-// memory depends neither on the body's length nor on its ratio of compression. When the source pauses, the encoder is
-// flushed, so that the head of a page does not wait for its end. If the source fails, the encoded body fails too and
-// never ends properly. Short bodies are encoded in one piece, at half the cost. Each level is the last before 2 % less
-// output would cost 50 % more time; zstd uses a cheap level, because few clients accept it without br.
+// Encodes and decodes bodies in br, zstd and gzip with the runtime's `node:zlib`. The reader sets the rate, so a
+// coder's memory depends neither on the body's length nor on its compression ratio. When the source pauses, the encoder
+// is flushed, so that the head of a page does not wait for the page's end. If the source fails, the encoded body fails
+// too and never ends properly. Short bodies are encoded in one piece, at half the cost. Each compression level is the
+// last before 2 % less output would cost 50 % more time; zstd uses a cheap level, because few clients accept zstd
+// without br.
 
 import {
   brotliCompressSync,
@@ -27,19 +28,24 @@ import { type ByteSource, unsized } from "../../body/source.ts";
 import type { Encoding } from "../../http/accept-encoding.ts";
 import type { SiblingPorts } from "./siblings.ts";
 
-/** The most memory of one encoder or decoder. If their share of the isolate's memory is in use, text goes out plain. */
+/**
+ * The most memory that one encoder or decoder uses. If the coders' share of the isolate's memory is exhausted, text is
+ * sent uncompressed.
+ */
 export const ENCODER_BYTES = 1.5 * MiB;
 /** The encoder is flushed when the origin pauses this long, so that a page's <head> does not wait for its footer. */
 const COMPRESS_FLUSH_MILLIS = 25;
 /** Bodies up to this length are encoded in one call, at half the cost. That blocks the isolate for about 2 ms. */
 const COMPRESS_AT_ONCE_BYTES = 64 * KiB;
-/** After so much output, a coder lets other events run. A stored body waits for no I/O, and would hold up its shard. */
+/**
+ * After this much output, a coder lets other events run. A stored body waits for no I/O, and would hold up its shard.
+ */
 const TURN_BYTES = 2 * MiB;
 
 /** Bytes that the encoders and decoders of this isolate hold. */
 let heldByCoders = 0;
 
-/** Updates `heldByCoders`. Shards call it through instances.ts, which frees the count of a shard that was reset. */
+/** Updates `heldByCoders`. Shards call this through instances.ts, which frees the count of a shard that was reset. */
 export const holdCoder: Hold = (byteLength) => {
   heldByCoders += byteLength;
 };
@@ -71,17 +77,17 @@ const isRoomIn = (memory: Bytes): boolean => heldByCoders + ENCODER_BYTES <= mem
 interface Engine {
   readonly coder: Coder;
   readonly flush: number | undefined;
-  /** The bytes that follow the coder's complete output, given its length. */
+  /** Returns the bytes that must follow the coder's complete output, given the length of that output. */
   readonly ending?: (written: number) => Uint8Array;
 }
 
-/** Window sizes in powers of two. They fit a page of usual size; larger ones would cost each encoder megabytes. */
+/** The range of window sizes, as powers of two. A usual page fits; larger windows would cost each encoder megabytes. */
 const WINDOW = { min: 16, max: 18 } as const;
 
 const GZIP = { level: 5 } as const;
 /**
- * workerd's encoder fails if the end of a frame does not fit the rest of its buffer. So it is only flushed, and
- * `endOfFrame` follows its output.
+ * The options for zstd. workerd's encoder fails if the end of a frame does not fit the rest of its buffer. So the
+ * encoder is only flushed, and `endOfFrame` is appended to its output.
  */
 const ZSTD = {
   finishFlush: constants.ZSTD_e_flush,
@@ -118,7 +124,7 @@ const AT_ONCE: Readonly<Record<Encoding, (plain: Uint8Array) => Uint8Array>> = {
   gzip: (plain) => gzipSync(plain, GZIP),
 };
 
-/** The result is copied, because it may be a small part of a large buffer. */
+/** Encodes a whole body in one call. The result is copied, because it may be a small part of a large buffer. */
 const encodedAtOnce = (plain: Uint8Array, encoding: Encoding): Uint8Array => new Uint8Array(AT_ONCE[encoding](plain));
 
 /** Encodes a short body once all of it has arrived. */
@@ -151,7 +157,8 @@ const DECODERS: Readonly<Record<Encoding, () => Coder>> = {
 /**
  * Lets a Brotli coder take each step in a microtask, as workerd's other coders do. Otherwise each step calls the next
  * one, whether or not its output is read, and the stack overflows after some megabytes. **Decided: no small pieces of
- * input instead.** They would need no internal member, but a kilobyte of Brotli can hold a gigabyte.
+ * input instead.** Small pieces would need no access to the coder's internals, but a kilobyte of Brotli can hold a
+ * gigabyte.
  */
 function stepwise(coder: Coder): Coder {
   const handle = coder._handle;
@@ -168,7 +175,7 @@ function stepwise(coder: Coder): Coder {
   return coder;
 }
 
-/** The same zstd body, in chunks that never continue after the end of a frame. */
+/** Splits a zstd body into chunks that never continue past the end of a frame. */
 function framewise(encoded: ByteSource): ByteSource {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (let chunk = await encoded.read(); chunk !== undefined; chunk = await encoded.read()) yield chunk;
@@ -253,7 +260,10 @@ class Coded implements ByteSource {
     }
   }
 
-  /** Writes one chunk, or flushes if none arrives soon. After the end, the coder outputs the rest by itself. */
+  /**
+   * Writes one chunk to the coder, or flushes the coder if no chunk arrives soon. After the source ends, the coder
+   * outputs the rest by itself.
+   */
   async #feedOnce({ coder, flush }: Engine): Promise<"wanted" | "ended"> {
     this.#next ??= this.#source.read();
     if (flush !== undefined && this.#hasUnflushed && (await isLate(this.#next, this.#ports.after))) {

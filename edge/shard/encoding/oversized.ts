@@ -1,5 +1,5 @@
 // Makes large compressed files cacheable. When nginx gzips a 50 MB /data.json, it drops Content-Length and weakens the
-// ETag. The file then fits no single entry, and cannot be stored in segments either. So its next fill sends
+// ETag. The file then fits no single entry, and cannot be stored in segments either. So the file's next fill sends
 // `Accept-Encoding: identity`. If that response cannot be segmented either, fills accept encodings again for a while.
 //
 // **Decided: no request is repeated for this.** The size is known only when the body has ended, and smaller responses
@@ -16,12 +16,18 @@ import { EDGE_LIMITS } from "../../limits.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
 import type { UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
 
-/** Responses that a shard remembers, by the hash of their key. A wrong or missing entry never changes the content. */
+/**
+ * How many oversized responses a shard remembers, by the hash of their key. A wrong or missing record never changes the
+ * content that is served.
+ */
 const REMEMBERED_RESPONSES = 1_024;
-/** How long fills accept encodings again after a plain response had no segments. */
+/** How long fills accept encodings again after a plain response could not be stored in segments. */
 export const UNSEGMENTED_MILLIS = 3_600_000;
 
-/** `coded`: the plain file may have segments. `unsegmented`: it has none, or the origin sends no plain file. */
+/**
+ * What is known about an oversized response. `coded`: it was compressed, and the plain file may be storable in
+ * segments. `unsegmented`: the plain file cannot be segmented, or the origin sends no plain file.
+ */
 type Sighting = { readonly kind: "coded" } | { readonly kind: "unsegmented"; readonly until: EpochMillis };
 
 export class OversizedResponses {
@@ -32,14 +38,17 @@ export class OversizedResponses {
     this.#now = now;
   }
 
-  /** Whether the origin must be asked for no encoding. A client's own request keeps its encodings. */
+  /** Whether the fetch must send `Accept-Encoding: identity`. A client's own request retains its encodings. */
   needsPlain({ context, keyed, isOwn }: UpstreamRequest): boolean {
-    // A server that compresses would answer the range with the whole file, under another tag.
+    // A server that compresses would respond to the range with the whole file, under another entity tag.
     if (context.segment !== undefined) return context.segment.isEncoded !== true;
     return !isOwn && this.#sightings.size > 0 && this.#sightings.get(hash32(keyed.key))?.kind === "coded";
   }
 
-  /** Records whether a response is too large. If its length is unknown, `wasTooLarge` reports on the previous one. */
+  /**
+   * Records whether a response is too large for an entry. If the length is unknown, the returned response has
+   * `wasTooLarge` if the previous response for its key was too large.
+   */
   watch(request: UpstreamRequest, response: UpstreamResponse, requestedAs: "plain" | "as-given"): UpstreamResponse {
     const { status, headers, body, madeOf } = response;
     if (request.method !== "GET" || status !== 200 || madeOf === "stored") return response;
@@ -75,7 +84,10 @@ const isCodedFile = (headers: HeadersList): boolean =>
 const hasSegments = (headers: HeadersList, length: number): boolean =>
   segmentSetOf(headers, length, EDGE_LIMITS.entryBytes, { variant: "", tags: [] }) !== undefined;
 
-/** The same source. It reports once whether the body fits an entry, unless the reading ends before that is known. */
+/**
+ * Wraps a source, and reports once whether its body fits an entry. Reports nothing if reading stops before that is
+ * known.
+ */
 function measuring(source: ByteSource, report: Readonly<Record<"fits" | "exceeds", () => void>>): ByteSource {
   let length = 0;
   return {

@@ -1,6 +1,6 @@
-// Makes a response in one encoding from its stored *sibling* in another, such as gzip from br, without asking the origin.
-// The cache must be able to serve the sibling itself at this moment: the lease is live, and the sibling is fresh and
-// not purged. The new response has the sibling's stamp and age, and must be sent within that lease.
+// Builds a response in one encoding from its stored *sibling* in another, such as gzip from br, without contacting the
+// origin. The cache must be able to serve the sibling itself at this moment: the lease is live, and the sibling is
+// fresh and not purged. The new response has the sibling's stamp and age, and must be sent within that lease.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
@@ -24,31 +24,31 @@ export interface SiblingPorts {
   readonly store: ShardStore;
   readonly purgeState: Pick<PurgeState, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
   readonly now: () => EpochMillis;
-  /** Encodes a body. A short, complete one is returned as bytes. Undefined while all encoders are busy. */
+  /** Encodes a body; a short, complete body is returned as bytes. Returns undefined while all encoders are busy. */
   readonly encode: (plain: Body, encoding: Encoding) => Body | undefined;
-  /** Reverses `encode`, under the same limit. */
+  /** Decodes a body. Returns undefined while all coders are busy: decoders and encoders share one limit. */
   readonly decode: (encoded: ByteSource, encoding: Encoding) => ByteSource | undefined;
 }
 
-/** A request to an origin, with everything derived from it and its route. */
+/** A request to an origin, with everything derived from the request and its route. */
 export interface EncodingRequest extends CacheKey {
   readonly request: UpstreamRequest;
   readonly route: Route;
   readonly policy: Policy;
-  /** The encoding for text; undefined for none. */
+  /** The encoding in which this request should get text; undefined for none. */
   readonly encoding: Encoding | undefined;
   readonly personal: boolean;
   readonly visitor: VisitorInfo;
 }
 
-/** The response made from a stored response of the same key in any encoding; undefined if none is usable. */
+/** Builds a response from a stored response of the same key in any encoding. Undefined if no such sibling is usable. */
 export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest): UpstreamResponse | undefined {
-  // Without a lease this tier asks the origin because it must not trust its store.
+  // Without a lease this tier must not trust its store, so it fetches from the origin.
   const validFor = ports.purgeState.leaseLeftFor(wanted.route);
   // mutant: the-store-as-an-origin
   const sibling = validFor > 0 ? siblingOf(ports, wanted) : undefined;
   if (sibling === undefined) return undefined;
-  // The sibling was made without a field that this fill sends.
+  // The sibling was fetched without a header that this fill sends.
   const { selecting = [], headers: sent } = wanted.request;
   const names = ports.store.varyOf(wanted.key) ?? [];
   if (selecting.some((name) => sent.has(name) && !names.includes(name))) return undefined;
@@ -77,7 +77,7 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   const plain = ports.decode(once(bytes), from);
   if (plain === undefined) return undefined;
   const identity = decodedHeaders(headers);
-  // Only a body with a length can answer a range.
+  // Only a body with a length can serve a range request.
   const length = identity.has("content-length") ? Number(identity.get("content-length")) : undefined;
   const decoded: Body = { kind: "stream", length, open: () => plain };
   return { ...synthetic, status: 200, ...inEncoding(ports, { headers: identity, body: decoded }, wanted.encoding) };
@@ -88,7 +88,9 @@ interface PlainBody {
   readonly body: Body;
 }
 
-/** A plain body and its fields in an encoding. Unchanged if no encoding is wanted or every encoder is active. */
+/**
+ * Encodes a plain body and adjusts its headers. Both are unchanged if no encoding is wanted or all encoders are busy.
+ */
 export function inEncoding(
   { encode }: Pick<SiblingPorts, "encode">,
   { headers, body }: PlainBody,
@@ -98,14 +100,17 @@ export function inEncoding(
   return encoded === undefined ? { headers, body } : { headers: headersInEncoding(headers, encoding), body: encoded };
 }
 
-/** The request with this form of Accept-Encoding. */
+/** A copy of the request with `form` as its Accept-Encoding. */
 export function inForm<Sent extends Pick<UpstreamRequest, "headers">>(request: Sent, form: AcceptedForm): Sent {
   const headers = HeadersList.from(request.headers);
   headers.set("accept-encoding", form);
   return { ...request, headers };
 }
 
-/** The stored response that is cheapest to serve in this encoding: in the same encoding, else plain, else one to decode. */
+/**
+ * Finds the stored response that is cheapest to serve in the wanted encoding: a response in that encoding, else a plain
+ * response, else a response that must be decoded.
+ */
 export function siblingOf(
   {
     store,

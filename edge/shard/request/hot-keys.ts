@@ -1,26 +1,26 @@
 // Detects hot keys, such as a viral article that gets half of its shard's requests, and computes how many other shards
-// should serve them too. Only a sample of requests is counted. A shard does not know how busy the others are, so it
-// assumes that each has as many requests as it has for its other keys.
-// By Cloudflare's documentation, one Durable Object answers about a thousand requests a second.
+// should serve them too. Only a sample of requests is counted. A shard does not know how busy the other shards are, so
+// it assumes that each gets as many requests as it gets itself for its other keys.
+// According to Cloudflare's documentation, one Durable Object handles about a thousand requests a second.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 
-/** Keys that are counted in one window. A hot key is among the first. */
+/** The most keys that are counted in one window. A hot key is among the first keys to be sampled. */
 const HOT_KEYS_COUNTED = 256;
 /** A key is spread until it adds at most a sixteenth to each shard's other requests. */
 const HOT_KEY_PART = 16;
-/** The most replicas of one key: other shards that answer for it. */
+/** The most replicas of one key: other shards that serve the key too. */
 const HOT_KEY_REPLICAS = 63;
 
 export class HotKeys {
-  /** By the hash of the key. */
+  /** The sampled requests of this window, by the hash of their key. */
   readonly #counts = new Map<number, number>();
   #requests = 0;
   #sampled = 0;
   #endsAt: EpochMillis | undefined;
-  /** Over how many other shards a key's requests are spread now. */
+  /** The number of other shards over which each hot key's requests are currently spread, by the key's hash. */
   #replicas: ReadonlyMap<number, number> = new Map();
 
   /** Counts a request at the key's owner. Returns how many other shards should serve the key too, usually 0. */
@@ -54,7 +54,7 @@ export class HotKeys {
   #spread(): ReadonlyMap<number, number> {
     const replicas = new Map<number, number>();
     for (const [hash, count] of this.#counts) {
-      // The other shards have answered as many requests for it as this one.
+      // Each replica has served as many requests for the key as this shard.
       const all = count * ((this.#replicas.get(hash) ?? 0) + 1);
       const part = Math.max(1, (this.#sampled - count) / HOT_KEY_PART);
       const wanted = Math.min(HOT_KEY_REPLICAS, Math.ceil(all / part) - 1);

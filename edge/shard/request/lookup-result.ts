@@ -1,4 +1,4 @@
-// The result of one lookup in the store, and how it and the result of a fetch appear in `Cache-Status` (RFC 9211).
+// The result of one lookup in the store, and how lookups and fetches appear in `Cache-Status` (RFC 9211).
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Outcome } from "../../http/cache-status.ts";
@@ -7,13 +7,13 @@ import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { Hit, Miss } from "../store/shard-store.ts";
 import type { ShardRequest } from "./shard-request.ts";
 
-/** What is stored for a request, and how it may be used. */
+/** The result of a lookup: the entry that is stored for a request and how it may be used, or a miss. */
 export type Found = (Hit & { readonly reuse: Reuse }) | Miss;
 
 /** Why a request was forwarded to the next tier, as `Cache-Status` names it. */
 export type ForwardReason = "uri-miss" | "vary-miss" | "stale" | "request" | "partial" | "collapsed";
 
-/** How often the stored response was used, whether it is purged or only stale. */
+/** How often the stored response was used, even if it has been purged or is stale. */
 export const usesOf = (found: Found): number | undefined => (found.kind === "entry" ? found.entry.uses : found.uses);
 
 export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed"> {
@@ -26,7 +26,10 @@ export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed">
   }
 }
 
-/** Adds `ttl` if just stored, `key` if the route shows it, and `detail` if there is no lease (RFC 9211 section 2). */
+/**
+ * Completes an outcome for `Cache-Status` (RFC 9211 section 2). Adds `ttl` if the response was just stored, `key` if
+ * the route shows keys, and `detail` if the shard has no lease.
+ */
 export function withDetails(
   outcome: Outcome,
   shardRequest: Pick<ShardRequest, "key" | "route" | "leaseState">,
@@ -41,7 +44,7 @@ export function withDetails(
   return { ...outcome, ...lasts, ...(isCached && detail !== undefined && { detail }), key };
 }
 
-/** What `Cache-Status` says of any cached response to this request. */
+/** The `key` and `detail` that `Cache-Status` shows for any cached response to this request. */
 export const detailsOf = ({
   key,
   route,
@@ -51,13 +54,15 @@ export const detailsOf = ({
   detail: leaseState.kind === "cut-off" ? "cut-off" : undefined,
 });
 
-/** The `Cache-Status` of an answer that was made from another encoding, or from a file that the origin has dropped. */
+/**
+ * The `detail` in `Cache-Status` of a response built from another encoding, or from a file that the origin has dropped.
+ */
 const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**
- * The outcome of a fetch: stored and released, or passed on for the reason `whyNotStored`. An answer made from a stored
- * response is a hit, because no request was forwarded (RFC 9211 section 2.1); one made from another request's fill is
- * collapsed.
+ * The outcome of a fetch: its response is stored and released, or passed on for the reason `whyNotStored`. A response
+ * that was built from a stored response counts as a hit, because no request was forwarded (RFC 9211 section 2.1). A
+ * response that was built from another request's fill counts as collapsed.
  */
 export function forwarded(why: ForwardReason, response: UpstreamResponse, whyNotStored?: string): Outcome {
   if (response.madeOf === "stored" || response.madeOf === "dropped") {

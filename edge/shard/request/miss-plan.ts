@@ -1,5 +1,6 @@
-// Decides how a request gets its response if no stored one answers: which kind of flight it needs, and whether it first
-// waits for the flights of others. Who may share a response is decided before, in sharing/decide.ts.
+// Decides how a request gets its response if no stored response can serve it: which kind of flight the request needs,
+// and whether it first waits for other requests' flights. sharing/decide.ts has already decided who may share a
+// response.
 
 import { loopOf } from "../../http/forwardable.ts";
 import { onlyIfCached } from "../../http/reuse.ts";
@@ -9,22 +10,25 @@ import type { ShardRequest } from "./shard-request.ts";
 
 export interface MissInfo {
   readonly sharing: SharingDecision;
-  /** The kind of flight that an earlier result calls for. */
+  /** The kind of flight that an earlier fetch has shown to be necessary. */
   readonly needs: FlightKind | undefined;
-  /** Its URL varies by a header that the request has, and that fills never send. */
+  /** Whether the URL varies by a header that the request has, and that fills never send. */
   readonly hasUnlistedHeader: boolean;
-  /** A fill would fetch much more than its range, and nobody could use that. */
+  /** Whether a fill would fetch much more than the requested range, although nobody could use the rest. */
   readonly wantsOnlyItsRange: boolean;
 }
 
 export interface MissPlan {
-  /** The flight that it joins or starts, unless it waits. */
+  /** The kind of flight that the request joins or starts, unless it waits. */
   readonly flightKind: FlightKind;
-  /** Flights of others will show what it may share, if any are under way. */
+  /**
+   * Whether the request first waits for other requests' flights, if there are any. Those flights will show what the
+   * request may share.
+   */
   readonly awaitsOthers: boolean;
 }
 
-/** The plan for a request that no stored response answers. */
+/** The plan for a request that no stored response can serve. */
 export function planMiss(shardRequest: ShardRequest, info: MissInfo): MissPlan {
   const { sharing, needs, hasUnlistedHeader } = info;
   if (sharing.kind === "private" || needs === "own-request" || hasUnlistedHeader)
@@ -39,14 +43,14 @@ function flightKindOf(
   { sharing, needs, wantsOnlyItsRange }: MissInfo,
 ): FlightKind {
   if (sharing.kind === "compare") return "own-request";
-  // The response to a HEAD shows nothing that others could wait for.
+  // The response to a HEAD shows nothing that other requests could wait for.
   if (sharing.kind === "scout" && needs === undefined)
     return sharing.group === undefined || request.method === "HEAD" ? "own-request" : "scout";
   if (wantsOnlyItsRange) return "own-request";
   return needs === "own-fill" || personal || (request.context.changed ?? 0) > 1 ? "own-fill" : "shared-fill";
 }
 
-/** Whether the request wants only a stored response. */
+/** Whether the request accepts only a stored response, and so must cause no fetch. */
 export const wantsOnlyStored = ({ request, policy }: ShardRequest): boolean =>
   request.context.askedAs === "earlier-owner" || onlyIfCached(request.headers, policy);
 

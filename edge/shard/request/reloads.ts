@@ -1,6 +1,7 @@
-// Coalesces reloads: requests with `no-cache` or the like (RFC 9111 section 5.2.1). Each needs a revalidation that
-// began after it arrived, or a package manager could get a new index together with an old file. To protect the origin,
-// the reloads of a key go in *rounds*. Ann's starts one. Bob and Eve arrive during it, so they wait and share the next.
+// Coalesces reloads: requests with `no-cache` or the like (RFC 9111 section 5.2.1). Each reload needs a revalidation
+// that began after it arrived, or a package manager could get a new index together with an old file. To protect the
+// origin, the reloads of a key go in *rounds*. Ann's reload starts a round. Bob and Eve arrive during that round, so
+// they wait and share the next.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
@@ -11,25 +12,34 @@ import { insistenceOf } from "../../http/reuse.ts";
 import type { ReuseCheck } from "../reuse-check.ts";
 import { type ShardRequest, timeLeft } from "./shard-request.ts";
 
-/** Reloads revalidate a fresh response at most once in this time. Those in between wait, as pip may for every page. */
+/**
+ * Reloads revalidate a fresh response at most once in this time. Reloads in between wait; pip may send one for every
+ * page.
+ */
 export const RELOAD_PAUSE_MILLIS = 100;
-/** Keys whose last reload a shard remembers. The next reload of a forgotten key does not wait. */
+/** For how many keys a shard remembers the last reload. The next reload of a forgotten key does not wait. */
 const RELOADED_KEYS = 1_024;
 
-/** The latest round of a key. */
+/** The latest round of reloads for a key. */
 interface Round {
   beganAt: EpochMillis;
-  /** Its requests that have no response yet. */
+  /** How many of the round's requests have no response yet. */
   pending: number;
-  /** Resolves when the next round begins; absent until a request waits for that. */
+  /** Resolves when the next round begins; absent until a request waits for that round. */
   next?: Promise<EpochMillis> | undefined;
   onResponded?: (() => void) | undefined;
 }
 
-/** `fresh`: only its directives keep the request from a hit. `stale`: any request would revalidate the response. */
+/**
+ * The state of the response that a request reloads. `fresh`: only the request's directives prevent a hit. `stale`: any
+ * request would revalidate the response.
+ */
 export type ReloadOf = "fresh" | "stale";
 
-/** What a request reloads; undefined if it is no reload, or if no shared response is stored for it. */
+/**
+ * Whether a request reloads a fresh or a stale response. Undefined if the request is no reload, or if no shared
+ * response is stored for it.
+ */
 export function reloadOf(reuseCheck: ReuseCheck, shardRequest: ShardRequest): ReloadOf | undefined {
   const insistence = insistenceOf(shardRequest.request.headers, shardRequest.policy);
   if (insistence === "none") return undefined;
@@ -77,7 +87,10 @@ export class Reloads {
     }
   }
 
-  /** Starts the next round after the pause. The current one must have ended, or requests would join its revalidation. */
+  /**
+   * Starts the next round after the pause. The current round must end first, or new requests would join its
+   * revalidation.
+   */
   async #next(round: Round, pause: number): Promise<EpochMillis> {
     const { now, after } = this.#ports;
     await new Promise<void>((resolve) => after(millis(Math.max(0, pause)), resolve));

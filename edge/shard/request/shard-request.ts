@@ -15,7 +15,7 @@ import type { CacheKey, TierRequest } from "../../tier/tier.ts";
 import type { LeaseState } from "../purges/purge-state.ts";
 
 export interface ShardRequest extends CacheKey {
-  /** The request as the store and shared fills see it: without credentials, unless it is `personal`. */
+  /** The request as the store and shared fills see it: without credentials, unless `personal` is true. */
   readonly request: TierRequest;
   /** The request as it arrived. */
   readonly whole: TierRequest;
@@ -26,12 +26,14 @@ export interface ShardRequest extends CacheKey {
   readonly personal: boolean;
   readonly leaseState: LeaseState;
   readonly arrivedAt: EpochMillis;
-  /** For a reload: when its round began (reloads.ts). A reload that arrives later must not get its response. */
+  /**
+   * For a reload: when its round began (reloads.ts). A reload that arrives later must not get this round's response.
+   */
   readonly roundBeganAt?: EpochMillis;
   readonly waits: readonly Wait[];
 }
 
-/** How long the client of a request still waits at `now`; 0 if its time is up. */
+/** How long the client of a request will still wait at `now`; 0 if the time is up. */
 export const timeLeft = (
   { request, arrivedAt }: Pick<ShardRequest, "request" | "arrivedAt">,
   now: EpochMillis,
@@ -62,7 +64,7 @@ export function shardRequestOf(
   return { key, url, forwardPath, request, whole, visitor, route, policy, personal, leaseState, arrivedAt, waits: [] };
 }
 
-/** A request as a shared fill: of its cookies outside the key, only the names travel. */
+/** Reduces a request to a shared fill. Of the cookies outside the cache key, only the names are forwarded. */
 function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">): TierRequest {
   const { logins: _ofClient, ...context } = request.context;
   const fill = { cookies: [], ...fillFor(visitor), isSpare: context.fill?.isSpare };
@@ -73,7 +75,10 @@ function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "ro
   };
 }
 
-/** What requests must have in common to share a fill: key, method, directives and all headers that may select a variant. */
+/**
+ * The key that requests must have in common to share a fill. It consists of the cache key, the method, the directives,
+ * and all headers that may select a variant.
+ */
 export function flightKeyOf(
   { key, request, route, policy }: Pick<ShardRequest, "key" | "request" | "route" | "policy">,
   names: readonly string[],
@@ -83,14 +88,14 @@ export function flightKeyOf(
   return [key, method, insistenceOf(headers, policy), selecting].join("\n");
 }
 
-/** The request for the whole object instead of a range. */
+/** Turns a range request into a request for the whole object. */
 export function withoutRange(request: TierRequest): TierRequest {
   const headers = HeadersList.from(request.headers);
   for (const name of ["range", "if-range"]) headers.delete(name);
   return { ...request, headers };
 }
 
-/** A request as a GET without directives for caches. */
+/** Turns a request into a GET without cache directives. */
 export const plainGet = (request: TierRequest): TierRequest => ({
   ...request,
   method: "GET",

@@ -1,6 +1,6 @@
-// Applies a client's conditions to a response that its shard forwards without storing it (http/unstored-conditions.ts).
-// A shield applies only those that the shard below left to the origin, if it has sent a fill without them. Any others are
-// that shard's own, and it needs the body to learn from it.
+// Applies a client's conditions to a response that the shard forwards without storing it (http/unstored-conditions.ts).
+// A shield applies only the conditions that the shard below left to the origin, and only if the shield has sent a fill
+// without them. Any other conditions are that shard's own, and that shard needs the body in order to learn from it.
 
 import { type Body, discard, NO_BODY } from "../../body/source.ts";
 import { HeadersList } from "../../http/headers-list.ts";
@@ -11,7 +11,7 @@ import type { TierResponse } from "../../tier/tier.ts";
 import type { UnstoredResult } from "../fetch/flight.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
-/** The 304 or 412 in place of `response`, or else `response`. A 304 keeps its `Set-Cookie`. */
+/** Returns the 304 or 412 that the request's conditions call for, or else `response`. A 304 retains `Set-Cookie`. */
 export function underConditions(
   { whole }: ShardRequest,
   response: TierResponse,
@@ -28,7 +28,7 @@ export function underConditions(
   return { ...bodiless, status: 304, headers: notModifiedHeaders(response.headers) };
 }
 
-/** Reads a body for the sake of its digest, which a comparison needs. Never rejects. */
+/** Reads a body only so that its digest is computed, which a comparison needs. Never rejects. */
 async function drain(body: Body): Promise<void> {
   if (body.kind !== "stream") return;
   const source = body.open();

@@ -1,6 +1,6 @@
-// Allows an edge to keep a copy of a fresh hit. The copy is stamped with the purges and changes that it has survived
-// here, so the edge only checks later ones (copies/edge-lease.ts). An edge that already has the entry gets the new
-// stamp without the body. **Decided: fills are not copied**, because many objects are requested only once.
+// Allows an edge to store a copy of a fresh hit. The copy is stamped with the purges and changes that it has survived
+// here, so the edge only checks later purges and changes (copies/edge-lease.ts). An edge that already has the entry
+// gets the new stamp without the body. **Decided: fills are not copied**, because many objects are requested only once.
 
 import { shortHash } from "../../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -27,12 +27,12 @@ export interface CopyPorts {
   readonly now: () => EpochMillis;
 }
 
-/** Whether an entry is small enough for a copy, or is the manifest of an object whose segments are. */
+/** Whether an entry is small enough for a copy, or is the manifest of an object whose segments are small enough. */
 export const fitsEdge = (entry: Entry): boolean =>
   isManifest(entry) ||
   (entry.body !== undefined && entry.part === undefined && entry.body.byteLength <= EDGE_LIMITS.copyBytes);
 
-/** What the request's edge must know to keep a fresh entry; undefined if it may not. */
+/** The grant with which the request's edge may store a copy of a fresh entry; undefined if the edge may not. */
 export function grantCopy(
   { store, purgeState, copyList, now }: CopyPorts,
   { request, leaseState, key }: ShardRequest,
@@ -42,7 +42,7 @@ export function grantCopy(
   const { changes, vector } = purgeState.isolate;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
   if (!fitsEdge(entry) || !copyList.grant(entry, now())) return undefined;
-  // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
+  // No purge that is known here invalidates the entry, so the copy's stamp may cover all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
   return { vary: store.varyOf(key) ?? [], terms: entry.response.freshness, id: idOf(entry), stamp, cleared };
 }

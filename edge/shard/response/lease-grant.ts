@@ -1,6 +1,6 @@
-// The lease that a shard sends to an edge with every response: permission to serve all its copies from this region. It
-// expires together with that response, so it adds no delay to purges (purges/isolate-purge-state.ts). It includes the
-// purges and changes that the edge lacks. Long leases are tracked by the hub
+// The lease that a shard sends to an edge with every response: permission to serve all the edge's copies from this
+// region. The lease expires together with that response, so it adds no delay to purges (purges/isolate-purge-state.ts).
+// The grant includes the purges and changes that the edge lacks. Long leases are tracked by the hub
 // (control-plane/hub/leases/long-leases.ts).
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
@@ -11,7 +11,10 @@ import { coversAll } from "../../../control-plane/purge/vector.ts";
 import type { LeaseGrant, LeaseRequest, RequestContext } from "../../tier/wire.ts";
 import { ANY_LEASE, type PurgeState } from "../purges/purge-state.ts";
 
-/** Whether a request comes directly from an edge that keeps copies, and was not forwarded to a shield or old owner. */
+/**
+ * Whether a request comes directly from an edge that stores copies, and was not forwarded to a shield or an earlier
+ * owner.
+ */
 export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseRequest } =>
   context.lease !== undefined && context.tier === "shard" && context.askedAs !== "earlier-owner";
 
@@ -21,7 +24,7 @@ interface LeasePorts {
   readonly now: () => EpochMillis;
 }
 
-/** The lease for a request that arrived at `arrivedAt`. Without one of its own, the shard grants none. */
+/** The edge's lease for a request that arrived at `arrivedAt`. A shard that has no lease itself grants none. */
 export function grantLease(
   { config, purgeState, now }: LeasePorts,
   { known }: LeaseRequest,

@@ -1,6 +1,6 @@
 // Builds a shard's responses, with their `Cache-Status` and timings: from an entry, from a fetch, or from an error. To
-// *release* a response is to send its header. The caller has just checked freshness and purges, and awaits nothing
-// between.
+// *release* a response is to send its headers. The caller has just checked freshness and purges, and awaits nothing
+// between that check and the release.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { bodyFrom } from "../../body/body-buffer.ts";
@@ -25,7 +25,10 @@ import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { ReuseCheck, ReusePorts } from "../reuse-check.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 
-/** The upstream answer behind a response, and until when it may be served if the shard has no lease. */
+/**
+ * The response of the next tier that a shard's response is built from. `until`: the last instant at which it may be
+ * served if the shard has no lease.
+ */
 interface From {
   readonly response: UpstreamResponse;
   readonly until?: EpochMillis | undefined;
@@ -51,7 +54,7 @@ export class Responder {
     return this.#release(shardRequest, entry, { outcome, body: bodyOf(entry) });
   }
 
-  /** The response from a fill that has been stored or is being stored; its body may still be arriving. */
+  /** Builds the response from a fill that has been stored or is being stored; its body may still be arriving. */
   fromFill(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
     const { entry, buffer, response, settling, withheld } = result;
     const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, response);
@@ -69,14 +72,14 @@ export class Responder {
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, response), ...detail }, body, result });
   }
 
-  /** The response from a fill that a purge has overtaken. */
+  /** Builds the response from a fill that a purge has overtaken. */
   overtaken(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
     const { entry, buffer, response } = result;
     const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, response);
     return this.#release(shardRequest, entry, { outcome: forwarded(why, response, "overtaken"), body, result });
   }
 
-  /** A response that is not stored. `detail` is the reason, for `Cache-Status`. */
+  /** Passes on a fetched response that is not stored. `detail` is the reason, for `Cache-Status`. */
   passedOn(
     shardRequest: ShardRequest,
     result: UnstoredResult,
@@ -94,7 +97,8 @@ export class Responder {
     const seen = this.#reuseCheck.stampOfUnstored(shardRequest, result);
     const meta = metaOf(tier, { ...releasing, chosen }, { seen, bornAt: response.meta?.bornAt });
     const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : response.body;
-    // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
+    // `personal` keeps lower tiers from storing or sharing a response. A part and a shared error do not get that mark,
+    // because lower tiers may store the part and share the error.
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
@@ -103,19 +107,22 @@ export class Responder {
     return { status: response.status, headers, body, meta: { ...meta, ...marks } };
   }
 
-  /** Tells the edge to forward the request itself, because it is private or the shard has no free connection. */
+  /**
+   * Builds a referral, which instructs the edge to forward the request itself. Either the request is private, or the
+   * shard has no free connection.
+   */
   referral(arrival: ShardArrival, reason: string, handover?: Handover): TierResponse {
     const outcome = { kind: "forwarded", reason: "bypass", stored: false, detail: reason } as const;
     const meta = metaOf(arrival.request.context.tier, this.releasing(arrival, outcome));
     return { status: 204, headers: new HeadersList(), body: NO_BODY, meta: { ...meta, referred: reason, handover } };
   }
 
-  /** An error of this shard or of the next tier. */
+  /** Builds the response for a failure of this shard or of the next tier. */
   failed(arrival: ShardArrival, failure: UpstreamFailure): TierResponse {
     return releaseFailure(arrival.request, failure, this.releasing(arrival, { kind: "failed", detail: failure.code }));
   }
 
-  /** What every response reports about the shard at the moment of release. */
+  /** The metadata that every response carries about the shard at the moment of release. */
   releasing({ request, arrivedAt, route }: ShardArrival, outcome: Outcome, from?: From): ReleaseMeta {
     const { purgeState, now, others } = this.#ports;
     const took = millis(Math.max(0, between(arrivedAt, now())));
@@ -156,6 +163,6 @@ export class Responder {
 export interface ShardArrival {
   readonly request: TierRequest;
   readonly arrivedAt: EpochMillis;
-  /** Absent only for errors. */
+  /** The request's route. Absent only for errors. */
   readonly route?: LeaseUse;
 }

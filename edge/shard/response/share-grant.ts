@@ -1,6 +1,6 @@
-// Allows an edge to pass a response on to the equal requests that wait there (coalescing/likeness.ts). If 1,000 guests
-// request /news at one edge, the shard sees one request, and marks its hit or shared fill as good for all. The edge
-// still checks each visitor's cookies. A client's own response never gets this permission.
+// Allows an edge to pass a response on to the equal requests that wait at that edge (coalescing/likeness.ts). If 1,000
+// guests request /news at one edge, the shard sees one request, and marks the hit or shared fill as valid for all of
+// them. The edge still checks each visitor's cookies. A client's own response never gets this permission.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { StoredResponse } from "../../http/stored-response.ts";
@@ -11,16 +11,16 @@ import type { Clearance } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
 export interface SharedSource {
-  /** Absent for an error that all requests of a flight get. */
+  /** The stored response that is shared. Absent for an error that all requests of a flight get. */
   readonly response?: StoredResponse | undefined;
-  /** The request fields that selected it. */
+  /** The request headers that selected the response. */
   readonly vary: readonly string[];
   /** The last instant at which a new request would have got the same response. */
   readonly joinableAt: EpochMillis;
   readonly cleared?: Clearance | undefined;
 }
 
-/** A response to an edge, with the permission to share it if it may be. */
+/** Adds the permission to share a response to its metadata, if the edge may share that response. */
 export function withShare(
   { request, visitor, policy, personal, arrivedAt, roundBeganAt }: ShardRequest,
   outgoing: TierResponse,

@@ -1,7 +1,7 @@
 // Keeps the cache warm when a region's number of shards changes. Say /a moves from shard 1 to shard 5. Shard 1 forwards
-// requests for it to shard 5. On a miss, shard 5 asks for shard 1's stored response before it asks the next tier.
-// Likewise, a replica of a hot key (../request/hot-keys.ts) asks the owner. Such a response keeps its age and its
-// `seen`.
+// requests for /a to shard 5. On a miss, shard 5 requests shard 1's stored response before it fetches from the next
+// tier. Likewise, a replica of a hot key (../request/hot-keys.ts) fetches from the key's owner. A response from another
+// shard retains its age and its `seen`.
 
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { discard } from "../../body/source.ts";
@@ -11,8 +11,8 @@ import type { TierResponse, Upstream, UpstreamRequest, UpstreamResponse } from "
 import type { ShardRequest } from "../request/shard-request.ts";
 
 /**
- * Forwards a request to its key's owner. Undefined if this shard must answer: it is the owner, or the owner is lost. It
- * does not stand in for an overloaded owner, since that would pass the load on to the origin.
+ * Forwards a request to its key's owner. Undefined if this shard must respond itself, because it is the owner or the
+ * owner is lost. A shard does not stand in for an overloaded owner, since that would pass the load on to the origin.
  */
 export async function fetchFromOwner(
   { ring, fetchFrom }: OtherShards,
@@ -27,7 +27,7 @@ export async function fetchFromOwner(
   return reply.kind === "response" && meta ? { ...reply.response, meta } : undefined;
 }
 
-/** Wraps the next tier, so that a key's earlier owner is asked first. */
+/** Wraps the next tier, so that a key's earlier owner is tried first. */
 export const behindEarlierOwners =
   (others: OtherShards, upstream: Upstream): Upstream =>
   async (request) =>

@@ -2,8 +2,9 @@
 // tiers store the result and encode nothing (RFC 9110 sections 8.4 and 12.5.3).
 //
 // If Ann accepts br and Bob only gzip, /app.js still costs one origin request: Bob joins the plain body while it
-// arrives, or his response is made from Ann's stored one (siblings.ts). Invariants: a response carries the stamp of the
-// fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every encoding.
+// arrives, or his response is made from Ann's stored response (siblings.ts). Invariants: a response carries the stamp
+// of the fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every
+// encoding.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
@@ -59,16 +60,19 @@ import { flightKeyOf } from "../request/shard-request.ts";
 
 /** If a body of unknown length has not ended after this long, it is assumed to be long enough to compress. */
 const COMPRESS_PEEK_MILLIS = 50;
-/** Plain bodies that requests in other encodings may join in one shard; beyond it they ask the origin themselves. */
+/**
+ * The most plain bodies in one shard that requests in other encodings may join. Beyond this limit, requests fetch from
+ * the origin separately.
+ */
 const PLAIN_BODIES = 256;
 
 export interface NegotiationPorts extends SiblingPorts {
   readonly config: Pick<Config, "maxRetentionSeconds">;
-  /** Asks the origin itself. Never rejects. */
+  /** Fetches directly from the origin. Never rejects. */
   readonly origin: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
   readonly after: After;
   readonly hold: Hold;
-  /** See `FetchPorts`. */
+  /** See `FetchPorts.isReported`. */
   readonly isReported: (url: string) => boolean;
 }
 
@@ -77,7 +81,7 @@ interface Plain {
   readonly kind: "plain";
   readonly response: UpstreamResponse;
   readonly body: Body;
-  /** Whether clients get it encoded; if not, all get it as it is. */
+  /** Whether clients get the body encoded. If not, all clients get the body unchanged. */
   readonly encodable: boolean;
 }
 
@@ -90,14 +94,14 @@ interface Shared extends Plain {
 /** An origin request that requests in other encodings wait for. */
 interface EncodingInFlight {
   readonly url: string;
-  /** The purges known when it was sent. */
+  /** The purges known when the origin request was sent. */
   readonly vector: Vector;
   readonly requestedAt: EpochMillis;
   readonly head: Promise<Shared | undefined>;
   readonly land: (shared: Shared | undefined) => void;
   tags: readonly string[];
   readonly followers: UpstreamRequest[];
-  /** An unsafe method has changed the resource since. */
+  /** Set if an unsafe method has changed the resource since the request was sent. */
   invalidated?: true;
 }
 
@@ -112,7 +116,10 @@ export class Negotiation {
     this.#inFlight = new InFlight(PLAIN_BODIES, (inFlight) => this.#mayJoin(inFlight));
   }
 
-  /** The origin's response in the encoding that the request prefers, or in none if only that can be stored. */
+  /**
+   * Fetches the origin's response in the encoding that the request prefers, or unencoded if only that form can be
+   * stored.
+   */
   async fetch(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     if (request.context.passes) return this.#ports.origin(request, route);
     const needsPlain = this.#oversized.needsPlain(request);
@@ -129,7 +136,7 @@ export class Negotiation {
     const { origin, purgeState, isReported } = this.#ports;
     // A private response is never compressed: its length could reveal a secret next to an attacker's text (BREACH).
     if (route.compress === "off" || route.mode !== "cache" || request.isOwn) return origin(request, route);
-    // A part cannot be encoded, and only the origin knows which representation it belongs to.
+    // A part cannot be encoded, and only the origin knows which representation the part belongs to.
     if (request.headers.has("range")) return origin(request, route);
     const wanted = this.#wanted(request, route);
     const hasPassed = loopOf(request.headers.get("cdn-loop")) > 0;
@@ -141,7 +148,9 @@ export class Negotiation {
     return responseFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
   }
 
-  /** An unsafe method has changed a resource: no request joins the fetches that may bring its old state. */
+  /**
+   * Keeps requests from joining the fetches that may bring a resource's state from before a change by an unsafe method.
+   */
   invalidate(change: Change): void {
     for (const inFlight of this.#inFlight) if (mayAffect(change, inFlight.url)) inFlight.invalidated = true;
   }
@@ -165,13 +174,13 @@ export class Negotiation {
     };
   }
 
-  /** Asks the origin for this request alone. */
+  /** Fetches from the origin for this request alone. */
   async #alone(wanted: EncodingRequest): Promise<UpstreamResult> {
     const result = await this.#fetch(wanted);
     return result.kind === "plain" ? this.#inEncoding(wanted, result) : result;
   }
 
-  /** Asks the origin for this request and for all others that join before the body has ended. */
+  /** Fetches from the origin for this request and for all other requests that join before the body has ended. */
   async #lead(wanted: EncodingRequest, id: string): Promise<UpstreamResult> {
     if (this.#inFlight.isFull) return this.#alone(wanted);
     const { promise: head, resolve: land } = Promise.withResolvers<Shared | undefined>();
@@ -234,7 +243,7 @@ export class Negotiation {
   async #share(wanted: EncodingRequest, learned: readonly string[]): Promise<UpstreamResult> {
     const { request, key, visitor } = wanted;
     const expected = [...(request.selecting ?? []), ...(this.#ports.store.varyOf(key) ?? []), ...learned];
-    // A header that this request lacks cannot distinguish it from others.
+    // A header that this request lacks cannot distinguish it from other requests.
     const selecting = expected.filter((name) => request.headers.has(name));
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     const known = this.#inFlight.find(id);
@@ -246,7 +255,8 @@ export class Negotiation {
       await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
       return responseFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
     }
-    // After a purge, the stamp below leads to a repetition. Another one here would be that request's third fetch.
+    // After a purge, the stamp below leads to a repetition. Another repetition here would be that request's third
+    // fetch.
     if (known.invalidated || !this.#inFlight.has(known)) {
       return responseFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
@@ -263,21 +273,27 @@ export class Negotiation {
     return { ...this.#inEncoding(wanted, joined(shared)), meta, madeOf: "under-way" };
   }
 
-  /** Checked against all purges known now; the tags are known once the response has arrived. */
+  /**
+   * Whether requests may still join a fetch, given all purges that are known now. The fetch's tags are known once its
+   * response has arrived.
+   */
   #mayJoin({ url, tags, vector, invalidated }: EncodingInFlight): boolean {
     return !invalidated && this.#ports.purgeState.purges.verdict(purgeTarget(url, tags), vector) === "alive";
   }
 
   /**
-   * Without a lease, a purge may be unknown, so only a fetch younger than a lease can be joined. Requests that have
-   * joined stay: a quiet shard's lease expires during every slow fetch, and is renewed before the response is sent.
+   * Whether a fetch is too old to be joined. Without a lease, a purge may be unknown, so only a fetch younger than a
+   * lease can be joined. Requests that have already joined remain: a quiet shard's lease expires during every slow
+   * fetch, and is renewed before the response is sent.
    */
   #isTooOld({ requestedAt }: EncodingInFlight): boolean {
     const { purgeState, now } = this.#ports;
     return purgeState.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis;
   }
 
-  /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */
+  /**
+   * Fetches from the origin. Returns the response unchanged, or a plain body that will be stored and can be encoded.
+   */
   async #fetch(wanted: EncodingRequest): Promise<UpstreamResult | Plain> {
     const { request, route } = wanted;
     const confirm = this.#confirmedBy(wanted);
@@ -295,7 +311,7 @@ export class Negotiation {
     if (response.status === 304) {
       return confirm === undefined ? response : { ...response, headers: confirmedHeaders(response.headers, confirm) };
     }
-    // The fill will be repeated with the fields that the response varies by.
+    // The fill will be repeated with the headers that the response varies by.
     if (isWithheld(wanted, response)) return response;
     // An unstored response would be compressed again for each client, and might contain secrets (BREACH).
     if (!willBeStored(wanted, response)) return response;
@@ -311,7 +327,7 @@ export class Negotiation {
     const plain = { kind: "plain", response } as const;
     if (body.kind === "bytes" || !encodable || encoding === undefined || length !== undefined)
       return { ...plain, body, encodable };
-    // A body of unknown length is worth encoding unless it soon ends below the least length.
+    // A body of unknown length is worth encoding unless it soon ends below the minimum length.
     const timeout = millis(COMPRESS_PEEK_MILLIS);
     const peeked = await gathered(body, EDGE_LIMITS.compressFromBytes - 1, timeout, this.#ports.after);
     return { ...plain, body: peeked, encodable: peeked.kind === "stream" };

@@ -1,6 +1,7 @@
-// Chooses where a shard sends a miss. It tries the origin's shield regions in order (call-in-order.ts), those that
-// failed recently last, or the origin itself if its own region may. Every request names the purges that the shard
-// knows. If the shard has `weur.7` and the shield only `weur.6`, the shard sends the missing purge and asks once more.
+// Chooses where a shard sends a miss. The shard tries the origin's shield regions in order (call-in-order.ts), and
+// regions that failed recently come last. It fetches from the origin itself if its own region may do so. Every request
+// names the purges that the shard knows. If the shard has `weur.7` and the shield only `weur.6`, the shard sends the
+// missing purge and retries once.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
@@ -30,28 +31,28 @@ import { mayBePrivate, type ProbeOptions, wasTooSlow } from "../../upstream/only
 import { OriginQueue, urgencyToShield } from "../fetch/handover.ts";
 import { withBudget } from "../request/shard-request.ts";
 
-/** Regions that one fill tries. The last is its own, which then contacts the origin itself. */
+/** The most regions that one fill tries. They include the shard's own region, if that region may contact the origin. */
 const SHIELD_ATTEMPTS = 3;
 
 export interface ShieldPorts {
   readonly config: Config;
-  /** Where the asking shard is. */
+  /** The region of the shard that sends the requests. */
   readonly region: RegionId;
   readonly shard: number;
-  /** Absent if nothing limits them. */
+  /** The shard's outgoing connections. Absent if they are unlimited. */
   readonly connections?: Connections | undefined;
   readonly now: () => EpochMillis;
   /** The purges that a node at `vector` lacks. */
   readonly deltaSince: (vector: Vector) => PurgeDelta;
-  /** Whether the shields may lack a change of this canonical URL. Absent if they are always notified first. */
+  /** Whether the shields may lack a change of this canonical URL. Absent if the shields are always notified first. */
   readonly isUnshielded?: (url: string) => boolean;
-  /** Whether a shard answers a probe in time. Never rejects. */
+  /** Whether a shard responds to a probe in time. Never rejects. */
   readonly isAlive: (shardId: ShardId) => Promise<boolean>;
-  /** Sends a request. Never rejects. */
+  /** Sends a request to a shield. Never rejects. */
   readonly request: (to: ShardId, request: UpstreamRequest, probeTimeout: ProbeOptions) => Promise<ShardReply>;
-  /** Sends purges, within a bounded time. Never rejects. */
+  /** Sends purges to a shield, within a bounded time. Never rejects. */
   readonly apply: (to: ShardId, delta: PurgeDelta) => Promise<"applied" | "failed" | "overloaded">;
-  /** Asks the origin. Never rejects. */
+  /** Fetches from the origin. Never rejects. */
   readonly origin: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
 }
 
@@ -62,7 +63,7 @@ export class ShieldClient {
   readonly #rings: KnownRings;
   readonly #queue: OriginQueue;
 
-  /** `health` and `rings` may belong to the isolate, for all its callers of regions. */
+  /** `health` and `rings` may be shared by everything in the isolate that calls other regions. */
   constructor(ports: ShieldPorts, health = new RegionHealth(), rings = new KnownRings()) {
     this.#ports = ports;
     this.#health = health;
@@ -99,12 +100,16 @@ export class ShieldClient {
       { health: this.#healthFor(request), now },
     );
     if (outcome.kind === "response") return outcome.response;
-    // A shield of another release or with other key rules: until the deployment ends, each region asks the origin itself.
+    // The shield has another release or other key rules. Until the deployment ends, each region fetches from the origin
+    // itself.
     if (outcome.kind === "other-release" && request.upload === undefined) return this.#fetchFromOrigin(inTime(), route);
     return SHIELD_FAILURES[outcome.kind];
   }
 
-  /** Warming records nothing. Only requests start probes, so a quiet region would avoid the shield long after a failure. */
+  /**
+   * The health record that a fetch updates. Warming updates none: only requests start probes, so a quiet region would
+   * avoid the shield long after a failure.
+   */
   #healthFor({ context }: UpstreamRequest): RegionHealth {
     return context.isWarming ? new RegionHealth() : this.#health;
   }
@@ -124,8 +129,8 @@ export class ShieldClient {
   }
 
   /**
-   * Asks a shield once a connection is free. If none is, the edge is sent to the shield's region and not to the origin,
-   * because the connections may all be waiting for the origin's `maxConcurrent`.
+   * Fetches from a shield once a connection is free. If no connection becomes free, the edge is sent to the shield's
+   * region and not to the origin, because the connections may all be waiting for the origin's `maxConcurrent`.
    */
   async #connect(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { connections, now } = this.#ports;
@@ -156,7 +161,7 @@ export class ShieldClient {
     const context: RequestContext = { ...own, tier: "shield", vector, ring, visited, takesOver: offerFor(request) };
     // mutant: slow-shield-given-up, with false
     const usesSlowProbe = mayBePrivate(request) && !context.isRepeat;
-    // This request keeps waiting for a silent shield, but the next ones need not.
+    // This request keeps waiting for a silent shield, but later requests need not.
     const onSilent = usesSlowProbe ? () => this.#healthFor(request).failed(to.region, now()) : undefined;
     for (let attempt = 0; attempt < 2; attempt += 1) {
       const dated = { ...request, context: { ...context, sentAt: context.sentAt && now() } };
@@ -182,7 +187,10 @@ export class ShieldClient {
   }
 }
 
-/** A fetch that would not wait for one of its own shard's connections does not wait for one of the shield's either. */
+/**
+ * The handover that a shard offers to its shield. A fetch that would not wait for a connection at its own shard does
+ * not wait for one at the shield either.
+ */
 function offerFor({ urgency }: UpstreamRequest): HandoverOffer | undefined {
   const { queueTimeout, visitors = 0, lendsSlot: takesSlot = false } = urgency?.() ?? {};
   return queueTimeout === undefined ? undefined : { from: "shield", visitors, takesSlot };
