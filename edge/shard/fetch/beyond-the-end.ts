@@ -1,6 +1,6 @@
-// Conditions come before a range (RFC 9110 section 13.2.2). But a 416 has no validators, so a shard cannot evaluate
-// the conditions that it has kept from the origin. It then asks for the first byte, whose response has them.
-// A client that resumes a finished download gets its 304 or 412 this way.
+// A request's conditions take precedence over its range (RFC 9110 section 13.2.2). But a 416 has no validators, so a
+// shard cannot evaluate the conditions that it has withheld from the origin. The shard then requests the first byte,
+// whose response has validators. A client that resumes a finished download gets its 304 or 412 this way.
 
 import { discard, NO_BODY } from "../../body/source.ts";
 import { HeadersList } from "../../http/headers-list.ts";

@@ -1,5 +1,5 @@
-// Gets the digests by which responses are compared (sharing/content.ts). A visitor's own body is hashed while it
-// streams. A fill's body is held back only if sharing depends on it, as when the response sets a cookie
+// Computes the digests by which responses are compared (sharing/content.ts). The body of a visitor's own response is
+// hashed while it streams. A fill's body is held back only if sharing depends on it, as when the response sets a cookie
 // (sharing/agreement.ts).
 
 import { MiB, millis } from "../../../config/runtime/units.ts";
@@ -29,7 +29,7 @@ import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Expectation, type Fetch, type FetchPorts, sourceOf } from "./keep.ts";
 
-/** A larger static file is compared by its strong ETag, because it is not stored in one piece. */
+/** A static file larger than this is compared by its strong ETag, because it is not stored in one piece. */
 export const COMPARED_FILE_BYTES = 1 * MiB;
 /** The largest body of a fill that is held back for a comparison. */
 const GATHERED_BYTES = 2 * MiB;
@@ -51,7 +51,7 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
     const digest = digestOf(ports.digester, headers, body.kind === "bytes" ? body.bytes : new Uint8Array());
     return { ...result, content: Promise.resolve(digest) };
   }
-  // The buffer reads ahead of a slow client, because others may be waiting for the digest.
+  // The buffer reads ahead of a slow client, because other requests may be waiting for the digest.
   const buffer = new BodyBuffer("unread", ports.hold);
   const passedOn = bodyFrom(buffer, response);
   const digester = ports.digester(headers.get("content-encoding"));
@@ -61,7 +61,9 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
   return { ...result, response: { ...response, body: passedOn }, content };
 }
 
-/** Waits for the bodies that are needed to judge a fill; undefined if its header is enough. Never rejects. */
+/**
+ * Waits for the bodies that are needed to evaluate a fill; undefined if the response's head is enough. Never rejects.
+ */
 export function onceComparable(
   ports: FetchPorts,
   fetch: Fetch,
@@ -96,7 +98,7 @@ function verdictOn(
 ): ContentVerdict {
   const { status, headers, body, meta, madeOf } = response;
   if (meta?.differs) return "different";
-  // The next tier has already compared what it stores. Of an image, the original was compared.
+  // The next tier has already compared what it stores. For an image, the original was compared.
   const isFromCache = madeOf === "stored" || ((meta?.cacheStatus.length ?? 0) > 0 && meta?.personal !== true);
   if (isFromCache || madeOf === "image" || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();

@@ -1,9 +1,10 @@
-// Keeps serving a file that the origin has deleted. A deployment removes /assets/app-3f9a.js, which open
-// pages still need. Hits never notice that. But a reload, a scout or a request in another encoding reaches the origin,
-// and gets a 404, a redirect or the start page. **Decided: while an immutable file is fresh and not purged, only
-// another file replaces it.** The stored file answers instead, and keeps its age and lifetime.
-// Under `pageSeconds` this cache itself serves pages that name the old files. So there any script or style sheet stays
-// for as long as such a page can. That counts from the first 404, because a page may be much newer than its stored files.
+// Keeps serving a file that the origin has deleted. A deployment removes /assets/app-3f9a.js, which open pages still
+// need. Hits never notice that. But a reload, a scout or a request in another encoding reaches the origin, and gets a
+// 404, a redirect or the start page. **Decided: while an immutable file is fresh and not purged, only another file
+// replaces it.** The stored file is served instead, and keeps its age and lifetime.
+// Under `pageSeconds` this cache itself serves pages that name the old files. So with that setting, any script or style
+// sheet stays for as long as such a page can be served. That time counts from the first 404, because a page may be much
+// newer than its stored files.
 
 import { type EpochMillis, type Millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { partsOfUrl } from "../../../config/runtime/url/normal-url.ts";
@@ -29,7 +30,7 @@ import type { FetchResult } from "./flight.ts";
 import { type Fetch, type FetchPorts, keep, listing } from "./keep.ts";
 import { selection } from "./selection.ts";
 
-/** These statuses answer a request's conditions or range, so the file still exists. */
+/** These statuses result from a request's conditions or range, so the file still exists. */
 const OF_THE_REQUEST: ReadonlySet<number> = new Set([304, 412, 416]);
 
 const lacksFile = (response: UpstreamResponse): boolean =>
@@ -37,22 +38,30 @@ const lacksFile = (response: UpstreamResponse): boolean =>
 
 const SCRIPT_OR_STYLE = /^\w+\/(?:(?:x-)?javascript|css)\b/i;
 
-/** How a server, a single-page application and a bucket say that they lack a file. Any other refusal is obeyed. */
+/**
+ * Whether a response means "no such file" from a server, a single-page application or a bucket. Any other refusal is
+ * obeyed.
+ */
 const isNotFound = ({ status, headers }: UpstreamResponse): boolean =>
   status === 404 || status === 200 || (status === 403 && headers.has("x-amz-request-id"));
 
-/** Whether the next tier has answered without a file, although this shard keeps one for the key. */
+/** Whether the next tier has responded without a file, although this shard stores one for the key. */
 export function isDropped(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean {
   // mutant: dropped-file-goes
   return lacksFile(response) && survivingFiles(ports, fetch, response).length > 0;
 }
 
-/** Whether storing that 404 or redirect would evict the file: a response with another `Vary` replaces all variants. */
+/**
+ * Whether storing a 404 or redirect would evict the dropped file. A response with another `Vary` replaces all variants.
+ */
 export const wouldEvictFile = (ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean =>
   isDropped(ports, fetch, response) &&
   selection(ports, fetch, response).vary.join() !== ports.store.varyOf(fetch.key)?.join();
 
-/** Answers a fill from the stored file, in place of `missing`. Undefined if no stored variant fits the request. */
+/**
+ * Serves a fill from the stored file, in place of the response `missing`. Undefined if no stored variant fits the
+ * request.
+ */
 export async function fromDroppedFile(
   ports: FetchPorts,
   fetch: Fetch,
@@ -76,7 +85,7 @@ export async function fromDroppedFile(
 
   const entry = asDropped(found.entry, now());
   const { response, body } = entry;
-  // No purge that is known here applies to it (purges/stamp.ts).
+  // No purge that is known here applies to the entry (purges/stamp.ts).
   const seen = join(entry.seen, purgeState.purges.vector);
   const { timings } = missing;
   const answered = { outcome: "hit", by: request.context.tier } as const;
@@ -100,7 +109,7 @@ export async function fromDroppedFile(
   return keep(ports, plain, { response: decoded, seen }, { ...response, headers });
 }
 
-/** The stored variants that outlast `missing`. */
+/** The stored variants that remain usable despite the response `missing`. */
 function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamResponse): HeldVariant[] {
   const { store, now } = ports;
   return store.variantsOf(fetch).filter(({ entry }) => {
@@ -127,7 +136,7 @@ function pagesServedFor({ config }: FetchPorts, { url }: Fetch): Millis {
   return toMillis(seconds(Math.max(...durations)));
 }
 
-/** An entry with the time of the first 404. That is a field, so that it reaches the disk and the tier below. */
+/** Adds the time of the first 404 to an entry. The time is a header, so that it reaches the disk and the tier below. */
 function asDropped(entry: Entry, now: EpochMillis): Entry {
   const { response } = entry;
   if (isFreshImmutable(entry, now) || response.headers.has(DROPPED_AT_HEADER)) return entry;
@@ -135,7 +144,10 @@ function asDropped(entry: Entry, now: EpochMillis): Entry {
   return { ...entry, response: { ...response, headers }, isOnDisk: false };
 }
 
-/** Whether a stored variant can answer a fill. Only Accept-Encoding may differ, and Origin if CORS allows this one. */
+/**
+ * Whether a stored variant can serve a fill. Only Accept-Encoding may differ, and Origin if CORS allows the request's
+ * origin.
+ */
 function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: HeldVariant): boolean {
   const { request, route, visitor, policy } = fetch;
   if (!suits(entry.response, visitor, policy)) return false;

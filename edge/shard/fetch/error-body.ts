@@ -1,5 +1,6 @@
-// Reads the body of an origin's error, so that every request that waited for the fill can send it. The length need not
-// be announced. A body that is too large or too slow stays a stream with all its bytes, which only one request can read.
+// Reads the body of an origin's error, so that every request that waited for the fill can send it. The body need not
+// have an announced length. A body that is too large or too slow stays a stream with all its bytes, which only one
+// request can read.
 
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { KiB, MiB, millis } from "../../../config/runtime/units.ts";
@@ -7,11 +8,14 @@ import { readAhead } from "../../../origin/read-ahead.ts";
 import { flightMemory, type Hold } from "../../body/flight-memory.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 
-/** The largest error page that is shared. Maintenance pages embed their images and fonts, since those fail too. */
+/**
+ * The largest error page that is shared. Maintenance pages embed their images and fonts, since requests for those would
+ * fail too.
+ */
 export const SHARED_ERROR_BYTES = 2 * MiB;
-/** An error page of this size is shared even while memory is short. */
+/** An error page up to this size is shared even while memory is short. */
 const SMALL_ERROR_BYTES = 64 * KiB;
-/** How long requests wait for the end of an error page. A stale response may be waiting to replace it. */
+/** How long requests wait for the end of an error page. A stale response may be waiting to replace the error. */
 export const SHARED_ERROR_MILLIS = 3_000;
 
 /** The body as bytes if it can be shared, otherwise as a stream; `broken` if it broke off. Never rejects. */

@@ -1,8 +1,8 @@
 // Remembers that a URL's first request was cacheable, so that its second request can be the fill.
 // - A scout's result goes to disk, because the isolate may end before the second request (disk-cache/scout-notes.ts).
 // - A HEAD's result counts only for the next HEAD. A mail scanner may check a one-time link with HEAD. The recipient's
-//   GET must still be forwarded whole, or a fill would use up the link. Nor does the result count if only the route
-//   gives it a lifetime: that covers such links too, and a scanner may check one twice.
+//   GET must still be forwarded whole, or a fill would use up the link. Nor does the result count if its lifetime comes
+//   only from the route: that lifetime covers such links too, and a scanner may check one twice.
 
 import { isFreshWithoutRoute } from "../../http/freshness.ts";
 import { outlineOf } from "../../sharing/outline.ts";
@@ -16,21 +16,27 @@ import { cacheable, evidenceOf, isFromOrigin, shareabilityOfResponse } from "./o
 
 type Ports = Pick<FetchPorts, "predictor" | "store" | "purgeState" | "now">;
 
-/** HEADs have a record of their own. Its URL has no query, so that it does not affect the path's (sharing/paths.ts). */
+/**
+ * The predictor's separate record for the HEADs of a key. The record's URL has no query, so that it does not affect the
+ * path's record (sharing/paths.ts).
+ */
 const ofHeads = (shardRequest: ShardRequest): Predicted => ({
   ...shardRequest,
   key: `HEAD ${shardRequest.key}`,
   url: shardRequest.url.replace(/\?.*/s, ""),
 });
 
-/** Saves a scout's result to disk. Only the tier that contacts the origin does that, because all scouts pass it. */
+/**
+ * Saves a scout's result to disk. Only the tier that contacts the origin does that, because all scouts pass through
+ * that tier.
+ */
 export function noteScout(ports: Ports, request: Predicted, response: UpstreamResponse): void {
   const note = isFromOrigin(response) ? ports.predictor.noteOf(request, presentOf(ports)) : undefined;
   // mutant: scouts-in-memory
   if (note !== undefined) ports.store.keepNote(request.key, note);
 }
 
-/** Remembers if a HEAD has found a small cacheable response at an unknown URL. */
+/** Records a HEAD's result, if it shows a small cacheable response at an unknown URL. */
 export function noteHead(ports: Ports, shardRequest: ShardRequest, result: FetchResult): void {
   const present = presentOf(ports);
   if (result.kind !== "unstored" || ports.predictor.knows(shardRequest, present)) return;

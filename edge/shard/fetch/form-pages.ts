@@ -1,8 +1,9 @@
 // Reads each page that would get its TTL from `ttl.pageSeconds`, and marks it as shareable or not (http/page-marks.ts).
-// A page with a form's token or a nonce is not shareable. Nor is one that is too long or too slow to be read. A page
+// A page with a form's token or a nonce is not shareable. Nor is a page that is too long or too slow to be read. A page
 // that has a mark is not read again, so usually only the shield reads.
 // A page that breaks off is a failure of the origin, and so is a refresh that stalls, is blank or cannot be decoded:
-// the stored page stays. A blank one may be meant, like a withdrawn notice, so it is believed after `staleIfErrorSeconds`.
+// the stored page stays. A blank page may be intended, like a withdrawn notice, so it is accepted after
+// `staleIfErrorSeconds`.
 
 import { MiB, millis, toMillis } from "../../../config/runtime/units.ts";
 import { hasFormToken } from "../../advice/form-token.ts";
@@ -20,14 +21,17 @@ import type { UpstreamResponse, UpstreamResult } from "../../tier/tier.ts";
 import { discardsPrivate, type Fetch, type FetchPorts } from "./keep.ts";
 import { hasUsablePage } from "./stored-errors.ts";
 
-/** The longest page that is read, as it is sent. */
+/** The size limit for reading a page. It applies to the body as sent. */
 const READ_BYTES = 2 * MiB;
-/** How long the refresh of a stored page is read. Its visitors get the stored one meanwhile. */
+/** The timeout for reading the refresh of a stored page. Visitors get the stored page meanwhile. */
 const REFRESH_MILLIS = 60_000;
-/** An answer without a tag is no page: it is a health check's `ok`, or a program that has died. */
+/**
+ * Matches an HTML tag. A response without one is not a page: it is a health check's `ok`, or the output of a program
+ * that has died.
+ */
 const TAG = /<[^\s\d=]/;
 
-/** The answer, once its body has been read; undefined if it need not be. Never rejects. */
+/** Resolves to the response once its body has been read; undefined if the body need not be read. Never rejects. */
 export function onceRead(
   ports: FetchPorts,
   fetch: Fetch,
@@ -45,7 +49,7 @@ export function onceRead(
       ? HeadersList.from([...headers, ["content-type", "text/html"]])
       : headers;
   if (!lacksReading({ status: wholeStatus(status), headers: typed, bornAt }, policy, url)) return undefined;
-  // Only the long timeout shows a stall. Another fetch may store the page while the short one runs.
+  // Only the long timeout shows a stall. Another fetch may store the page while the short timeout runs.
   const hasLongTimeout = isRefresh();
   const timeout = millis(hasLongTimeout ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
@@ -66,7 +70,7 @@ export function onceRead(
 }
 
 /**
- * The headers of a stored response after a 304, with the mark of a reading if they need one; undefined if its body
+ * The headers of a stored response after a 304, with the mark of a reading if they need one; undefined if the body
  * fails the reading. A page lacks the mark if the origin gave it a TTL before, or if an earlier release stored it.
  */
 export function readForRenewal(
@@ -82,7 +86,9 @@ export function readForRenewal(
   return isShareable(text, fetch) ? marked(renewed.headers, READ_MARK) : undefined;
 }
 
-/** Whether a fetch has joined one in another encoding, and would give that fetch's token to a second visitor. */
+/**
+ * Whether a fetch has joined a fetch in another encoding, and would give that fetch's form token to a second visitor.
+ */
 export const hasBorrowedToken = (fetch: Fetch, { madeOf, headers }: UpstreamResponse): boolean =>
   madeOf === "under-way" && headers.has(FORM_TOKEN_MARK) && !discardsPrivate(fetch);
 
@@ -91,7 +97,7 @@ const isShareable = (text: string | undefined, { route }: Fetch): boolean =>
 
 const marked = (headers: HeadersList, mark: string): HeadersList => HeadersList.from([...headers, [mark, "?1"]]);
 
-/** Undefined if the body is not all there, or cannot be decoded. */
+/** The body as text; undefined if the body is incomplete, or cannot be decoded. */
 function textOf(ports: FetchPorts, body: Body, headers: HeadersList): string | undefined {
   if (body.kind === "stream") return undefined;
   return body.kind === "none" || body.bytes.length === 0

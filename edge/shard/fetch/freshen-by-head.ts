@@ -1,7 +1,7 @@
-// What a response to HEAD does to the stored response to GET (RFC 9111 section 4.3.5): with the same validators it
-// freshens the stored response, with others it makes it stale. Without validators it changes nothing, although the RFC
-// would freshen: the body may have changed, and the old one would be served as fresh. Nor does a HEAD give the TTL of
-// `pageSeconds` to a page that was never read (http/page-marks.ts). That page keeps the TTL that it has.
+// Applies a response to HEAD to the stored response to GET (RFC 9111 section 4.3.5). Equal validators freshen the
+// stored response, and different validators make it stale. A response without validators changes nothing, although the
+// RFC would freshen: the body may have changed, and the old body would be served as fresh. Nor does a HEAD give the TTL
+// of `pageSeconds` to a page that was never read (http/page-marks.ts). That page keeps the TTL that it has.
 
 import { millis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -17,7 +17,7 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { UnstoredResult } from "./flight.ts";
 import type { FetchPorts } from "./keep.ts";
 
-/** Applies an answer to HEAD, if it is for all clients, to the stored response of its variant. */
+/** Applies a HEAD's response, if it is for all clients, to the stored response of the same variant. */
 export function applyHead(
   ports: Pick<FetchPorts, "store" | "purgeState" | "now">,
   shardRequest: ShardRequest,
@@ -25,13 +25,13 @@ export function applyHead(
 ): void {
   const { store, purgeState, now } = ports;
   const names = store.varyOf(shardRequest.key);
-  // An answer for this client alone says nothing about what others get.
+  // A response for this client alone says nothing about what other clients get.
   if (names === undefined || shardRequest.personal || vary !== undefined) return;
   const variant = variantKey(names, shardRequest.request.headers);
   const entry = store.inMemory(shardRequest.key, variant);
   if (entry?.kind !== "entry" || purgeState.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfResponse(headResponse);
-  // A response fetched by a GET since then is newer than this.
+  // A GET has fetched a newer response since this HEAD.
   if (bornAt < entry.response.freshness.bornAt) return;
   const rowKey = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
   const put = (update: Partial<Entry>): void => store.update(rowKey, { ...entry, ...update });
@@ -41,7 +41,8 @@ export function applyHead(
     case "nothing":
       return;
     case "same": {
-      // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
+      // If the shield knows purges that this shard lacks, the shield's stamp could hide a purge that invalidates the
+      // stored body.
       if (!coversAll(purgeState.vector, seen)) return;
       if (isSettling(purgeState, entry.target, headResponse.headers, headResponse)) return;
       const headers = mergeNotModified(response, headResponse);
@@ -51,7 +52,7 @@ export function applyHead(
         renewed,
         shardRequest.policy,
       );
-      // The new fields may forbid storing it, or move it to another variant.
+      // The new headers may forbid storing the response, or move it to another variant.
       if (decision.kind === "refuse" || !isAmong(varyOf(headers), names)) {
         store.delete(rowKey);
       } else if (!lacksReading(renewed, shardRequest.policy, shardRequest.url)) {

@@ -1,6 +1,6 @@
-// Ranks the fetches that compete for a shard's few connections (origin/admission/connections.ts). A fetch that gets none is
-// *handed over*: its visitor's edge asks the origin, and nothing is stored. That costs a scout nothing, because its
-// response is not stored anyway. But a fill with 100 waiting visitors would become 100 origin requests.
+// Ranks the fetches that compete for a shard's few connections (origin/admission/connections.ts). A fetch that gets
+// none is *handed over*: its visitor's edge fetches from the origin, and nothing is stored. That costs a scout nothing,
+// because its response is not stored anyway. But a fill with 100 waiting visitors would become 100 origin requests.
 //
 // | the fetch                                             | priority | waits                     |
 // |-------------------------------------------------------|----------|---------------------------|
@@ -8,11 +8,11 @@
 // | a fill for one visitor, a comparison, a refresh       | normal   | a moment                  |
 // | a fill for several visitors, or of a large file       | high     | longer with each visitor  |
 //
-// A page has dozens of files, and the slowest decides. So a file's wait depends on what its handover would cost:
+// A page has dozens of files, and the slowest decides its load time. So a file's wait depends on its handover's cost:
 //
-// | the file lacks a connection | its handover costs                       | so it                                      |
+// | the file lacks a connection | its handover costs                       | so the file                                |
 // |-----------------------------|------------------------------------------|--------------------------------------------|
-// | to the shield               | little, as the edge asks the shield      | leaves at once, and the region fills later |
+// | to the shield               | little, as the edge contacts the shield  | leaves at once, and the region fills later |
 // | to the origin               | the way back, and a new connection there | waits that long, while the queue moves     |
 //
 // A fetch that no edge can take over, as on a route with `residency`, waits for as long as its request lasts.
@@ -32,22 +32,31 @@ import type { UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import type { HandoverOffer, RequestContext, ResponseOutline } from "../../tier/wire.ts";
 import { wantedBy } from "../../upstream/demand.ts";
 
-/** How long a fetch for one visitor waits: enough for a fast origin to free a connection, and little for a slow one. */
+/**
+ * How long a fetch for one visitor waits for a connection: enough for a fast origin to free one, and little for a slow
+ * origin.
+ */
 const LONE_QUEUE_TIMEOUT_MILLIS = 200;
-/** How long a crowd's fill waits for each of its visitors, and at most. */
+/** How long a crowd's fill waits for a connection: the time for each of its visitors, and the maximum. */
 const VISITOR_QUEUE_TIMEOUT_MILLIS = 400;
 const CROWD_QUEUE_TIMEOUT_MILLIS = 8_000;
 /** For this long after a handover, the next fill of its URL counts one more visitor. */
 const RECENT_MILLIS = 10_000;
-/** Enough keys for that time at 200 handovers a second. */
+/** Enough keys for `RECENT_MILLIS` at 200 handovers a second. */
 const RECENT_KEYS = 2_048;
-/** A handover to the origin takes at least this many round trips to the edge: back to it, and from there to the origin. */
+/**
+ * A handover to the origin takes at least this many round trips to the edge: back to the edge, and from there to the
+ * origin.
+ */
 const HANDOVER_ROUND_TRIPS = 2;
-/** The share of that time which a file risks on a queue that does not move. */
+/** The share of a handover's duration for which a file waits in a queue that does not move. */
 const STALLED_SHARE = 1 / 6;
-/** A shard with this many flights does not fetch what it has handed over. They take a far shield about a second. */
+/**
+ * A shard with this many flights does not fetch the files that it has handed over. That many flights to a distant
+ * shield take about a second.
+ */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
-/** A shard fetches this many of those files in a burst, and then one in each interval. */
+/** A shard fetches a burst of the files that it has handed over, and then one in each interval. */
 const CATCH_UP_RATE: Rate = { burst: 16, intervalMillis: 30_000 };
 
 interface Rate {
@@ -55,24 +64,30 @@ interface Rate {
   readonly intervalMillis: number;
 }
 
-/** `own`: for one visitor. `for-later`: may also give later visitors hits, as a comparison. `spare`: spare-fills.ts. */
+/**
+ * Why a fetch is sent. `own`: for one visitor. `for-later`: it may also give later visitors hits, as a comparison does.
+ * `spare`: see spare-fills.ts.
+ */
 export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
 
-/** The edge's offer to take over the request, if it applies to this tier. */
+/** The edge's offer to take over the request, if the offer applies to this tier. */
 export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | undefined =>
   takesOver?.from === tier ? takesOver : undefined;
 
-/** Types whose files count as large if their length is unknown, as after a range. */
+/** Content types whose files count as large if their length is unknown, as after a range. */
 const LARGE_TYPES = /^(?:video\/|audio\/|application\/(?:octet-stream|zip)$)/;
 
-/** Extra visitors that a large file's fill counts, because fetching it twice costs the origin as much as a crowd. */
+/**
+ * How many extra visitors a large file's fill counts, because fetching the file twice costs the origin as much as a
+ * crowd.
+ */
 export function weightOf(expected: readonly ResponseOutline[]): number {
   const isLarge = ({ length, type = "" }: ResponseOutline): boolean =>
     length === undefined ? LARGE_TYPES.test(type) : Number(length) > EDGE_LIMITS.entryBytes;
   return expected.some(isLarge) ? CROWD_QUEUE_TIMEOUT_MILLIS / VISITOR_QUEUE_TIMEOUT_MILLIS : 0;
 }
 
-/** The urgency of a fetch that `visitors` want. `offer`: that of its first request. */
+/** The urgency of a fetch that `visitors` want. `offer`: the handover offer of its first request. */
 export function urgencyOf(
   purpose: FetchPurpose,
   visitors: number,
@@ -92,7 +107,7 @@ export function urgencyOf(
     : { ...common, priority: "normal", queueTimeout: millis(LONE_QUEUE_TIMEOUT_MILLIS) };
 }
 
-/** The urgency of a fill for which `followers` in other encodings wait. Their visitors count as its own. */
+/** The urgency of a fill for which `followers` in other encodings wait. Their visitors count as the fill's own. */
 export function urgencyWith(
   { urgency }: UpstreamRequest,
   followers: readonly UpstreamRequest[],
@@ -121,7 +136,7 @@ export function urgencyToShield(request: UpstreamRequest): UpstreamRequest["urge
   };
 }
 
-/** The queue for a shard's connections to origins, as far as its answers show how that moves. */
+/** Estimates how a shard's queue for origin connections moves, from the times at which responses arrive. */
 export class OriginQueue {
   readonly #region: RegionId;
   readonly #now: () => EpochMillis;
@@ -132,12 +147,12 @@ export class OriginQueue {
     this.#now = now;
   }
 
-  /** An origin has answered, which frees a connection. */
+  /** Records that an origin has responded, which frees a connection. */
   moved(): void {
     this.#movedAt = this.#now();
   }
 
-  /** The urgency of a request that joins the queue now. No request waits less than by `urgencyOf`. */
+  /** The urgency of a request that joins the queue now. This only ever lengthens the request's own queue timeout. */
   urgencyOf(request: UpstreamRequest): UpstreamRequest["urgency"] {
     const { urgency, context } = request;
     const edge = dataCentre(context.colo ?? "");
@@ -153,7 +168,10 @@ export class OriginQueue {
   }
 }
 
-/** The response header that the edge reports after a handover. If it reports none, waiting requests look up again. */
+/**
+ * Resolves to the response head that the edge reports after a handover. If the edge reports none, waiting requests
+ * repeat their lookup.
+ */
 export async function responseUnder(slot: LentSlot, region: RegionId, now: () => EpochMillis): Promise<UpstreamResult> {
   const requestAt = now();
   const header = await slot.header;
@@ -171,8 +189,8 @@ export async function responseUnder(slot: LentSlot, region: RegionId, now: () =>
 }
 
 /**
- * The cache keys whose requests a shard has just handed over. The visitors of a fast page rarely overlap, so without this
- * each would be handed over as the only one, and the page would never be stored.
+ * The cache keys whose requests a shard has just handed over. The visitors of a fast page rarely overlap, so without
+ * this record each visitor would be handed over as the only one, and the page would never be stored.
  */
 export class RecentHandovers {
   readonly #times = new Map<number, EpochMillis>();
@@ -189,7 +207,7 @@ export class RecentHandovers {
 
 /**
  * Limits the fills that follow handovers. A busy shard hands over many files that nobody requests again, and storing
- * them all would add a fifth to the bill. Its popular files are stored anyway, through `RecentHandovers`.
+ * them all would add a fifth to the bill. The shard's popular files are stored anyway, through `RecentHandovers`.
  */
 export class CatchUpAllowance {
   readonly #rate: Rate;
@@ -199,7 +217,7 @@ export class CatchUpAllowance {
     this.#rate = rate;
   }
 
-  /** Whether a fill may begin, which then counts. */
+  /** Whether a fill may begin. If so, the fill counts against the allowance. */
   take(now: EpochMillis): boolean {
     const { burst, intervalMillis } = this.#rate;
     const fullAt = Math.max(this.#fullAt, now) + intervalMillis;

@@ -1,6 +1,6 @@
-// When the fill for a HEAD is a GET, as in nginx. A response to HEAD cannot be stored, so an uptime monitor would
-// otherwise reach the origin every time. Unlike in nginx, the response must be known to be cacheable and small: a HEAD
-// never downloads a large file, and the first request for a URL never spends a link that works once.
+// Decides when the fill for a HEAD is a GET, as in nginx. A response to HEAD cannot be stored, so an uptime monitor
+// would otherwise reach the origin every time. Unlike in nginx, the response must be known to be cacheable and small: a
+// HEAD never downloads a large file, and the first request for a URL never uses up a one-time link.
 
 import { MiB } from "../../../config/runtime/units.ts";
 import { renditionIn } from "../../request/image-url.ts";
@@ -17,11 +17,14 @@ import type { ReusePorts } from "../reuse-check.ts";
 /** The largest body that is fetched for a HEAD. */
 export const HEAD_FILL_BYTES = 1 * MiB;
 
-/** Rendered pages often have no length. A file without one may be an export of any size. */
+/**
+ * Whether a response is small enough to fetch for a HEAD. Rendered pages often have no length. A file without a length
+ * may be an export of any size.
+ */
 const isSmall = ({ status, type, length }: ResponseOutline): boolean =>
   length === undefined ? status !== 200 || type === "text/html" : Number(length) <= HEAD_FILL_BYTES;
 
-/** Some servers send `Content-Length: 0` in response to every HEAD. */
+/** Whether a response's headers show a small body. Some servers send `Content-Length: 0` in response to every HEAD. */
 export function isSmallByHeader(response: UpstreamResponse): boolean {
   const length = response.headers.get("content-length");
   const outline = outlineOf(response);

@@ -1,6 +1,6 @@
-// Tells the region's other shards that a path has cacheable long polls. /changes?cursor=1 and ?cursor=2 have different
-// owners, and each would otherwise send a scout of its own, which doubles a round's wait (sharing/paths.ts).
-// It is repeated in every round, because an idle shard forgets. A lost message costs one scout.
+// Notifies the region's other shards that a path has cacheable long polls. /changes?cursor=1 and ?cursor=2 have
+// different owners, and each would otherwise send a scout of its own, which doubles a round's wait (sharing/paths.ts).
+// The report is repeated in every round, because an idle shard forgets. A lost message costs one scout.
 
 import { type Bucket, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -9,7 +9,7 @@ import { withoutContent } from "../../sharing/outline.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
-/** Slow searches look like long polls, and there may be many. */
+/** The rate limit for reports. Slow searches look like long polls, and there may be many of them. */
 const LONG_POLL_REPORT_RATE = { burst: 10, perSecond: 1 } as const;
 
 export class LongPollReports {
@@ -22,7 +22,7 @@ export class LongPollReports {
     this.#now = now;
   }
 
-  /** The origin has held a request, and then sent a shared response with this outline. */
+  /** Reports that the origin has held a request, and then sent a shared response with this outline. */
   send({ whole, url }: ShardRequest, outline: ResponseOutline): void {
     const { ring, tell } = this.#others;
     if (whole.context.tier !== "shard" || !url.includes("?")) return;

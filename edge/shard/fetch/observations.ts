@@ -28,7 +28,7 @@ import { senderOf } from "./selection.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
 const BAD_REQUEST_STATUSES: ReadonlySet<number> = new Set([400, 414, 431]);
-/** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
+/** A response that takes this long may be a long poll. No request should wait for two long polls in a row. */
 export const LONG_POLL_MILLIS = 2_000;
 
 type VisitorRequest = Pick<ShardRequest, "visitor" | "policy">;
@@ -39,7 +39,7 @@ const dated = (response: UpstreamResponse): StoreResponse => ({
   receivedAt: response.responseAt,
 });
 
-/** What an answer shows about sharing its URL with visitors like that of the request. */
+/** What a response shows about sharing its URL with visitors like the request's visitor. */
 export const shareabilityOfResponse = (
   { visitor, policy }: VisitorRequest,
   response: UpstreamResponse,
@@ -53,7 +53,7 @@ export function cacheable(visitor: VisitorInfo, outline: ResponseOutline): Obser
   return { kind: "cacheable", visitor, outline: { ...outline, isGuests: isGuest ? true : undefined } };
 }
 
-/** What the answer to a client's whole request shows. `isTransient`: see stored-errors.ts. */
+/** The observation for the response to a client's whole request. `isTransient`: see stored-errors.ts. */
 export function ofOwnResponse(
   request: ShardRequest,
   upstream: UpstreamResponse,
@@ -89,7 +89,8 @@ export function ofUnstoredFill(request: ShardRequest, { response, reason }: Unst
   if (shareability.kind !== "private") {
     return reason === "fill-differs" ? { kind: "fill-differs", outline: outlineOf(response) } : undefined;
   }
-  // A guest would have got this too if the fill omitted nothing, or if the origin sets a cookie for each new visitor.
+  // A guest would have got this response if the fill omitted nothing, or if the origin sets a cookie for each new
+  // visitor.
   const isGuests = shareability.unless !== undefined || (equalsFill(request.visitor) && !request.visitor.isFill);
   if (!isGuests) return { kind: "fill-differs" };
   return {
@@ -107,7 +108,7 @@ function limitEndOf({ status, headers, responseAt }: UpstreamResponse): EpochMil
   return epochMillis(responseAt + (retryAfterOf(headers.get("retry-after") ?? null, responseAt) || 0));
 }
 
-/** An error of a shield itself says nothing about a URL. */
+/** Whether a response is an error from the origin. A shield's own error says nothing about a URL. */
 export const isErrorOfOrigin = ({ status, meta }: UpstreamResponse): boolean =>
   isOriginError(status) && meta?.answered.by !== "none";
 
@@ -115,7 +116,7 @@ export const isErrorOfOrigin = ({ status, meta }: UpstreamResponse): boolean =>
 export const wasHeldBack = (result: FetchResult): boolean =>
   result.kind === "failed" ? result.failure === FAILURES.heldBack : isHeldBack(result.response);
 
-/** Whether no other tier has handled an answer. Only tiers add members to Cache-Status. */
+/** Whether a response came straight from the origin, through no other tier. Only tiers add members to Cache-Status. */
 export const isFromOrigin = ({ meta }: UpstreamResponse): boolean => (meta?.cacheStatus.length ?? 0) === 0;
 
 export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamResponse, "status" | "headers">): Evidence {
@@ -128,7 +129,7 @@ function privateResponse(
   response: UpstreamResponse,
   beganAt: EpochMillis,
 ): PrivateResponse {
-  // Only a shard can see that a page has lost its token, so its requests stay scouts unless it is popular.
+  // Only a shard can see that a page has lost its token, so the page's requests stay scouts unless the page is popular.
   if (reason === "form-token") return { reason, weight: "form", beganAt };
   const isSuccess = response.status < 300 || response.status === 304;
   const weight = isSuccess && isLongPoll(response) ? "held" : isSuccess || unless !== undefined ? "success" : "status";

@@ -4,9 +4,9 @@
 // a valid `Content-Range` is forwarded and never stored.
 //
 // Some origins send 416 for a range that ends after the file, against RFC 9110 section 14.1.2. So a client gets the 416
-// of a widened range only if that shows its own range to be beyond the end too. Otherwise its own range is fetched, in
-// a flight that no other request waits for. That range may cause an error, which must not reach other clients. Only a
-// resumed download stays in the shared flight, because it may bring the whole file for everybody.
+// of a widened range only if the 416 shows that the client's own range is beyond the end too. Otherwise the client's
+// range is fetched, in a flight that no other request waits for. That range may cause an error, which must not reach
+// other clients. Only a resumed download stays in the shared flight, because it may bring the whole file for everybody.
 
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -46,24 +46,25 @@ import { shareabilityOfResponse } from "./observations.ts";
 import { type PartWanted, partToFetch } from "./part-wanted.ts";
 
 /**
- * How long a file without a lifetime stays stored while the origin answers its revalidations with 206 instead of 304.
- * If it were dropped at once, an ETag that differs each time would make every second range fetch the whole file.
+ * How long a file without a lifetime stays stored while the origin responds to its revalidations with 206 instead of
+ * 304. If the file were dropped at once, an ETag that differs each time would make every second range fetch the whole
+ * file.
  */
 export const UNCONFIRMED_MILLIS = 600_000;
 
-/** The part cannot be used: the fill is repeated, for this part or for everything. */
+/** The fetched part cannot be used, so the fill is repeated: for `part`, or for the whole object. */
 export interface Refetch {
   readonly kind: "again";
   readonly part: PartWanted | undefined;
 }
 
 type Where = ByteRange & { readonly total: number };
-/** An answer with a part, and when its representation had age 0. */
+/** A response with a part of an object, and the time at which its representation had age 0. */
 interface FetchedPart extends Fetched {
   readonly bornAt: EpochMillis;
 }
 
-/** The result of a fill whose answer is 206 or 416 to the range that it asked for. */
+/** The result of a fill that got a 206 or 416 for the range that it requested. */
 export async function concludePart(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
@@ -78,7 +79,7 @@ export async function concludePart(
     ports.finished(fetch.flight);
     return { kind: "unstored", response: upstream, seen, shared: false, reason: "part" };
   }
-  // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
+  // If the fill requested exactly the request's range, as a shield does for a shard, no second fetch is needed.
   const isAsRequested = part.range === request.headers.get("range") && part.ifRange === request.headers.get("if-range");
   const passedOn = (reason: string): Promise<FetchResult> | Refetch =>
     isAsRequested || isDropped(fetch, upstream)
@@ -115,7 +116,9 @@ export async function concludePart(
   }
 }
 
-/** The result of a 416. It is never shared: one client's range beyond the end says nothing about what others get. */
+/**
+ * The result of a 416. It is never shared: one client's range beyond the end says nothing about what other clients get.
+ */
 function concludeRefusal(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
@@ -128,7 +131,9 @@ function concludeRefusal(
   return { kind: "unstored", response, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
 }
 
-/** Whether a request has `If-Range` and one range with a first byte, which every server of ranges understands. */
+/**
+ * Whether a request has `If-Range` and one range with a first byte, which every server with range support understands.
+ */
 function isResumption(headers: HeadersList): boolean {
   const specs = rangeSpecs(headers.get("range") ?? "");
   return headers.has("if-range") && specs?.length === 1 && specs[0]?.kind === "from";
@@ -148,7 +153,10 @@ function refusesOwnRange(
   return length !== undefined && !isSatisfiable(range, length);
 }
 
-/** Whether a response is an error to one client's own fill, with its own range. It must not be stored for others. */
+/**
+ * Whether a response is an error for one client's own fill, which sent that client's range. The error must not be
+ * stored for other clients.
+ */
 export const mayBeErrorOfRange = ({ part, flight }: Fetch, { status }: UpstreamResponse): boolean =>
   status >= 400 && part?.kind === "verbatim" && !flight.shared;
 
@@ -161,11 +169,13 @@ const leavesStored = ({ now }: FetchPorts, fetch: Fetch, response: UpstreamRespo
   response.meta?.personal !== true &&
   shareabilityOfResponse(fetch, response).kind === "shareable";
 
-/** Whether an answer is private and will be discarded, because its visitor then sends their whole request. */
+/** Whether a response is private and will be discarded, because its visitor then sends their whole request. */
 const isDropped = (fetch: Fetch, response: UpstreamResponse): boolean =>
   discardsPrivate(fetch) && shareabilityOfResponse(fetch, response).kind === "private";
 
-/** Asks once more: for the client's range as it was written, or for everything. */
+/**
+ * Discards a response, and has the fill repeated: for the client's range as it was written, or for the whole object.
+ */
 function fetchAgain(
   fetch: Fetch & { readonly part: PartWanted },
   response: UpstreamResponse,
@@ -176,7 +186,7 @@ function fetchAgain(
   return { kind: "again", part };
 }
 
-/** Whether the whole representation, of which this is a part, may be stored. */
+/** Whether the whole representation, of which `response` is a part, may be stored. */
 const decideWhole = (fetch: Fetch, headers: HeadersList, response: UpstreamResponse, bornAt: EpochMillis) =>
   decideStore(
     { method: "GET", url: fetch.url, headers: fetch.request.headers, personal: fetch.personal },
@@ -184,7 +194,7 @@ const decideWhole = (fetch: Fetch, headers: HeadersList, response: UpstreamRespo
     fetch.policy,
   );
 
-/** Passes a part on and stores as much of it as arrives. */
+/** Forwards a part, and stores as much of it as arrives. */
 function keepPart(
   ports: FetchPorts,
   fetch: Fetch,
@@ -204,7 +214,7 @@ function keepPart(
   return { kind: "unstored", response: { ...upstream, body }, seen: entry.seen, shared: false, reason: "part" };
 }
 
-/** Joins the part to the stored one, or fetches everything where that is not allowed. */
+/** Joins the fetched part to the stored part, or fetches the whole object if they must not be joined. */
 async function combine(
   ports: FetchPorts,
   fetch: Fetch & { readonly part: PartWanted },
@@ -244,7 +254,7 @@ async function combine(
 
 const lengthOf = ({ first, last }: ByteRange): number => last - first + 1;
 
-/** The fields of the whole representation, from the fields of a part. */
+/** The headers of the whole representation, from the headers of a part. */
 function headersOfWhole(part: HeadersList, total: number): HeadersList {
   const headers = HeadersList.from(part);
   headers.delete("content-range");

@@ -1,4 +1,4 @@
-// Which part of an object a fill requests, and which requests a stored part can answer.
+// Decides which part of an object a fill requests, and which requests a stored part can serve.
 
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { type ByteRange, selectRange } from "../../http/range.ts";
@@ -19,13 +19,16 @@ export type PartWanted =
   | { readonly kind: "verbatim"; readonly range: string; readonly ifRange: string | undefined }
   | { readonly kind: "rest"; readonly range: string; readonly ifRange: string | undefined; readonly held: Entry };
 
-/** The range a fill asks for, if not the whole object, and what may happen to the answer. */
+/** The range that a fill requests, if not the whole object, and whether the response may be split into segments. */
 export interface HowToFetch {
   readonly part?: PartWanted | undefined;
   readonly unsegmented?: true | undefined;
 }
 
-/** A well-formed `Range`. Others may join a revalidation, so one client's malformed range must not make it fail. */
+/**
+ * Matches a well-formed `Range`. Other requests may join a revalidation, so one client's malformed range must not make
+ * it fail.
+ */
 const PLAIN_RANGE = /^bytes=\d{0,15}-\d{0,15}(, ?\d{0,15}-\d{0,15})*$/;
 
 /** Whether a request is for a range of a file whose other bytes would be fetched in vain (sharing/ranges.ts). */
@@ -52,7 +55,10 @@ export function howToFetch(
   return replaced > 1 ? { part, unsegmented: true } : { part };
 }
 
-/** The range for an unstored object: a segment, or with "all" the client's own. Undefined for the whole object. */
+/**
+ * The range to fetch of an unstored object: a segment, or the client's own range if `forward` is "all". Undefined for
+ * the whole object.
+ */
 export function partToFetch({ method, headers }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
   const range = headers.get("range");
   // mutant: whole-files-for-ranges
@@ -64,7 +70,7 @@ export function partToFetch({ method, headers }: TierRequest, forward: "key" | "
 
 /**
  * The range that is sent with a revalidation, in case the file has changed (RFC 9110 section 13.2.2). A file without a
- * lifetime is revalidated for each request, so it gets the client's own range instead of a segment.
+ * lifetime is revalidated for each request, so its revalidation carries the client's own range instead of a segment.
  */
 function partIfChanged(request: TierRequest, { response, segments, part, body }: Entry): PartWanted | undefined {
   if (hasLifetime(response.freshness)) return segments && partToFetch(request, "key");
@@ -81,13 +87,13 @@ function restToFetch(held: Entry): PartWanted | undefined {
   const end = first + held.body.byteLength;
   const etag = held.response.headers.get("etag");
   const ifRange = etag !== undefined && equalsStrongly(etag, etag) ? etag : undefined;
-  // Without a strong tag the rest cannot be joined, and the whole file would follow it.
+  // Without a strong ETag the rest cannot be joined, and the whole file would be fetched afterwards.
   if (ifRange === undefined && total > SEGMENT_BYTES) return undefined;
   if (first === 0) return { kind: "rest", range: `bytes=${end}-`, ifRange, held };
   return end === total ? { kind: "rest", range: `bytes=0-${first - 1}`, ifRange, held } : undefined;
 }
 
-/** Whether an entry with a part can answer a request. */
+/** Whether a partial entry can serve a request. */
 export function canServeFromPart(request: TierRequest, entry: Entry): boolean {
   if (entry.part === undefined || request.method === "HEAD") return true;
   const { first, total } = entry.part;

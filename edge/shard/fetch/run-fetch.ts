@@ -1,6 +1,7 @@
 // Runs one fetch from the next tier, and decides whether its response is stored or only forwarded (keep.ts). A 304
 // never revives a body that was purged in the meantime. If the response varies by a header that the fill omitted, the
-// fetch is repeated with it. A response that differs from what visitors got is not shared (sharing/agreement.ts).
+// fetch is repeated with that header. A response that differs from what visitors got is not shared
+// (sharing/agreement.ts).
 
 import { targetOfUrl } from "../../../config/runtime/url/normal-url.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -28,7 +29,7 @@ import { wouldReplaceByError } from "./stored-errors.ts";
 
 const TAKES_OVERTAKEN = { takesOvertaken: true } as const;
 
-/** Runs one fetch until the head of its answer is known. Never rejects. */
+/** Runs one fetch until the head of its response is known. Never rejects. */
 export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchResult> {
   const { vector, selecting = [] } = fetch;
   const isOwn = fetch.own !== undefined;
@@ -81,13 +82,13 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const response: UpstreamResponse =
     meta !== undefined && isUnvetted(fetch.route, meta) ? { ...read, meta: { ...meta, personal: true } } : read;
   const withheld = withheldOf(fetch, response);
-  // A response made without a field that it varies by does not answer a request that has the field.
+  // A response made without a header that it varies by cannot serve a request that has the header.
   if (withheld.learned.length > 0 || withheld.unlisted.length > 0) {
     discard(response.body);
     ports.learned?.(selection(ports, fetch, response).vary);
     return runFetch(ports, withWithheld(fetch, withheld));
   }
-  // The next tier may know more than this one, and answer a whole request with a shared response.
+  // The next tier may know more than this one, and respond to a whole request with a shared response.
   const own = response.meta !== undefined && response.meta.personal !== true ? undefined : fetch.own;
   const sent = { ...fetch, own, confirm };
   const received =
@@ -111,7 +112,7 @@ function withExpectation({ request, expects }: Fetch): TierRequest {
   return { ...request, context: { ...context, fill: { ...context.fill, like } } };
 }
 
-/** Stores or forwards an answer. Synchronous where possible, so that readers attach before the body flows. */
+/** Stores or forwards a response. Synchronous where possible, so that readers attach before the body flows. */
 function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): FetchResult | Promise<FetchResult> {
   const { request, confirm, vector } = fetch;
   const ownBy = ownByVary(fetch, response);
@@ -158,8 +159,9 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
 }
 
 /**
- * Whether an error was made from all of one client's headers, and no other client has got one. With a lifetime of its
- * own, the origin has said that it is for everybody. A 429 is about its sender even then (RFC 6585 section 4).
+ * Whether an error was made from all of one client's headers, and no other client has got an error. If the error has an
+ * explicit lifetime, the origin has declared it valid for everybody. A 429 is about its sender even then (RFC 6585
+ * section 4).
  */
 function isOneClientsError(
   ports: FetchPorts,
@@ -192,7 +194,8 @@ async function mergeConfirmation(
   confirm: Entry,
   { response: notModified, seen }: Fetched,
 ): Promise<FetchResult> {
-  // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
+  // If the shield knows purges that this shard lacks, the shield's stamp could hide a purge that invalidates the stored
+  // body.
   const { purgeState } = ports;
   // mutant: 304-by-unknown-purges
   const knowsAllPurges = coversAll(purgeState.vector, seen) || (await purgeState.consult(seen)).kind !== "behind";
@@ -221,7 +224,7 @@ async function mergeConfirmation(
     return runFetch(ports, { ...fetch, confirm: undefined });
   }
   if (decision.kind === "refuse") {
-    // The new fields forbid storing it: it answers this request and is dropped.
+    // The new headers forbid storing the response. It serves this request, and is then dropped.
     const body =
       confirm.body === undefined ? ({ kind: "none" } as const) : ({ kind: "bytes", bytes: confirm.body } as const);
     return passOn(
@@ -232,7 +235,8 @@ async function mergeConfirmation(
     );
   }
   const response = { status: confirm.response.status, headers, freshness: decision.freshness };
-  // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.
+  // The row on disk keeps its old age and stamp. A prefetch rewrites the row, so that the page is also fresh after a
+  // restart.
   const isOnDisk = confirm.isOnDisk && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
   const { entry, store, ...listed } = listing(ports, fetch, { response: notModified, seen }, response, {
     ...confirm,

@@ -1,5 +1,6 @@
-// Which request headers a fill sends, and as which variant its response is stored (request/withheld.ts has the rules).
-// If /a has `Vary: X-Tenant`, a request with `X-Tenant: 7` never gets a response that was fetched without that header.
+// Decides which request headers a fill sends, and as which variant its response is stored (request/withheld.ts has the
+// rules). If /a has `Vary: X-Tenant`, a request with `X-Tenant: 7` never gets a response that was fetched without that
+// header.
 // Invariant: in every tier, each header that a fill sends beyond the key is a part of the stored response's variant.
 
 import type { Route } from "../../../config/schema/schema.ts";
@@ -25,15 +26,15 @@ import type { ShardStore } from "../store/shard-store.ts";
 import type { StoredResult, UnstoredResult } from "./flight.ts";
 import { type PartWanted, partToFetch } from "./part-wanted.ts";
 
-/** Which fields of a request are sent to the origin. */
+/** Which headers of a request are sent to the origin. */
 export interface SentFor {
-  /** Fields that select variants of this URL in addition to the route's own. */
+  /** Headers that select variants of this URL in addition to the route's own. */
   readonly selecting?: readonly string[];
   /** The response is for the requesting client alone and is not stored: the origin is sent the whole request. */
   readonly own?: "whole" | "vary" | undefined;
-  /** Fields that the response varies by and that shared fills do not send. They are reported with the response. */
+  /** Headers that the response varies by and that shared fills do not send. They are reported with the response. */
   readonly withheld?: readonly string[] | undefined;
-  /** The fill was already repeated once, to add fields that turned out to select a variant. */
+  /** The fill was already repeated once, to add headers that turned out to select a variant. */
   readonly isAgain?: true;
 }
 
@@ -44,7 +45,7 @@ interface FetchQuestion extends SentFor {
   readonly personal: boolean;
 }
 
-/** The fields sent to the origin for a request whose URL varies by `vary`. */
+/** The headers sent to the origin for a request whose URL varies by `vary`. */
 export function sentFor({ route, request }: ShardRequest, vary: readonly string[]): SentFor {
   if (unlistedIn(route, vary, request.headers).length > 0) return { own: "vary" };
   return { selecting: learnable(route, vary) };
@@ -63,7 +64,7 @@ export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">
 
 /**
  * Whether a CORS request must not use the stored response. A bucket sends `Vary: Origin` only if the request has an
- * Origin, so a font that was stored without one seems to suit everybody. `named`: the last response's `Vary`.
+ * Origin, so a font that was stored without that header seems to suit everybody. `named`: the last response's `Vary`.
  */
 export const needsOtherVariant = (
   { visitor, route }: Pick<ShardRequest, "visitor" | "route">,
@@ -86,7 +87,8 @@ export function withheldOf(
 }
 
 /**
- * The same fill, repeated with the withheld fields. If the origin then names yet another field, it is sent everything.
+ * The fill, to be repeated with the withheld headers. If the origin then names yet another header, the whole request is
+ * sent.
  */
 export function withWithheld<
   Of extends FetchQuestion & { readonly confirm: Entry | undefined; readonly part?: PartWanted | undefined },
@@ -98,7 +100,7 @@ export function withWithheld<
   return { ...fetch, confirm: undefined, own: "vary", part: partToFetch(request, "all") };
 }
 
-/** The fields that a response varies by and that shared fills do not send, if its request had any of them. */
+/** The headers that a response varies by and that shared fills do not send, if its request had any of them. */
 export function withheldToReport(
   { own, route, request }: FetchQuestion,
   { headers, meta }: UpstreamResponse,
@@ -111,7 +113,7 @@ export function withheldToReport(
   return withheld.length === 0 ? undefined : withheld;
 }
 
-/** Why a response belongs to one client because of what it varies by; undefined if it does not. */
+/** Why a response's `Vary` restricts it to one client; undefined if it does not. */
 export function ownByVary(
   { own, route, visitor }: FetchQuestion & Pick<ShardRequest, "visitor">,
   response: UpstreamResponse,
@@ -124,8 +126,9 @@ export function ownByVary(
 }
 
 /**
- * A response's variant, by its `Vary`, the headers that the fill sent, and those that the next tier selected it by.
- * `hasUnlisted`: one of these is a header that fills never send, so the response belongs to one client.
+ * A response's variant. It depends on the response's `Vary`, the headers that the fill sent, and the headers by which
+ * the next tier selected the response. `hasUnlisted`: fills never send one of these headers, so the response belongs to
+ * one client.
  */
 export function selection(
   { store }: { readonly store: ShardStore },
@@ -160,7 +163,10 @@ export function errorMadeFor(
 /** The address by which an origin tells anonymous clients apart. */
 export const senderOf = ({ context }: TierRequest): string => context.client.address ?? "unknown";
 
-/** What the tier below must know to store a response: which headers selected it, and which the origin did not get. */
+/**
+ * The metadata that the tier below needs to store a response: which headers selected it, and which headers the origin
+ * did not get.
+ */
 export function selectionMeta(
   { store }: { readonly store: ShardStore },
   { key, request, route }: ShardRequest,

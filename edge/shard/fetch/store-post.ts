@@ -1,7 +1,7 @@
-// When the response to a POST may answer later GETs of its URL: it must have an explicit lifetime and declare itself
-// that URL's representation (RFC 9110 section 9.3.3). The route has to opt in, because such a response may contain
-// anything its one sender put in, and only the origin vouches that it is for everyone. The POST itself is always
-// forwarded.
+// Decides when the response to a POST may serve later GETs of its URL. The response must have an explicit lifetime and
+// declare itself that URL's representation (RFC 9110 section 9.3.3). The route has to opt in, because such a response
+// may contain anything its one sender put in, and only the origin vouches that it is for everyone. The POST itself is
+// always forwarded.
 
 import { normalizeUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
@@ -15,7 +15,9 @@ import { mayServeOthers } from "../../sharing/recipient.ts";
 import type { UpstreamResponse } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
-/** The terms for storing the response to a POST as its URL's representation; undefined if it must not be stored. */
+/**
+ * The freshness with which a POST's response is stored as its URL's representation; undefined if it must not be stored.
+ */
 export function freshnessOfPost(
   shardRequest: ShardRequest,
   upstream: UpstreamResponse,

@@ -1,6 +1,7 @@
-// When an origin's error counts as the response for its URL. With `ttl.byStatus: { 500: 60 }`, a 500 is scouted, filled
-// and compared like a 404. Invariants: an error never replaces a response that can still answer, fresh or stale. And one
-// client's error is neither stored for others nor held against their page, because its own headers may be the cause.
+// Decides when an origin's error counts as the response for its URL. With `ttl.byStatus: { 500: 60 }`, a 500 is
+// scouted, filled and compared like a 404. Invariants: an error never replaces a response that can still be served,
+// fresh or stale. And one client's error is neither stored for other clients nor held against their page, because that
+// client's own headers may be the cause.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -18,7 +19,7 @@ import type { HeldVariant } from "../store/shard-store.ts";
 
 /** Two clients' errors confirm each other within this time. */
 const CONFIRMED_WITHIN_MILLIS = 60_000;
-/** The failing cache keys that a shard remembers. One that is forgotten costs a request. */
+/** How many failing cache keys a shard remembers. A forgotten key costs one request. */
 const FAILING_KEYS = 1_024;
 
 type Ports = Pick<ReusePorts, "store" | "purgeState" | "now">;
@@ -26,7 +27,7 @@ type StoreQuery = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly conf
 
 /**
  * Whether storing an error would evict a good response. Any variant counts, because another `Vary` evicts them all.
- * Only a status in `ttl.byStatus` may do that, and only once the response is too stale to be served.
+ * Only a status in `ttl.byStatus` may evict a good response, and only once that response is too stale to be served.
  */
 export function wouldReplaceByError(ports: Ports, query: StoreQuery, status: number): boolean {
   if (!isOriginError(status)) return false;
@@ -36,8 +37,8 @@ export function wouldReplaceByError(ports: Ports, query: StoreQuery, status: num
 }
 
 /**
- * Whether a stored page could still answer a request if the origin failed, and has been expired for less than `staleFor`.
- * Only the request's own variant counts, in any encoding: the fragment beside a whole page may rightly be empty.
+ * Whether a stored page could still be served if the origin failed, and has been expired for less than `staleFor`. Only
+ * the request's own variant counts, in any encoding: the fragment beside a whole page may rightly be empty.
  */
 export function hasUsablePage(
   ports: Ports,
@@ -60,7 +61,7 @@ function hasSameContent({ vary, variant }: HeldVariant, request: HeadersList): b
   return variantKey(names, headersOfVariant(variant)) === variantKey(names, request);
 }
 
-/** The entries of `variants` and the one being revalidated, unless they are errors or purged. */
+/** The entries of `variants` and the entry being revalidated, unless they are errors or purged. */
 const goodEntries = ({ purgeState }: Ports, query: StoreQuery, variants: readonly HeldVariant[]): Entry[] =>
   [query.confirm ?? [], variants.map(({ entry }) => entry)]
     .flat()
@@ -94,7 +95,7 @@ export class FailedClients {
   }
 }
 
-/** An immutable file answers even after the origin has deleted it. */
+/** Whether an entry may still be served, fresh or stale. An immutable file may, even if the origin has deleted it. */
 const canServe = ({ response: { freshness }, target }: Entry, now: EpochMillis): boolean =>
   target.isImmutable === true ||
   ttlOf(freshness, now) + Math.max(freshness.staleWhileRevalidateFor, freshness.staleIfErrorFor) > 0;
