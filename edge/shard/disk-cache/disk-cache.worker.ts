@@ -1,8 +1,8 @@
-// A disk cache in the SQLite database of a shard's Durable Object. The platform carries out what one task of the event loop
-// writes as one transaction, and holds back responses until it is durable. If that fails, because a disk is full, it
-// resets the object and its responses fail. So a batch is written in the next pause between responses, and nothing for
-// a while after a failure. A shard without pauses writes once a second, and a full batch is written at once. No timer
-// outlasts the batch, so an idle shard has everything on disk and is not billed.
+// A disk cache in the SQLite database of a shard's Durable Object. The platform commits all writes of one event loop
+// task as one transaction, and holds back responses until that is durable. If the commit fails because a disk is full,
+// the platform resets the object, whose responses then fail. So a batch is written in the next pause between responses,
+// and nothing is written for a while after a failure. A shard without pauses writes once a second, and a full batch is
+// written at once. No timer outlasts the batch, so an idle shard has everything on disk and is not billed.
 
 import { log } from "../../../config/runtime/log.worker.ts";
 import type { Counters } from "../../../config/runtime/metrics/counters.ts";
@@ -18,12 +18,12 @@ export const DISK_CACHE_AFTER_MILLIS = 50;
 /** How long a shard writes nothing after a failure. Its disk is probably full, and each attempt breaks responses. */
 export const DISK_CACHE_PAUSE_MILLIS = 600_000;
 
-/** The shards of this isolate that are writing, or whose last write has failed: when they may write again. */
+/** For the isolate's shards that are writing, or whose last write has failed: when each may write again. */
 const pausedUntil = new Map<string, EpochMillis>();
 
 interface ShellPorts extends DiskCachePorts {
   readonly after: After;
-  /** Gets the disk's size and counts. */
+  /** Receives the disk's size and counts. */
   readonly usage: DiskUsage;
 }
 
@@ -36,10 +36,10 @@ export class DiskCacheShell {
   readonly #capacity: Bytes;
   #countedLookups = { hits: 0, misses: 0 };
   #countedRows: EvictionCounts & { readonly written: number } = { ...noEvictions(), written: 0 };
-  /** Whether `#usage` has the current size. Reading it is a query, which a hit must not pay for. */
+  /** Whether `#usage` has the current size. Reading the size takes a query, which a hit must not pay for. */
   #isMeasured = false;
   readonly #name: string;
-  /** Nothing is written until then, because a write of this instance or an earlier one has failed. */
+  /** Nothing is written before this time, because a write of this instance or an earlier one has failed. */
   #resumesAt: EpochMillis | undefined;
   /** Writes that the disk has not confirmed yet. */
   #unconfirmed = 0;
@@ -83,7 +83,10 @@ export class DiskCacheShell {
     if (this.diskCache.batch !== "empty") await this.#write();
   }
 
-  /** Never rejects. The pause is noted first, because a failure may end this instance before any code can run. */
+  /**
+   * Writes the batch, and never rejects. The pause that follows a failure is recorded in advance, because a failure may
+   * end this instance before any code can run.
+   */
   async #write(): Promise<void> {
     const resumesAt = addMillis(this.#now(), millis(DISK_CACHE_PAUSE_MILLIS));
     pausedUntil.set(this.#name, resumesAt);
@@ -102,7 +105,7 @@ export class DiskCacheShell {
     }
   }
 
-  /** Adds what has happened since the last call. */
+  /** Adds the lookups since the last call to `counters`, and updates the disk's usage if that is outdated. */
   count(counters: Counters): void {
     const { hits, misses } = this.diskCache.counts;
     const before = this.#countedLookups;
@@ -112,7 +115,7 @@ export class DiskCacheShell {
     if (!this.#isMeasured) this.#measure();
   }
 
-  /** Leaves the size, and what was written or evicted since the last call, for the next push. */
+  /** Updates `#usage` for the next push of metrics: the size, and the rows written or evicted since the last call. */
   #measure(): void {
     const counted = { ...this.diskCache.evictions, written: this.diskCache.counts.written };
     const usage = this.#usage;
@@ -131,14 +134,17 @@ export class DiskCacheShell {
   }
 }
 
-/** Call it when the disk cache is turned off. Its rows would miss invalidations, and be served if it is turned on again. */
+/**
+ * Deletes all rows. Call this when the disk cache is turned off: the rows would miss invalidations, and be served if
+ * the cache is turned on again.
+ */
 export const deleteDiskCache = ({ sql }: Pick<DurableObjectStorage, "sql">): void =>
   void sql.exec("DROP TABLE IF EXISTS shelf");
 
 type StoredHead = { id: number; head: string };
 
 function diskCacheRows({ sql }: Pick<DurableObjectStorage, "sql">, onDelete: () => void): DiskCacheRows {
-  // Rows are found by a whole number: with a text as key, every look-up would read pieces of other rows' bodies.
+  // Rows are found by an integer: with a text key, every lookup would read pieces of other rows' bodies.
   sql.exec("CREATE TABLE IF NOT EXISTS shelf (id INTEGER PRIMARY KEY, head TEXT NOT NULL, body BLOB)");
   const bodyOf = (id: number): Uint8Array | undefined => {
     const [row] = sql.exec<{ body: ArrayBuffer | null }>("SELECT body FROM shelf WHERE id = ?", id);

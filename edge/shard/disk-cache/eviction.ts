@@ -1,6 +1,6 @@
-// Makes room on a shard's full disk. Hard-purged rows go first, because nothing can serve them. Expired and softly purged
-// rows do not, since such a row may be the only copy in an outage. Then the rows that the policy ranks lowest are evicted
-// (eviction-policy.ts). Both steps look at samples: ids are hashes, so consecutive rows are a random sample.
+// Makes room on a shard's full disk. Hard-purged rows go first, because nothing can serve them. Expired and soft-purged
+// rows do not, since such a row may be the only copy in an outage. Then the rows that the policy ranks lowest are
+// evicted (eviction-policy.ts). Both steps look at samples: ids are hashes, so consecutive rows are a random sample.
 //
 // **Decided: age is no reason to evict.** A library that is read in a loop would lose all its hits, and an old popular
 // file would give way to a crawler's downloads.
@@ -12,17 +12,20 @@ import { countVictim, type EvictionCounts, noEvictions } from "../../store/evict
 import type { EvictionPolicy } from "./eviction-policy.ts";
 import { type DiskCacheRows, entryOf, keyHashOf, parseHead } from "./row.ts";
 
-/** The rows in a sample, and the most that are evicted from it. */
+/** The number of rows in a sample, and the most rows that are evicted from one sample. */
 const SAMPLED_ROWS = 64;
 const EVICTED_TOGETHER = 16;
-/** The samples after which a write is refused, unless the policy admits every row. */
+/** A write is refused after this many samples, unless the policy admits every row. */
 const SAMPLES_FOR_A_WRITE = 8;
-/** After so many deleted rows, a write goes on only until it has freed twice the bytes that it needs. */
+/** After this many deleted rows, a write continues to evict only until it has freed twice the bytes that it needs. */
 const DELETED_FOR_A_WRITE = SAMPLES_FOR_A_WRITE * EVICTED_TOGETHER;
-/** The rows in a sample of the search for purged rows. It is smaller, because each row's headers and tags are parsed. */
+/**
+ * The rows in a sample of the search for purged rows. This sample is smaller, because each row's headers and tags are
+ * parsed.
+ */
 const SEARCHED_ROWS = 32;
 
-/** `size`: bytes of the body. */
+/** A row's id, and the `size` of its body in bytes. */
 interface SizedRow {
   readonly id: number;
   readonly size: number;
@@ -40,12 +43,12 @@ export class Eviction {
   readonly #policy: EvictionPolicy;
   /** The id after the last sample for eviction. */
   #next = 0;
-  /** The search for purged rows: the id after its last sample, and the purge set's version when it left the first row. */
+  /** The search for purged rows: the id after its last sample, and the purge set's version when this pass began. */
   #search = { next: 0, version: -1 };
   /** The last version of the purge set under which all rows were searched. */
   #searchedVersion = -1;
   #deletedRows = 0;
-  /** Since this instance began. */
+  /** The rows that were evicted or refused since this instance began. */
   readonly counts: EvictionCounts = noEvictions();
 
   constructor(rows: DiskCacheRows, capacity: Bytes, policy: EvictionPolicy) {
@@ -55,8 +58,8 @@ export class Eviction {
   }
 
   /**
-   * Deletes rows until `needed` bytes are free for the new `row`. Returns whether they are. A disk that is far above a
-   * lowered capacity shrinks over many writes, because the shard answers no request while it deletes.
+   * Deletes rows until `needed` bytes are free for the new `row`. Returns whether the row fits. A disk that is far
+   * above a lowered capacity shrinks over many writes, because the shard serves no request while it deletes.
    */
   makeRoomFor(row: SizedRow, needed: number, context: WriteContext): boolean {
     const before = { size: this.#rows.size, deletedRows: this.#deletedRows };
@@ -76,7 +79,10 @@ export class Eviction {
     return hasRoom;
   }
 
-  /** Reading heads is slow, so the search pauses at the first full sample without a purged row. The next write resumes it. */
+  /**
+   * Deletes hard-purged rows. Reading heads is slow, so the search pauses at the first full sample without a purged
+   * row. The next write resumes the search.
+   */
   #deletePurged(isDone: () => boolean, purges: PurgeSet | undefined): void {
     if (purges === undefined || purges.isEmpty) return;
     while (!isDone() && this.#searchedVersion !== purges.version) {
@@ -127,7 +133,10 @@ export class Eviction {
     this.#deletedRows += 1;
   }
 
-  /** A sample continues at the first row. Otherwise the last few rows would be compared only with each other. */
+  /**
+   * The next sample for eviction. It wraps around to the first row, or the last few rows would be compared only with
+   * each other.
+   */
   #sample(): readonly SizedRow[] {
     const last = this.#rows.rowsFrom(this.#next, SAMPLED_ROWS);
     const first = last.length < SAMPLED_ROWS ? this.#rows.rowsFrom(0, SAMPLED_ROWS - last.length) : [];
@@ -143,7 +152,7 @@ function inspect(json: string, purges: PurgeSet | undefined): { entry: Entry; ve
     const head = parseHead(json);
     if (head === undefined) return undefined;
     const entry = entryOf(head, undefined, undefined);
-    // A segment's row lacks its file's tags and headers. As an immutable one, it matches no purge that spares the file.
+    // A segment's row lacks its file's tags and headers. Marked immutable, it matches no purge that spares the file.
     const target = entry.objectBytes === undefined ? entry.target : { ...entry.target, isImmutable: true as const };
     return { entry, verdict: purges?.verdict(target, entry.seen) ?? "alive" };
   } catch {

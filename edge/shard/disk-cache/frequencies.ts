@@ -2,7 +2,7 @@
 // in TinyLFU (Einziger, Friedman and Manes 2017). Keys share counters, so an estimate may be too high. That costs a
 // write or an eviction, never a wrong response.
 
-/** One byte each, and enough for 100,000 keys. */
+/** The sketch's counters take one byte each. This many are enough for 100,000 keys. */
 const FREQUENCY_COUNTERS = 2 ** 18;
 const MAX = 255;
 
@@ -10,12 +10,12 @@ export class Frequencies {
   readonly #counters: Uint8Array;
   #added = 0;
 
-  /** `counters`: a power of two; one byte each. */
+  /** `counters`: how many counters of one byte the sketch has. Must be a power of two. */
   constructor(counters: number = FREQUENCY_COUNTERS) {
     this.#counters = new Uint8Array(counters);
   }
 
-  /** Counts a request for a key with this hash, a whole number up to 2^52. */
+  /** Counts a request for a key with this hash, an integer up to 2^52. */
   add(hash: number): void {
     const [first, second] = this.#slotsOf(hash);
     const count = Math.min(MAX, this.of(hash) + 1);
@@ -28,13 +28,13 @@ export class Frequencies {
     for (const [slot, counter] of this.#counters.entries()) this.#counters[slot] = counter >> 1;
   }
 
-  /** 0 to 255. */
+  /** The estimated number of recent requests for a key with this hash, from 0 to 255. */
   of(hash: number): number {
     const [first, second] = this.#slotsOf(hash);
     return Math.min(this.#counters[first] ?? 0, this.#counters[second] ?? 0);
   }
 
-  /** The low and the high half of the hash are independent. */
+  /** A key's two counters. The low and the high half of the hash are independent. */
   #slotsOf(hash: number): readonly [number, number] {
     return [hash % this.#counters.length, Math.floor(hash / 2 ** 26) % this.#counters.length];
   }

@@ -1,7 +1,7 @@
 // The format of an entry on disk: a JSON head and the body. A row records its cache key, its route's storing policy and
 // the addresses of alternative origins. So after a change of `ttl`, for example, old rows are no longer used.
 //
-// Each row also has its own `Vary`. A separate row for that would double the billed writes, and its eviction would
+// Each row also has its own `Vary`. A separate row for `Vary` would double the billed writes, and its eviction would
 // leave outdated variants behind.
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
@@ -31,7 +31,7 @@ export interface DiskCacheRow {
 export interface FoundRow<Head = string> {
   readonly id: number;
   readonly head: Head;
-  /** Call it before anything changes the rows. */
+  /** Reads the body. Call this before anything changes the rows. */
   readonly body: () => Uint8Array | undefined;
 }
 
@@ -40,12 +40,15 @@ export interface IdRange {
   readonly last: number;
 }
 
-/** The rows, in a storage that outlives the shard. All functions are synchronous and throw if the storage fails. */
+/**
+ * The disk cache's rows, in storage that outlives the shard. All functions are synchronous and throw if the storage
+ * fails.
+ */
 export interface DiskCacheRows {
   rowsIn(ids: IdRange): readonly FoundRow[];
-  /** Writes all of them, or none. */
+  /** Writes all of `rows`, or none. */
   write(rows: readonly DiskCacheRow[]): void;
-  /** The next rows from `id` on, in ascending order, at most `count`; `size` in bytes of the body. */
+  /** At most `count` rows from `id` on, in ascending order. `size`: the bytes of a row's body. */
   rowsFrom(id: number, count: number): readonly { readonly id: number; readonly size: number }[];
   delete(id: number): void;
   deleteRange(ids: IdRange): void;
@@ -65,21 +68,22 @@ export interface RowHead extends RowKey {
     readonly storedAt: EpochMillis;
     readonly segments?: SegmentSet | undefined;
     readonly objectBytes?: number | undefined;
-    /** Version of the policy under which it was stored. */
+    /** The version of the policy under which the response was stored. */
     readonly policy: string;
   };
 }
 
 /**
  * A row's id joins three hashes: of the URL (32 bits), the key (14) and the variant (6). So one range of ids deletes a
- * URL, and one finds all variants of a key. Clients choose variants, and six bits also limit those to 64.
+ * URL, and a smaller range finds all variants of a key. Clients choose variants, and six bits also limit a key to 64
+ * variants.
  */
 const KEYS_PER_URL = 2 ** 14;
 const VARIANTS_PER_KEY = 2 ** 6;
 
 const idsWith = (hash: number, ids: number): IdRange => ({ first: hash * ids, last: (hash + 1) * ids - 1 });
 
-/** The ids of a URL's rows. Another URL rarely has the same ones, and then loses its rows as well. */
+/** The ids of a URL's rows. Another URL rarely has the same ids, and then loses its rows as well. */
 export const idsOfUrl = (url: string): IdRange => idsWith(hash32(url), KEYS_PER_URL * VARIANTS_PER_KEY);
 
 export const keyHash = ({ key, url }: Pick<CacheKey, "key" | "url">): number =>
@@ -88,7 +92,7 @@ export const keyHash = ({ key, url }: Pick<CacheKey, "key" | "url">): number =>
 /** The hash of the key that has a row of this id. */
 export const keyHashOf = (id: number): number => Math.floor(id / VARIANTS_PER_KEY);
 
-/** The ids of a key's rows. Other keys of its URL may have the same ones. */
+/** The ids of a key's rows. Other keys of its URL may have the same ids. */
 export const idsOfKey = (rowKey: Pick<CacheKey, "key" | "url">): IdRange => idsWith(keyHash(rowKey), VARIANTS_PER_KEY);
 
 /** The id of a variant's row. Rows contain key and variant, so a collision only costs one of the two entries. */
@@ -114,7 +118,7 @@ export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy:
   return { id: rowId({ key, url }, variant), head: JSON.stringify(head), body };
 }
 
-/** What a row's head says; undefined if it is damaged, or of another version of this format. */
+/** Parses a row's head; undefined if the head is damaged, or has another version of this format. */
 export function parseHead(json: string): RowHead | undefined {
   let head: RowHead | null;
   try {
@@ -125,14 +129,19 @@ export function parseHead(json: string): RowHead | undefined {
   return head?.v === 2 ? head : undefined;
 }
 
-/** Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. Its old age is safe. */
+/**
+ * Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. The row's old age is
+ * safe.
+ */
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
   rulesOf(before) === rulesOf(after) && before.headers.has(DROPPED_AT_HEADER) === after.headers.has(DROPPED_AT_HEADER);
 
 const rulesOf = ({ status, headers, freshness }: StoredResponse): string =>
   JSON.stringify([{ ...freshness, bornAt: 0 }, headers.get("vary"), tagsOf(headers), isImmutable({ status, headers })]);
 
-/** Whether a row's entry was stored under the route's present policy, and none of its origins has moved since. */
+/**
+ * Whether a row's entry was stored under the route's present policy, and none of the route's origins has moved since.
+ */
 export const isUsable = (head: RowHead, policy: Policy): boolean =>
   (head.response.policy === versionOf(policy) || differsOnlyForCookies(head, policy)) && !hasMoved(head, policy);
 
@@ -141,11 +150,11 @@ const differsOnlyForCookies = ({ response }: RowHead, policy: Policy): boolean =
   response.policy === versionOf({ ...policy, storeSetCookie: "explicit" }) &&
   response.fields.every(([name]) => name !== "set-cookie");
 
-/** An origin that was added or removed has not moved. */
+/** Whether an origin's address has changed since the row was stored. Adding or removing an origin does not count. */
 const hasMoved = ({ otherAddresses: before = [] }: RowHead, { otherAddresses: now = [] }: Policy): boolean =>
   before.some(([origin, address]) => now.some(([name, present]) => name === origin && present !== address));
 
-/** The entry in a usable row. `target`: what purges are compared with, if the row does not say it. */
+/** The entry in a usable row. `target`: the purge target, if the row does not provide it. */
 export function entryOf(
   { url, response }: RowHead,
   body: Uint8Array | undefined,

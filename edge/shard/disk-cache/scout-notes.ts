@@ -1,4 +1,4 @@
-// Keeps scouts' results on disk. On a quiet site, a shard loses its memory between two visits of /about. Every visitor
+// Stores scouts' results on disk. On a quiet site, a shard loses its memory between two visits of /about. Every visitor
 // would then be the first, and the page would never be cached. A lost note only costs one more scout.
 //
 // Notes are rows with negative ids, which lookups and eviction skip. They have a fixed number of slots, chosen by hash.
@@ -10,13 +10,16 @@ import type { ScoutNote } from "../../sharing/predictor.ts";
 import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
 
 const MAX_NOTES = 16_384;
-/** A note has about 400 characters, and more if its response has many tags. */
+/** The size limit of a note. A note has about 400 characters, and more if its response has many tags. */
 const NOTE_BYTES = 4 * KiB;
-/** The most that notes take of the disk. */
+/** The largest share of the disk that notes may occupy. */
 const SHARE_OF_DISK = 1 / 16;
-/** Rows are billed. A shard that sees more new URLs than this is busy, and keeps its isolate. */
+/**
+ * The rate limit for writing notes, because rows are billed. A shard that sees more new URLs than this is busy, and
+ * keeps its isolate.
+ */
 export const NOTE_RATE = { burst: 100, perSecond: 0.05 } as const;
-/** After a week, the page has probably changed. */
+/** Notes expire after a week, because the page has probably changed by then. */
 export const NOTE_MILLIS = 7 * 86_400_000;
 
 /** The JSON in `DiskCacheRow.head`. */
@@ -42,7 +45,7 @@ export class ScoutNotes {
     return this.#unwritten.size > 0;
   }
 
-  /** Returns whether the note will be written. */
+  /** Queues a note for the next batch. Returns whether the note will be written. */
   offer(key: string, note: ScoutNote, now: EpochMillis): boolean {
     const head = JSON.stringify({ keyHash: shortHash(key), at: now, note } satisfies NoteHead);
     if (head.length > NOTE_BYTES) return false;
@@ -65,7 +68,7 @@ export class ScoutNotes {
     return rows;
   }
 
-  /** Throws if the row cannot be read. */
+  /** The unexpired note for a key, if there is one. Throws if its row cannot be read. */
   find(key: string, now: EpochMillis): ScoutNote | undefined {
     const id = this.#idOf(key);
     const [row] = this.#rows.rowsIn({ first: id, last: id });

@@ -1,6 +1,7 @@
 // Sends the messages of a shard, which is one of a region's caches, to the hub, which keeps the region's log of purges.
-// `callHub` fetches the purges that the shard lacks, and a lease: the brief permission to serve without asking again.
-// `tellHub` reports the URLs that a POST, PUT or DELETE has changed, so that their old responses are no longer served.
+// `callHub` fetches the purges that the shard lacks, and a lease: the brief permission to serve without contacting the
+// hub again. `tellHub` reports the URLs that a POST, PUT or DELETE has changed, so that their old responses are no
+// longer served.
 
 import { callNode } from "../../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
@@ -32,14 +33,14 @@ interface HubCaller {
   readonly appliesIn: Millis;
 }
 
-/** The messages about URLs that a POST, PUT or DELETE has changed, and the hub's answers, by path. */
+/** The messages about URLs that a POST, PUT or DELETE has changed, and the hub's responses, by path. */
 interface ChangeCalls {
   "/changed": [ChangedRequest, ChangedResponse];
   "/unshield": [UnshieldRequest, UnshieldResponse];
   "/reshield": [ReshieldRequest, ReshieldResponse];
 }
 
-/** Sends one of the `ChangeCalls`. Rejects if the hub does not answer in time. */
+/** Sends one of the `ChangeCalls`. Rejects if the hub does not respond in time. */
 export const tellHub = <Path extends keyof ChangeCalls>(
   { env, region, after }: Pick<HubCaller, "env" | "region" | "after">,
   path: Path,
@@ -47,10 +48,16 @@ export const tellHub = <Path extends keyof ChangeCalls>(
 ): Promise<ChangeCalls[Path][1]> =>
   callNode(nodesOf(env).hub(region), { path, message, timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis, after });
 
-/** Only older releases may omit `takesHashes`: without it, every folded purge is widened. */
+/**
+ * A sync request of this release. Only older releases may omit `takesHashes`: without it, every folded purge is
+ * widened.
+ */
 type OwnSyncRequest = SyncRequest & { readonly takesHashes: true };
 
-/** `vector` names the purges that the shard has, and `want` those that it needs. Rejects if the hub is too slow. */
+/**
+ * Requests purges and a lease from the hub. `vector` names the purges that the shard has, and `want` those that it
+ * needs. Rejects if the hub is too slow.
+ */
 export async function callHub(
   { env, region, shard, after, appliesIn }: HubCaller,
   vector: Vector,

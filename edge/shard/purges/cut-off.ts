@@ -1,6 +1,6 @@
-// What a shard may serve when it cannot get a lease, and so may have missed a purge. The route's `whenCutOff` chooses:
-// serve what is stored, for a minute at most; revalidate everything; or refuse. A shield never answers from its store
-// without a lease, because the shard below would store that response and keep serving it.
+// Decides what a shard may serve when it cannot get a lease, and so may have missed a purge. The route's `whenCutOff`
+// chooses: serve what is stored, for a minute at most; revalidate everything; or refuse. A shield never serves from its
+// store without a lease, because the shard below would store that response and keep serving it.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis } from "../../../config/runtime/units.ts";
@@ -11,12 +11,13 @@ import type { Tier } from "../../tier/wire.ts";
 import type { LeaseState } from "./purge-state.ts";
 
 /**
- * `full`: there is a lease. `serve`: stored responses may be served without one. `ask`: they must be revalidated. A
- * pending lease counts as `full`, because the request waits for it before it answers (cached-request.ts).
+ * How far a shard may trust its stored responses. `full`: there is a lease. `serve`: stored responses may be served
+ * without a lease. `ask`: they must be revalidated. A pending lease counts as `full`, because the shard waits for that
+ * lease before it responds (cached-request.ts).
  */
 export type Trust = "full" | "serve" | "ask" | "refuse";
 
-/** How far the known purges can be trusted at `now`. Requests that require newer knowledge have been refused before. */
+/** How far the known purges can be trusted at `now`. Requests that require newer purges have already been refused. */
 export function trustOf(leaseState: LeaseState, route: Pick<Route, "whenCutOff">, tier: Tier, now: EpochMillis): Trust {
   if (leaseState.kind === "leased" || leaseState.kind === "pending") return "full";
   if (route.whenCutOff === "refuse" || leaseState.kind === "behind") return "refuse";
@@ -25,7 +26,7 @@ export function trustOf(leaseState: LeaseState, route: Pick<Route, "whenCutOff">
 }
 
 /**
- * Whether a 304 proves that a stored response is what the origin has now. Only a strong tag does: two versions can
- * share a date or a weak tag, and without a lease a purge between them may be unknown.
+ * Whether a 304 proves that a stored response is what the origin has now. Only a strong ETag does: two versions can
+ * share a date or a weak ETag, and without a lease a purge between them may be unknown.
  */
 export const isProvenByConfirmation = (headers: HeadersList): boolean => isStrong(headers.get("etag"));

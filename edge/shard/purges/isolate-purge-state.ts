@@ -1,6 +1,6 @@
-// The purges and the lease that a region's shards share within an isolate, so that one answer of the hub serves them
-// all. It outlives a shard's Durable Object. It holds only data and no promises: if the object behind a promise were
-// evicted, the others would wait for ever.
+// The purges and the lease that a region's shards share within an isolate, so that one response from the hub serves
+// them all. This state outlives a shard's Durable Object. It holds only data and no promises: if the object behind a
+// promise were evicted, the other shards would wait for ever.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -19,47 +19,55 @@ import { timeLeft } from "../../tier/lease.ts";
 
 type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
 
-/** A hub that loses its log gets a new id. Old messages may still arrive, so the changes of several ids are kept. */
+/**
+ * A hub that loses its log gets a new id. Old messages may still arrive, so the changes of several ids are retained.
+ */
 const HUB_LOGS = 4;
 
 export class IsolatePurgeState {
   readonly purges: PurgeSet;
-  /** Regions that take no clients, by the hub's last answer. */
+  /** The regions that accept no clients, according to the hub's last response. */
   drained: readonly RegionId[] = [];
-  /** Among which shards the region's keys are divided, by the hub's last answer. The same object until that changes. */
+  /**
+   * The shards among which the region's keys are divided, according to the hub's last response. The object is replaced
+   * only when the ring changes.
+   */
   ring: RegionRing | undefined;
   #versions: ActiveVersions = {};
-  /** False until the hub has named the versions, or a shard has restored them. */
+  /** False until the hub has named the configuration's versions, or a shard has restored them. */
   knowsVersions = false;
-  /** The latest changes by hub id, and the id in the hub's last answer. */
+  /** The latest changes by hub id, and the id in the hub's last response. */
   readonly #changes = new Map<HubId, RegionChanges>();
   #hub: HubId | undefined;
-  /** Likewise, the latest list of unshielded URLs. */
+  /** The latest list of unshielded URLs, by hub id. */
   readonly #unshielded = new Map<HubId, RegionChanges>();
-  /** A purged URL has other spellings under each version of the configuration. */
+  /**
+   * One writer of recent purges for each version of the configuration, because a purged URL has other spellings under
+   * each.
+   */
   readonly #writers = new WeakMap<Config["routes"], RecentPurgesWriter>();
   readonly #recentScopes: number | undefined;
   #describedAt = epochMillis(0);
   /** When the lease expires; undefined if there never was one. */
   leasedUntil: EpochMillis | undefined;
-  /** When the provisional lease expires, which only routes that serve while cut off may use. */
+  /** When the provisional lease expires. Only routes that serve while cut off may use that lease. */
   #provisionalUntil: EpochMillis | undefined;
-  /** The length of the long leases that edges may get, and the end of the lease with which the hub permitted that. */
+  /** The length of the long leases that edges may get, and the end of the lease with which the hub permitted them. */
   #permit: { readonly length: Millis; readonly until: EpochMillis } | undefined;
-  /** When the hub last refused a lease or did not answer; undefined after it granted one. */
+  /** When the hub last refused a lease or did not respond; undefined after it has granted a lease. */
   refusedAt: EpochMillis | undefined;
-  /** When the hub was last overloaded. It is then left alone for a while. */
+  /** When the hub was last overloaded. It then gets no requests for a while. */
   overloadedAt: EpochMillis | undefined;
   /** Until when edges and other shards may still serve the responses that were sent to them. */
   #sentUntil = epochMillis(0);
-  /** The same, but only for responses that were sent before the latest purge arrived. */
+  /** Like `#sentUntil`, but only for responses that were sent before the latest purge arrived. */
   #olderUntil = epochMillis(0);
   /** Purges that this isolate has heard of but its hub could not supply, and since when. */
   #gap: { readonly heard: Vector; readonly since: EpochMillis } | undefined;
   /** When the latest successful request to the hub was sent: every purge that the hub knew then is known here. */
   syncedAt: EpochMillis | undefined;
 
-  /** `recentScopes`: fewer than usual in tests. */
+  /** `recentScopes`: lets tests lower the number of recently purged scopes that edges get. */
   constructor(purges: PurgeSet, recentScopes?: number) {
     this.purges = purges;
     this.#recentScopes = recentScopes;
@@ -69,7 +77,9 @@ export class IsolatePurgeState {
     return this.purges.vector;
   }
 
-  /** How long the lease still lasts. 0 without one, or if the clock was set back to before it was requested. */
+  /**
+   * How long the lease still lasts. 0 without a lease, or if the clock was set back to before the lease was requested.
+   */
   leaseLeft(now: EpochMillis): Millis {
     // mutant: lease-for-ever, with millis(this.leasedUntil === undefined ? 0 : 2_000)
     return this.#left(this.leasedUntil, now);
@@ -79,13 +89,17 @@ export class IsolatePurgeState {
     return this.#left(this.#provisionalUntil, now);
   }
 
-  /** Both leases begin with the latest request that the hub has answered. */
+  /**
+   * The time left of the real or the provisional lease. Both begin with the latest request to which the hub has
+   * responded.
+   */
   #left(until: EpochMillis | undefined, now: EpochMillis): Millis {
     return timeLeft(until === undefined ? undefined : { from: this.syncedAt ?? epochMillis(0), until }, now);
   }
 
   /**
-   * Which version of the configuration each region uses, by the hub's last answer. The same object until that changes.
+   * Which version of the configuration each region uses, according to the hub's last response. The object is replaced
+   * only when the versions change.
    */
   get versions(): ActiveVersions {
     return this.#versions;
@@ -98,12 +112,15 @@ export class IsolatePurgeState {
     return isPermitted && this.leaseLeft(now) > 0 ? this.#permit?.length : undefined;
   }
 
-  /** The hub permits long leases of `length` until `until`, the end of the lease in the same answer. */
+  /**
+   * Records that the hub permits long leases of `length`. The permit ends at `until`, with the lease from the same
+   * response.
+   */
   permitted(length: Millis, until: EpochMillis): void {
     this.#permit = { length, until };
   }
 
-  /** Applies purges. `gap`: purges before them are missing. */
+  /** Applies purges. `gap`: some purges before `delta` are missing. */
   merge(delta: PurgeDelta, now: EpochMillis): { readonly gap: boolean } {
     const { version } = this.purges;
     const merged = this.purges.merge(delta, now);
@@ -112,12 +129,12 @@ export class IsolatePurgeState {
     return merged;
   }
 
-  /** The changes by unsafe methods that edges must know; undefined if the hub has not said. */
+  /** The changes by unsafe methods that edges must know; undefined if the hub has not sent them. */
   get changes(): RegionChanges | undefined {
     return this.#hub === undefined ? undefined : this.#changes.get(this.#hub);
   }
 
-  /** Takes over the hub's changes, unless later ones are known. */
+  /** Adopts the hub's changes, unless later changes are known. */
   mergeChanges(changes: RegionChanges): void {
     if (changes.count <= (this.#changes.get(changes.hub)?.count ?? -1)) return;
     setLatest(this.#changes, changes.hub, changes, HUB_LOGS);
@@ -130,7 +147,7 @@ export class IsolatePurgeState {
     return (this.#hub === undefined ? undefined : this.#unshielded.get(this.#hub)?.scopes) ?? [];
   }
 
-  /** Takes over the hub's list, unless a later one is known. */
+  /** Adopts the hub's list of unshielded URLs, unless a later list is known. */
   mergeUnshielded(list: RegionChanges): void {
     if (list.count > (this.#unshielded.get(list.hub)?.count ?? 0))
       setLatest(this.#unshielded, list.hub, list, HUB_LOGS);
@@ -148,13 +165,18 @@ export class IsolatePurgeState {
     this.#sentUntil = epochMillis(Math.max(this.#sentUntil, until));
   }
 
-  /** How long lower tiers may still serve responses from before the latest purge or change. Its receipt waits for that. */
+  /**
+   * How long lower tiers may still serve responses from before the latest purge or change. The receipt of that purge
+   * waits this long.
+   */
   appliesIn(now: EpochMillis): Millis {
-    // More than a response is ever valid for means that the clock was set back.
+    // A time longer than any response's validity means that the clock was set back.
     return millis(Math.min(SHARD_LIMITS.sentValidMillis, Math.max(0, this.#olderUntil - now)));
   }
 
-  /** Adopts the ring and the versions from a hub's answer, unless a later request has been answered first. */
+  /**
+   * Adopts the ring and the versions from a hub's response, unless the response to a later request has arrived first.
+   */
   describe({ ring, versions = {}, changes }: RegionDescription, requestedAt: EpochMillis, now: EpochMillis): void {
     if (requestedAt < this.#describedAt && this.#describedAt <= now) return;
     this.#describedAt = requestedAt;
@@ -175,7 +197,8 @@ export class IsolatePurgeState {
 
   /**
    * Whether missing purges are lost for good. Say `weur.9` has arrived, but `weur.8` has not. A hub that grants leases
-   * hears the others regularly. If it still lacks `weur.8` after that time, the only disk that had it is gone.
+   * hears from the other hubs regularly. If the hub still lacks `weur.8` after that interval, the only disk that had
+   * this purge is gone.
    */
   isGapLost(heard: Vector, now: EpochMillis): boolean {
     if (this.#gap !== undefined && coversAll(this.purges.vector, this.#gap.heard)) this.#gap = undefined;
@@ -183,14 +206,17 @@ export class IsolatePurgeState {
     return this.#gap !== undefined && now - this.#gap.since > LIMITS.hearingMillis + LIMITS.leaseMillis;
   }
 
-  /** Records a lease, which counts from `requestedAt`. It never shortens one that another shard has got. */
+  /** Records a lease, which counts from `requestedAt`. This never shortens a lease that another shard has got. */
   granted(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
     // mutant: lease-from-the-response, with latest(this.leasedUntil, addMillis(now, lease), addMillis(now, lease))
     this.leasedUntil = latest(this.leasedUntil, addMillis(requestedAt, lease), addMillis(now, lease));
     this.refusedAt = undefined;
   }
 
-  /** Records a provisional lease. It uses up the minute for which a route serves while cut off, and starts no new one. */
+  /**
+   * Records a provisional lease. It uses up the minute for which a route serves while cut off, and starts no new
+   * minute.
+   */
   grantedProvisionally(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
     // mutant: a-minute-after-the-provisional, with $ this.leasedUntil = addMillis(requestedAt, millis(0));
     this.#provisionalUntil = latest(this.#provisionalUntil, addMillis(requestedAt, lease), addMillis(now, lease));

@@ -1,12 +1,12 @@
 // Keeps a shard's purges up to date. The region's hub sends all purges that it knows together with a *lease*:
 // permission to serve for two seconds, counted from the shard's request. A shard that misses a purge thus notices
-// within that time. It requests a lease when needed, and renews it in the background at half its life. Pushed purges do
-// not extend it. A shard that gets none is cut off (cut-off.ts). Shards in one isolate share both
-// (isolate-purge-state.ts).
+// within that time. The shard requests a lease when needed, and renews it in the background at half its life. Pushed
+// purges do not extend the lease. A shard that gets no lease is cut off (cut-off.ts). Shards in one isolate share their
+// purges and their lease (isolate-purge-state.ts).
 //
-// After an idle period, the hub must contact other hubs before it grants a lease. It answers "pending", and the shard
-// asks again in the background. Meanwhile fetches may start, and routes that serve while cut off may get a provisional
-// lease.
+// After an idle period, the hub must contact other hubs before it grants a lease. The hub responds with "pending", and
+// the shard repeats its request in the background. Meanwhile fetches may start, and routes that serve while cut off may
+// get a provisional lease.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/platform/object-error.ts";
@@ -21,16 +21,18 @@ import type { ApplyRequest, SyncRequest, SyncResponse } from "../../../control-p
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { IsolatePurgeState } from "./isolate-purge-state.ts";
 
-/** A lease with less time left is renewed before use, because the response still has to reach a distant edge. */
+/**
+ * A lease with less than this time left is renewed before use, because the response still has to reach a distant edge.
+ */
 export const LEASE_SHORT_MILLIS = 250;
-/** For this long after the hub has refused a lease, it is asked only in the background. */
+/** For this long after the hub has refused a lease, the shard calls the hub only in the background. */
 export const LEASE_RETRY_MILLIS = 1_000;
-/** After so many leases in a row that have expired on their way, a shard goes on without one. */
+/** After this many leases in a row have expired in transit, a shard continues without a lease. */
 export const EXPIRED_LEASES = 3;
 /** The most hub ids in one request for purges. Clients can invent ids, but a region has only a few real ones. */
 const WANTED_HUBS = 64;
 
-/** Under which conditions a request may be answered. */
+/** Under which conditions a request may be served. */
 export type LeaseState =
   /** The lease is live, and the shard has all purges that the request requires. */
   | { readonly kind: "leased" }
@@ -41,14 +43,16 @@ export type LeaseState =
   /** The request knows of purges that neither the shard nor its hub could get. */
   | { readonly kind: "behind" };
 
-/** Asks the hub for what lies beyond `vector`; `want` is a vector that the hub should first get from its peers. */
+/**
+ * Requests the purges beyond `vector` from the hub. `want` is a vector that the hub should first get from its peers.
+ */
 export type CallHub = (
   vector: Vector,
   want: Vector | undefined,
   when: Pick<SyncRequest, "atOnce">,
 ) => Promise<SyncResponse>;
 
-/** The route for which a lease is needed. Without one, a provisional lease does not count. */
+/** The route for which a lease is needed. Without a route, a provisional lease does not count. */
 export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 
 /** A use for which a provisional lease is enough. */
@@ -59,9 +63,12 @@ export class PurgeState {
   #syncing: Promise<void> | undefined;
   /** The background request for a lease that is pending. */
   #pending: Promise<void> | undefined;
-  /** The purges that the next request to the hub asks for. */
+  /** The purges that the next request to the hub will name in `want`. */
   #wanted: Vector = EMPTY_VECTOR;
-  /** When this shard last confirmed a change before its shields. An earlier instance may have, just before this one. */
+  /**
+   * When this shard last confirmed a change before its shields did. An earlier instance may have done so just before
+   * this instance began.
+   */
   #changedAt: EpochMillis;
   readonly #callHub: CallHub;
   readonly #now: () => EpochMillis;
@@ -81,7 +88,7 @@ export class PurgeState {
     return this.purges.vector;
   }
 
-  /** Until the hub answers for the first time, the versions that a shard has stored count. */
+  /** Uses the configuration's versions that a shard has stored, until the hub responds for the first time. */
   async restoreVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
     const versions = this.isolate.knowsVersions ? undefined : await stored();
     if (versions !== undefined && !this.isolate.knowsVersions) this.isolate.useVersions(versions);
@@ -92,7 +99,7 @@ export class PurgeState {
     return this.isolate.leaseLeft(this.#now());
   }
 
-  /** The same for a route, which may be able to use a provisional lease. */
+  /** Like `leaseLeft`, but counts a provisional lease if the route may use one. */
   leaseLeftFor(route: LeaseUse): Millis {
     // mutant: provisional-for-every-route
     const mayUse = route?.whenCutOff === "serve";
@@ -104,8 +111,8 @@ export class PurgeState {
   }
 
   /**
-   * Records that a response is sent now, and returns how long the tier below may use it: until the lease ends, or else
-   * `until`. The time is capped, because the next purge must wait for it.
+   * Records that a response is sent now, and returns how long the tier below may use it: until the lease ends, or
+   * without a lease until `until`. The time is capped, because the next purge must wait that long.
    */
   send(until: EpochMillis | undefined, route?: LeaseUse): Millis | undefined {
     const now = this.#now();
@@ -123,20 +130,21 @@ export class PurgeState {
     return this.isolate.appliesIn(this.#now());
   }
 
-  /** How long ago the hub last answered. */
+  /** How long ago the hub last responded. */
   get syncAge(): Millis {
     const { syncedAt } = this.isolate;
     return millis(syncedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - syncedAt);
   }
 
-  /** The shard confirms a change whose URLs the hub has listed as unshielded. */
+  /** Records that the shard confirms a change whose URLs the hub has listed as unshielded. */
   noteUnshieldedChange(): void {
     this.#changedAt = this.#now();
   }
 
   /**
    * Whether the shields may have a response for this canonical URL from before a change that the region has confirmed.
-   * The hub sends its list only to isolates that have synced within a lease. So without a later sync, any URL may be on it.
+   * The hub sends its list of unshielded URLs only to isolates that have synced within a lease. So without a later
+   * sync, any URL may be on the list.
    */
   isUnshielded(url: string): boolean {
     const { syncedAt, unshielded } = this.isolate;
@@ -148,7 +156,7 @@ export class PurgeState {
   /**
    * Makes sure that purges up to `vector` are known, and requests a lease if there is none. Costs nothing under a live
    * lease; waits for the hub at most `syncTimeoutMillis` (then the shell's call rejects). A hub that refused a moment
-   * ago is asked in the background, so that requests do not each wait for it while a region is lost.
+   * ago is called in the background, so that requests do not each wait for that hub while a region is lost.
    */
   async consult(vector: Vector, route?: LeaseUse): Promise<LeaseState> {
     const covers = coversAll(this.vector, vector);
@@ -167,7 +175,7 @@ export class PurgeState {
     return this.isPending(route) ? { kind: "pending" } : this.#stateFor(route);
   }
 
-  /** Gets the hub's latest purges, unless a recent lease has brought them. It does not wait for a pending lease. */
+  /** Gets the hub's latest purges, unless a recent lease has brought them. Does not wait for a pending lease. */
   refresh(): Promise<LeaseState> {
     return this.consult(EMPTY_VECTOR, ANY_LEASE);
   }
@@ -180,14 +188,14 @@ export class PurgeState {
     return this.#stateFor(route);
   }
 
-  /** Whether a route has no lease, but one is worth waiting for. */
+  /** Whether a route has no lease, but a pending lease is worth waiting for. */
   isPending(route: LeaseUse): boolean {
     return this.#pending !== undefined && this.leaseLeftFor(route) === 0 && !this.#wasRefusedLately;
   }
 
   /**
-   * Applies purges that a hub pushed or a caller sent. They do not prolong the lease. `gap`: purges before them are
-   * missing.
+   * Applies purges that a hub pushed or a caller sent. They do not prolong the lease. `gap`: some purges before `delta`
+   * are missing.
    */
   apply(delta: ApplyRequest): "whole" | "gap" {
     // A hub that lacks events which this shard knows may also name an outdated version of the configuration.
@@ -214,7 +222,10 @@ export class PurgeState {
     return refusedAt !== undefined && this.#now() - refusedAt < LEASE_RETRY_MILLIS;
   }
 
-  /** False if the clock was set back to before the refusal. */
+  /**
+   * Whether the hub has just refused a request because of overload. False if the clock was set back to before that
+   * refusal.
+   */
   get #isHubOverloaded(): boolean {
     const { overloadedAt } = this.isolate;
     const since = overloadedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - overloadedAt;
@@ -222,8 +233,8 @@ export class PurgeState {
   }
 
   /**
-   * Sends one request to the hub for all callers. Those that need further purges share the next one. Any client can
-   * require purges that do not exist, and a request for each would keep the others waiting.
+   * Sends one request to the hub for all callers. Callers that need further purges share the next request. Any client
+   * can require purges that do not exist, and a request for each would keep the other callers waiting.
    */
   async #renew(want: Vector | undefined): Promise<void> {
     if (this.#isHubOverloaded || (want === undefined && this.#pending !== undefined)) return;
@@ -252,14 +263,15 @@ export class PurgeState {
     let lease: Millis | undefined;
     try {
       let response = await this.#callHub(this.vector, want, when);
-      // The hub leaves out what another shard of this isolate is still receiving (control-plane/hub/large-responses.ts).
+      // The hub leaves out the purges that another shard of this isolate is still receiving
+      // (control-plane/hub/large-responses.ts).
       for (let waited = 0; waited < SHARD_LIMITS.syncTimeoutMillis; waited += PURGE_LIMITS.gapPauseMillis) {
         if (coversAll(this.vector, response.since ?? EMPTY_VECTOR)) break;
         requestedAt = this.#now();
         response = await this.#callHub(this.vector, want, when);
       }
       this.isolate.describe(response, requestedAt, this.#now());
-      // An answer that skips purges which this shard lacks is applied, but grants no lease.
+      // A response that skips purges which this shard lacks is applied, but grants no lease.
       if (this.apply(response) === "whole") {
         this.isolate.heard(requestedAt, this.#now());
         if (response.pending !== undefined) return this.#takePending(response.pending, requestedAt);
@@ -279,7 +291,10 @@ export class PurgeState {
     if (hasExpired && attempt < EXPIRED_LEASES) await this.#sync(undefined, when, attempt + 1);
   }
 
-  /** Requests the real lease even under a provisional one. Only a real one allows a minute of serving while cut off. */
+  /**
+   * Handles a "pending" response. The real lease is requested even under a provisional lease, because only a real lease
+   * allows a minute of serving while cut off.
+   */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
     if (provisionalMillis !== undefined) this.isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
     this.#pending ??= this.#sync(undefined, {}).finally(() => {

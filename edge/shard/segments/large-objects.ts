@@ -1,5 +1,6 @@
-// A shard's part in large objects, which are stored as a *manifest* without a body, and as segments spread over the shards
-// (edge/segments/manifest.ts). It serves manifests and its own segments, and holds a body while the segments' owners read it.
+// A shard's part in large objects, which are stored as a *manifest* without a body, and as segments spread over the
+// shards (edge/segments/manifest.ts). The shard serves manifests and its own segments, and holds a body while the
+// segments' owners read it.
 
 import type { Millis } from "../../../config/runtime/units.ts";
 import { lengthOf } from "../../body/body-parts.ts";
@@ -47,7 +48,10 @@ export class LargeObjects {
     return this.#owner.flights;
   }
 
-  /** Takes over the body, with the bytes `covered`, that came with a manifest. `isUnranged`: the origin ignored a range. */
+  /**
+   * Takes over the body that came with a manifest. `covered`: the bytes in that body. `isUnranged`: the origin ignored
+   * a range.
+   */
   take(
     object: ObjectRequest,
     manifest: Manifest,
@@ -56,7 +60,7 @@ export class LargeObjects {
     const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
     const above = response.meta?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
-    // The next tier has the segments, and their owners will ask it. This body has not been opened.
+    // The next tier has the segments, and their owners will fetch them from there. This body has not been opened.
     if (above !== undefined || response.body.kind !== "stream") return;
     if (isUnranged) this.#bodies.markUnranged(wanted);
     const source = received(response.body, object.route.origin, this.#ports, "segmentReadBytes");
@@ -80,7 +84,7 @@ export class LargeObjects {
     return request.context.tier === "shield" && (lengthOf(body) ?? 0) > WHOLE_BYTES && entry.part === undefined;
   }
 
-  /** Answers a request for a segment. */
+  /** Serves a request for a segment. */
   async serve(shardRequest: ShardRequest, { headSeen, ...segment }: SegmentRequest): Promise<SegmentResult> {
     const wanted = wantedOf(shardRequest, segment);
     const result = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).serve(wanted);

@@ -1,6 +1,7 @@
 // Serves a segment at the shard that owns it. A missing segment is fetched once for all waiting requests: from a
 // download in progress at the manifest's shard, or else as a range from the next tier. ETag and length must match the
-// manifest's. If they do not, the file has been replaced at the origin, and this shard invalidates it in its region.
+// manifest's. If they differ, the file has been replaced at the origin, and this shard invalidates the file in its
+// region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Urgency } from "../../../origin/ports.ts";
@@ -32,7 +33,10 @@ import { mayBeStored, type SegmentPorts, type WantedSegment } from "./wanted-seg
 
 export interface OwnerPorts extends SegmentPorts {
   readonly invalidate: (change: ShardChange) => Promise<unknown>;
-  /** Sends a request to the shard of this region that owns the object's manifest. Undefined if it does not answer. */
+  /**
+   * Sends a request to the shard of this region that owns the object's manifest. Undefined if that shard does not
+   * respond.
+   */
   readonly fetchFromManifestShard: (request: KeyedRequest) => Promise<UpstreamResponse | undefined>;
 }
 
@@ -80,7 +84,7 @@ export class SegmentOwner {
       if (flight === undefined) return { kind: "failed", failure: FAILURES.overloaded };
       const result = await waitFor(flight.head, budgetMillis, this.#ports.after);
       if (result === undefined) return { kind: "failed", failure: FAILURES.tooLate };
-      // The origin has seen the first request's address and fields, and may have refused only that client.
+      // The origin has seen the first request's address and headers, and may have refused only that client.
       const isOthers = known !== undefined && wanted.route.forward === "all" && isOriginsRefusal(result);
       if (isOthers && attempt === 0) continue;
       if (result.kind !== "coming") return result;
@@ -132,7 +136,7 @@ export class SegmentOwner {
     return { kind: "coming", entry, buffer, response: { ...response, body: { ...response.body, length } } };
   }
 
-  /** The answer that should contain the segment. */
+  /** Fetches the response that should contain the segment. */
   async #fetchUpstream(wanted: WantedSegment, vector: Vector): Promise<UpstreamResult> {
     const { request, segment } = wanted;
     const arriving = await this.#fetchFromManifestShard(wanted, vector, "arriving");
@@ -140,7 +144,7 @@ export class SegmentOwner {
     const { first, last } = rangeOf(segment, segment.index);
     const headers = HeadersList.from(request.headers);
     headers.set("range", `bytes=${first}-${last}`);
-    // With this condition, the origin would answer for a replaced file with all of the new one, which nobody reads.
+    // With this condition, the origin would send all of a replaced file's new version, which nobody reads.
     headers.delete("if-range");
     const { selecting = [] } = segment;
     // A download that has begun must not wait behind slow pages.
@@ -152,7 +156,7 @@ export class SegmentOwner {
     return (await this.#fetchFromManifestShard(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
   }
 
-  /** The answer of the shard with the manifest; undefined if it has no body with this segment. */
+  /** Requests a segment from the shard that has the manifest; undefined if that shard has no body with this segment. */
   async #fetchFromManifestShard(
     wanted: WantedSegment,
     vector: Vector,
@@ -177,7 +181,7 @@ const isOriginsRefusal = (result: ComingSegment | NoSegment): boolean =>
 const isUsable = (wanted: WantedSegment, response: UpstreamResponse): boolean =>
   isSegment(response, wanted.segment) && mayBeStored(wanted, response);
 
-/** Why an answer is not the requested segment. An origin's error says nothing about the version. */
+/** Why a response is not the requested segment. An origin's error says nothing about the version. */
 function refusalOf(result: UpstreamResult): NoSegment {
   if (result.kind === "failure") return { kind: "failed", failure: result };
   discard(result.body);

@@ -1,5 +1,5 @@
-// A shard's answers to a request for a segment: its bytes, or an internal status for "replaced" or "absent". Like every
-// response, a segment carries the purges that were known when it was fetched.
+// A shard's responses to a request for a segment: the segment's bytes, or an internal status for "replaced" or
+// "absent". Like every response, a segment carries the purges that were known when it was fetched.
 
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -20,7 +20,7 @@ export type SegmentResult =
       readonly entry: Entry;
       readonly body: Body;
       readonly outcome: Outcome;
-      /** The response that brought it; absent if it was stored. */
+      /** The response that brought the segment; absent if the segment came from the store. */
       readonly response?: UpstreamResponse;
     }
   | NoSegment;
@@ -32,7 +32,7 @@ export type NoSegment =
   | { readonly kind: "absent" }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 
-/** The purges known when a fetch began, and when its response had age 0. */
+/** The purges that were known when a fetch began, and the time at which its response had age 0. */
 export interface Stamp {
   readonly seen: Vector;
   readonly bornAt: EpochMillis;
@@ -59,7 +59,7 @@ export function segmentEntry(
   return { ...common, response, body: undefined, objectBytes: segment.total, seen, target, storedAt };
 }
 
-/** The answer as a response. `releasing` gives the facts to release for an outcome. */
+/** Turns a `SegmentResult` into a response. `releasing` returns the response's metadata for an outcome. */
 export function segmentResponse(
   result: SegmentResult,
   request: TierRequest,

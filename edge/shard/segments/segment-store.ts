@@ -1,5 +1,5 @@
 // The segments in a shard's store. A segment takes its age and its known purges from its own fetch,
-// and its tags from its manifest. It has no freshness: the manifest alone decides that.
+// and its tags from its manifest. A segment has no freshness of its own: the manifest alone decides that.
 
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../http/stored-response.ts";
@@ -16,14 +16,14 @@ export class SegmentStore {
     this.#ports = ports;
   }
 
-  /** The answer from the stored segment; undefined if there is none. */
+  /** The result for a stored segment; undefined if the segment is not stored. */
   hit(wanted: WantedSegment): SegmentResult | undefined {
     const entry = this.#ports.store.lookUpSegment(this.#lookupOf(wanted));
     const outcome = { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY) } as const;
     return entry && { kind: "segment", entry, body: bodyOf(entry), outcome };
   }
 
-  /** Whether the segment is stored. It is not read from the disk. */
+  /** Whether the segment is stored. Does not read its body from the disk. */
   has(wanted: WantedSegment): boolean {
     return this.#ports.store.hasSegment(this.#lookupOf(wanted));
   }

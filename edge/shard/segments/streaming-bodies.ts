@@ -1,8 +1,9 @@
-// Downloads of large objects in progress at the shard that has their manifest. The owners of segments ask here before they
-// ask the next tier, so a 1 GB video costs the origin one fill instead of a thousand ranges.
+// Downloads of large objects in progress at the shard that has their manifest. The owners of segments try these
+// downloads before they fetch from the next tier, so a 1 GB video costs the origin one fill instead of a thousand
+// ranges.
 //
-// A download also starts if the origin ignores a segment's range (RFC 9110 section 14.2). The origin is then asked for
-// the rest of the object from that segment on, and failing that, for all of it.
+// A download also starts if the origin ignores a segment's range (RFC 9110 section 14.2). The shard then requests the
+// rest of the object from that segment on, and failing that, the whole object.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -26,15 +27,19 @@ import { type NoSegment, type SegmentResult, type Stamp, segmentEntry } from "./
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from "./wanted-segment.ts";
 
-/** Large objects of which a shard remembers, by hash, how their segments arrive. */
+/** For this many large objects, a shard remembers by hash how their segments arrive. */
 const REMEMBERED_OBJECTS = 1_024;
-/** Segments that a whole body skips on the way to a requested one. One that is further away is fetched as a range. */
+/**
+ * The most segments that a whole body skips to reach a requested segment. A segment further away is fetched as a range.
+ */
 const SKIPPED_SEGMENTS = 8;
-/** How long a whole body waits for a reader if the origin ignores ranges: a new one would start at the first byte. */
+/**
+ * How long a whole body waits for a reader if the origin ignores ranges: a new download would start at the first byte.
+ */
 export const UNRANGED_LINGERS_MILLIS = 60_000;
 /** The shorter wait for a reader while more than `LINGERING_BODIES` bodies are open. */
 const CROWDED_LINGERS_MILLIS = 2_000;
-/** Whole bodies that may wait for long in one shard. Each occupies a connection of an origin. */
+/** The most whole bodies that may wait for long in one shard. Each occupies a connection to an origin. */
 const LINGERING_BODIES = 64;
 
 /** A body being received, and the bytes of the object that it covers. */
@@ -60,13 +65,13 @@ const ABSENT = { kind: "absent" } as const;
 export class StreamingBodies {
   readonly #ports: SegmentPorts;
   readonly #store: SegmentStore;
-  /** By their objects' `setId`. Readers at different places of an object may each have a body. */
+  /** The open bodies, each with its object's `setId`. Readers at different places of an object may each have a body. */
   readonly #bodies = new Map<StampedBody, string>();
   /** Bodies requested but not yet started, so that readers of one object share one request. */
   readonly #requested = new Map<string, Promise<unknown>>();
   /** Objects whose origins ignore ranges, by hash. A wrong or missing entry costs time, but never correctness. */
   readonly #unranged = new Map<number, true>();
-  /** Objects that the next tier is downloading, by hash. This is only a hint, too. */
+  /** Objects that the next tier is downloading, by hash. Like `#unranged`, this is only a hint. */
   readonly #above = new Map<number, BodyAbove>();
 
   constructor(ports: SegmentPorts, store: SegmentStore) {
@@ -99,7 +104,7 @@ export class StreamingBodies {
     setLatest(this.#above, hash32(setId), { last, until }, REMEMBERED_OBJECTS);
   }
 
-  /** See `ManifestMeta`. */
+  /** See `ManifestMeta.arrivingUpTo`. */
   arrivingUpTo(wanted: WantedSegment): number | undefined {
     if (this.#isUnranged(wanted)) return countOf(wanted.segment) - 1;
     const lasts = this.#current(wanted).map(({ body }) => body.last);
@@ -108,7 +113,7 @@ export class StreamingBodies {
     return lasts.length === 0 ? undefined : Math.max(...lasts);
   }
 
-  /** Answers the owner of a segment: from this shard's store, from a body, or not at all. */
+  /** Serves a segment to its owner, from this shard's store or from a download. Otherwise the segment is "absent". */
   async serve(wanted: WantedSegment): Promise<SegmentResult> {
     if (wanted.segment.fromWhole === "any") this.markUnranged(wanted);
     for (;;) {
@@ -141,7 +146,9 @@ export class StreamingBodies {
     return own.filter(({ stamp }) => purges.verdict(target, stamp.seen) !== "hard");
   }
 
-  /** The segment from the body that is nearest to it. If that is far away, a range is better, where possible. */
+  /**
+   * Reads a segment from the body that is nearest to it. If that body is far away, a range is better, where possible.
+   */
   #fromNearest(wanted: WantedSegment): SegmentResult | undefined {
     let nearest: StampedBody | undefined;
     let min = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SKIPPED_SEGMENTS;
@@ -163,7 +170,7 @@ export class StreamingBodies {
     };
   }
 
-  /** Requests the object from this segment on, or all of it if the response does not include the segment. */
+  /** Requests the object from this segment on, or the whole object if the response does not include the segment. */
   async #request(wanted: WantedSegment): Promise<SegmentResult> {
     const { segment, route } = wanted;
     const { first, last } = rangeOf(segment, segment.index);
@@ -184,7 +191,7 @@ export class StreamingBodies {
     return failed(SEGMENT_FAILURES.refused);
   }
 
-  /** Requests the object from byte `from` on, or all of it, in the encoding of its stored segments. */
+  /** Requests the object from byte `from` on, or the whole object, in the encoding of its stored segments. */
   #wholeRequest(wanted: WantedSegment, from: number | undefined): UpstreamRequest {
     const { etag, isEncoded, selecting = [] } = wanted.segment;
     const { segment: _one, askedAs: _here, ...context } = wanted.request.context;
@@ -210,9 +217,9 @@ interface StreamingPorts {
 }
 
 /**
- * One download, which advances as owners request its segments. If segment 5 is requested while it is at 3, this shard
- * stores 3 and 4 itself. So any number of readers cost one fetch and a few segments of memory. The download is
- * cancelled if no segment is requested for a while. A truncated body always ends with an error.
+ * One download, which advances as owners request its segments. If segment 5 is requested while the download is at 3,
+ * this shard stores 3 and 4 itself. So any number of readers cost one fetch and a few segments of memory. The download
+ * is cancelled if no segment is requested for a while. A truncated body always ends with an error.
  */
 export class StreamingBody {
   readonly #source: ByteSource;
@@ -240,13 +247,16 @@ export class StreamingBody {
     this.last = whole?.last ?? -1;
   }
 
-  /** How many segments come before this one; undefined if the body cannot provide it from its first byte. */
+  /**
+   * How many segments the body must pass to reach segment `index`; undefined if it cannot provide that segment from its
+   * first byte.
+   */
   distanceTo(index: number): number | undefined {
     if (this.#hasEnded || index < this.#position || index > this.last) return undefined;
     return this.#buffers.get(index)?.joinable === false ? undefined : index - this.#position;
   }
 
-  /** Reads a segment for which `distanceTo` is defined. The body advances to it at full speed. */
+  /** Reads a segment for which `distanceTo` is defined. The body advances to that segment at full speed. */
   segment(index: number): ByteSource {
     const source = this.#bufferOf(index).read();
     this.#requested.add(index);
@@ -299,7 +309,7 @@ export class StreamingBody {
       for (let left = last - first + 1; left > 0; ) {
         const chunk = await taken.upTo(left);
         left -= chunk.byteLength;
-        // A requested segment is stored by its owner, so it need not be kept here.
+        // A requested segment is stored by its owner, so it need not be retained here.
         if (this.#requested.has(index)) buffer.release();
         buffer.write(chunk);
         await roomIn(this.#ports.after, buffer, () => this.#isAwaitedAfter(index));

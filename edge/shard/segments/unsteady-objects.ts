@@ -1,5 +1,5 @@
 // Detects large files whose ETag differs from one request to the next, as when two servers derive it from the inode.
-// Their segments cannot be joined, so their ranges bypass the cache for a while. **Decided: one new ETag proves
+// Such a file's segments cannot be joined, so its ranges bypass the cache for a while. **Decided: one new ETag proves
 // nothing**, however many readers report it, because the file may have changed. The proof is a second change at the
 // same length.
 
@@ -11,18 +11,21 @@ import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { ObjectVersion } from "../../tier/wire.ts";
 import type { SegmentPorts } from "./wanted-segment.ts";
 
-/** How long a replaced version is remembered, and how long ranges bypass the cache after the second. */
+/** How long a replaced version is remembered, and how long ranges bypass the cache after a second replacement. */
 export const UNSTEADY_MILLIS = 3_600_000;
-/** Replaced objects that a shard remembers, by the hash of their URL. A wrong or missing one never mixes versions. */
+/**
+ * How many replaced objects a shard remembers, by the hash of their URL. A wrong or missing record never mixes
+ * versions.
+ */
 const REPLACED_OBJECTS = 1_024;
 
 interface Replacement {
   readonly total: number;
   readonly until: EpochMillis;
-  /** The purges that were known then. A later purge of the URL discards this record. */
+  /** The purges that were known at the replacement. A later purge of the URL discards this record. */
   readonly seen: Vector;
   readonly isRepeated: boolean;
-  /** The hash of the entity tag of the latest manifest that has been released since. */
+  /** The hash of the entity tag of the latest manifest that has been released since the replacement. */
   next?: number;
 }
 
@@ -39,13 +42,13 @@ export class UnsteadyObjects {
     return this.#current(url)?.isRepeated === true;
   }
 
-  /** Records that a manifest of this version answers a request. */
+  /** Records that a manifest of this version serves a request. */
   noteReleased(url: string, { etag }: ObjectVersion): void {
     const known = this.#current(url);
     if (known !== undefined) known.next = hash32(etag);
   }
 
-  /** Records that the origin has sent another version in place of a segment of this one. */
+  /** Records that the origin has sent another version in place of a segment of this version. */
   noteReplaced(url: string, { etag, total }: ObjectVersion): void {
     const known = this.#current(url);
     if (known?.total === total && known.next !== hash32(etag)) return;

@@ -1,5 +1,6 @@
-// A request for a segment with everything derived from it, and what a shard needs to answer one. All clients share a
-// segment, so the request keeps the fields that select the representation and drops those that belong to one client.
+// A request for a segment with everything derived from it, and what a shard needs to serve that request. All clients
+// share a segment, so the request keeps the headers that select the representation and drops those that belong to one
+// client.
 
 import type { After } from "../../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -26,7 +27,7 @@ export interface SegmentPorts {
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;
-  /** See `FetchPorts`. */
+  /** See `FetchPorts.mayStore`. */
   readonly mayStore?: (url: string) => boolean;
 }
 
