@@ -1,37 +1,57 @@
-// How many of a shard's requests may wait for an origin's headers at a time. An origin that keeps up has no adaptive limit. It is
-// *behind* when its headers take much longer than its own time (own-time.ts). It then gets a few requests, and as many
-// more as it has answered in the last seconds. By Little's law its queue stays that many seconds long, whatever its size.
-// While requests wait, trials (experiment.ts) check the diagnosis. If fewer requests are answered sooner, the origin's queue
-// is shortened further. If they take as long, that time is its own, and the adaptive limit grows until nobody waits.
-// It keeps no timer and reads no clock.
+// The adaptive limit: how many of a shard's requests may wait for an origin's response headers at a time. An origin
+// that keeps up has no adaptive limit. An origin is *behind* when its responses take much longer than its own time
+// (own-time.ts). It then gets a few concurrent requests, plus as many as it has responded to in the last seconds. By
+// Little's law, the origin's queue then stays that many seconds long, whatever the origin's size.
+// While requests wait, experiments (experiment.ts) check the diagnosis. If the origin responds sooner to fewer
+// requests, its queue is shortened further. If the responses take as long as before, that latency is the origin's own
+// time, and the adaptive limit grows until no request waits. This file keeps no timer and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Experiment } from "./experiment.ts";
 import { FEW, OwnTime } from "./own-time.ts";
 import { RecentResponses, type ResponseSample } from "./recent-responses.ts";
 
-/** An answer is late if it takes this many times the own time, and so much longer. One late answer shows nothing. */
+/**
+ * A response is late if it takes `times` the origin's own time, and at least `millis` more than the own time. One late
+ * response shows nothing.
+ */
 const LATE = { times: 1.5, millis: 300, responses: 2 } as const;
-/** No adaptive limit begins while even the late answers take less. */
+/** No adaptive limit begins while even the late responses take less than this. */
 const HARMLESS_MILLIS = 2_000;
-/** The stay at the origin that an adaptive limit aims at: so many own times, and a least time, which is long until a trial has helped. */
+/**
+ * The time at the origin that an adaptive limit aims at for each request: `times` the own time, but at least `millis`.
+ * Until an experiment has helped, the minimum is `unprovenMillis`.
+ */
 const STAY = { times: 2, millis: 300, unprovenMillis: 5_000 } as const;
-/** An answer counts for at most this many times its own duration, so quick files make no room for slow pages. */
+/** A response counts for at most this many times its own duration, so fast files make no room for slow pages. */
 const GROWTH = 4;
-/** An origin that answers nothing for so long is behind. An adaptive limit also outlasts its queue by this time. */
+/**
+ * An origin that sends no response for this long is behind. An adaptive limit also outlasts the limiter's queue by this
+ * time.
+ */
 export const SILENCE_MILLIS = 5_000;
-/** Silence shows nothing up to so many requests, because a quiet site may just have some slow pages. */
+/**
+ * Silence shows nothing unless more requests than this are pending, because a quiet site may just have some slow pages.
+ */
 const SLOW_PAGES = 5;
-/** A call that has waited so long may be a long poll. */
+/** A script's or an app's call that has waited this long may be a long poll. */
 const POLL_MILLIS = 10_000;
-/** The round times of trials: at first, after one that has helped, and after one that has not. Each divides the next. */
+/**
+ * Experiments begin when the clock reaches a multiple of this interval: `open` at first, `helps` after an experiment
+ * that has helped, and `useless` after one that has not. Each interval divides the next.
+ */
 const EXPERIMENT_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
-/** How long the limiter's queue must have lasted for a trial, and for all other shards to be taking part. */
+/**
+ * How long the limiter's queue must have lasted for an experiment, and for all other shards to be taking part in it.
+ */
 const QUEUED_MILLIS = { forExperiment: 3_000, forAll: 10_000 } as const;
-/** A trial sends a quarter of the earlier requests, and at most so many. */
+/** An experiment allows a quarter as many concurrent requests as were pending before it, and at most this many. */
 const EXPERIMENT_MAX = 4;
 
-/** A request whose header is awaited. `release` frees its place, if it turns out not to wait for a worker. */
+/**
+ * A request that waits for its response headers. `release` frees its place if the request turns out not to be waiting
+ * for one of the origin's workers.
+ */
 interface Sent {
   readonly at: EpochMillis;
   readonly mayBePoll: boolean;
@@ -40,7 +60,7 @@ interface Sent {
 
 interface Running {
   readonly run: Experiment<Sent>;
-  /** Whether all other shards with a queue are taking part. */
+  /** Whether all other shards with a queue are taking part in the experiment. */
   readonly isJoint: boolean;
 }
 
@@ -50,7 +70,7 @@ export type EndWait = (result: "responded" | "abandoned", now: EpochMillis) => v
 /** One shard's adaptive limit for one origin. */
 export class AdaptiveLimit {
   readonly #responses = new RecentResponses();
-  /** Oldest first. */
+  /** The requests that wait for their response headers, oldest first. */
   readonly #pending = new Set<Sent>();
   readonly #own = new OwnTime();
   #behindUntil = 0;
@@ -64,7 +84,7 @@ export class AdaptiveLimit {
     return now < this.#behindUntil;
   }
 
-  /** Whether the origin may well have been working on a request for so many milliseconds. */
+  /** Whether the origin may well have been working on a request for `waited` milliseconds. */
   explains(waited: number, now: EpochMillis): boolean {
     return this.isBehind(now) || waited < STAY.times * this.#responses.quickest;
   }
@@ -73,10 +93,13 @@ export class AdaptiveLimit {
     return this.#experiment !== undefined;
   }
 
-  /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the limiter. */
+  /**
+   * Returns the maximum number of concurrent requests, or infinity. Call this method several times a second while
+   * requests are `waiting` at the limiter.
+   */
   update(now: EpochMillis, { waiting, running }: { readonly waiting: number; readonly running: number }): number {
     this.#queuedSince = waiting > 0 ? (this.#queuedSince ?? now) : undefined;
-    // An adaptive limit lasts while the limiter has a queue, or all of that would go at once.
+    // An adaptive limit lasts while the limiter has a queue, or else the whole queue would be sent at once.
     if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
     this.#advanceExperiment(now, running);
@@ -122,7 +145,7 @@ export class AdaptiveLimit {
     const responses = this.#responses;
     responses.add(sample);
     this.#own.add(sample, { shownAbove, slowest: responses.slowest });
-    // An adaptive limit that only silence has caused ends with an answer in time.
+    // An adaptive limit that only silence has caused ends with a timely response.
     const isCalm = responses.slowest <= this.#lateAbove && this.#queuedSince === undefined;
     if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
     if (took <= this.#lateAbove || responses.slowerThan(this.#lateAbove) < LATE.responses) return;
@@ -130,7 +153,10 @@ export class AdaptiveLimit {
     if (this.#verdict === "useless" && this.isBehind(now)) this.#verdict = "open";
   }
 
-  /** One more request now and then shows whether only the others hang. Unknown long polls may be many, and need more. */
+  /**
+   * How many extra requests to send now and then, to learn whether only the pending ones hang. Usually one.
+   * Unrecognized long polls may be many, and need more.
+   */
   #probes(now: EpochMillis): number {
     const { latestAt, slowest } = this.#responses;
     const hasStopped = now - latestAt >= SILENCE_MILLIS && slowest < SILENCE_MILLIS;
@@ -143,7 +169,10 @@ export class AdaptiveLimit {
     return [...this.#pending].filter(({ at, mayBePoll }) => at < since && !mayBePoll).length > SLOW_PAGES;
   }
 
-  /** Requests that a much later one has overtaken wait for no worker, and must not block the rest of the site. */
+  /**
+   * Releases the pending requests that a much later request has overtaken. They are not waiting for a worker of the
+   * origin, and must not block the rest of the site.
+   */
   #releaseOvertakenBy({ at }: Sent, now: EpochMillis): void {
     for (const request of this.#pending) {
       const margin = SILENCE_MILLIS + (this.#isHeld(request, now, 0) ? 0 : 2 * this.#responses.slowest);
@@ -151,7 +180,10 @@ export class AdaptiveLimit {
     }
   }
 
-  /** Whether a call has waited too long for a queue in which others took `slowest`. In an overload, nobody can tell. */
+  /**
+   * Whether the origin is holding a call as a long poll: the call has waited too long for a queue in which other
+   * requests took `slowest`. During an overload, this cannot be determined.
+   */
   #isHeld({ at, mayBePoll }: Sent, now: EpochMillis, slowest: number): boolean {
     const isOverloaded = this.isBehind(now) && this.#queuedSince !== undefined;
     return mayBePoll && !isOverloaded && now - at > POLL_MILLIS + 2 * slowest;
@@ -176,7 +208,10 @@ export class AdaptiveLimit {
     else if (isRoundTime) this.#experiment ??= this.#newExperiment(now - this.#queuedSince, running, now);
   }
 
-  /** An origin that shares its cores delays the first requests of a burst like the others. Only a lasting queue shows that. */
+  /**
+   * Begins an experiment if one is due. An origin that shares its cores among requests delays the first requests of a
+   * burst as much as the later ones. Only a lasting queue reveals that.
+   */
   #newExperiment(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
     // Slots that downloads hold, and an adaptive limit that is still growing, explain a queue without an overload.

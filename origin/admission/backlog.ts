@@ -1,20 +1,20 @@
-// How long pages have lately waited in an origin's own queue. A page's fill may then as well wait for one of its shard's
-// connections, so that its response is stored. A wrong guess only delays a fill, so this needs less evidence than a
-// adaptive limit does. It reads no clock.
+// How long pages have recently waited in an origin's own queue. While the origin has a queue, a page's fill may as well
+// wait for one of its shard's connections, so that its response is stored. A wrong guess only delays a fill, so this
+// estimate needs less evidence than an adaptive limit does. This file reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
-/** The answers from which a latency is taken. */
+/** The number of responses from which a latency is computed. */
 const LATENCY_SAMPLES = 12;
-/** An origin has a queue if its pages take this many times as long as when they come alone. */
+/** An origin has a queue if its pages take this many times as long as when they are requested one at a time. */
 const BUSY_SLOWDOWN = 1.5;
-/** How long its longest queue is remembered. Sparing an origin empties its queue, but makes it no larger. */
+/** How long an origin's longest queue is remembered. Sparing an origin empties its queue, but does not add capacity. */
 const BACKLOG_MILLIS = 20_000;
 
 /** The latest latencies of some pages, in milliseconds. */
 class Latencies {
   readonly #samples: number[] = [];
-  /** Their upper quartile; 0 without any. */
+  /** The upper quartile of the samples; 0 without any. */
   slow = 0;
 
   add(took: number): void {
@@ -28,13 +28,16 @@ export class Backlog {
   readonly #all = new Latencies();
   #longest = { millis: 0, until: 0 };
 
-  /** In milliseconds: 0 if the origin keeps up, undefined if that is unknown. */
+  /** The wait in the origin's queue, in milliseconds: 0 if the origin keeps up, undefined if that is unknown. */
   at(now: EpochMillis): number | undefined {
     if (this.#alone.slow === 0) return undefined;
     return now < this.#longest.until ? this.#longest.millis : 0;
   }
 
-  /** Records that a page is sent `among` so many, itself included. Call the result when its header arrives. */
+  /**
+   * Records that a page's request is sent as one of `among` concurrent ones. Call the returned function when the
+   * response headers arrive.
+   */
   begin(sentAt: EpochMillis, among: number): (now: EpochMillis) => void {
     return (now) => this.#add(now - sentAt, among, now);
   }

@@ -1,5 +1,5 @@
 // Uploads that have no slot at the origin yet: the beginning of each is read first, so that a slow client delays no
-// other. The number of concurrent reads is limited, also per client. This file does not read bodies itself.
+// other client. The number of concurrent reads is limited, also per client. This file does not read bodies itself.
 // **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section 15.5.9).
 
 import { LIMITS } from "../../config/limits.ts";
@@ -8,7 +8,10 @@ import type { OriginError } from "../failure.ts";
 import type { OriginPorts, OriginRequest } from "../ports.ts";
 import { Slots } from "./slots.ts";
 
-/** Uploads whose beginnings are read at once, in total and per client: more than a browser has connections. */
+/**
+ * How many uploads may have their beginnings read at once, in total and per client: more than a browser has
+ * connections.
+ */
 export const UPLOAD_HEADS = 64;
 export const UPLOAD_HEADS_OF_CLIENT = 16;
 
@@ -25,7 +28,10 @@ export class Beginnings<Body> {
     this.#slots = new Slots({ maxConcurrent: UPLOAD_HEADS, maxQueued: 0, queueTimeout: millis(0) }, ports);
   }
 
-  /** The request with the beginning of its upload read, or why that failed. Immediate if there is no upload. */
+  /**
+   * Reads the beginning of the request's upload. Returns the request, or the error if the read failed. Returns at once
+   * if there is no upload.
+   */
   async begin(request: OriginRequest<Body>): Promise<Begun<Body>> {
     const { body, signal, client } = request;
     if (body === undefined || body === null) return { kind: "begun", request };

@@ -1,20 +1,26 @@
-// Tries whether an origin answers sooner if it gets far fewer requests. A trial waits until the earlier requests have
-// left the origin, and then times the next ones, much as BBR probes a path's round trip.
-// **Decided: trials begin at round times of the clock.** Shards do not talk about this, and one that tried alone would
-// only measure the queue of the others. It keeps no timer and reads no clock.
+// Tests whether an origin responds sooner if it gets far fewer requests. An experiment waits until the earlier requests
+// have left the origin, and then times the next ones, much as BBR probes a path's round trip.
+// **Decided: experiments begin at round times of the clock.** Shards do not coordinate by messages, and a shard that
+// experimented alone would only measure the queue of the other shards. This file keeps no timer and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
-/** For how long the requests are timed that a trial sends, unless answers take less. */
+/**
+ * An experiment times the requests that it sends within this period. The period is shorter if the earlier responses
+ * took less time.
+ */
 const TIMED_MILLIS = 2_000;
-/** How much longer a trial lasts at least, because the other shards may still be timing theirs. */
+/**
+ * An experiment lasts at least this much longer than its timed period, because the other shards may still be timing
+ * their requests.
+ */
 const LINGER_MILLIS = 500;
 
-/** One trial. `Sent` identifies a request at the origin. */
+/** One experiment. `Sent` identifies a request at the origin. */
 export class Experiment<Sent> {
-  /** The most requests at a time. */
+  /** The maximum number of concurrent requests during the experiment. */
   readonly max: number;
-  /** The slowest answer before the trial, and the slowest that it has timed, in milliseconds. */
+  /** The latency of the slowest response before the experiment, and of the slowest timed response, in milliseconds. */
   readonly before: number;
   slowest = 0;
   readonly #earlier: Set<Sent>;
@@ -33,13 +39,13 @@ export class Experiment<Sent> {
     this.#timed.add(request);
   }
 
-  /** `took` is 0 if the request's time says nothing. */
+  /** Records that a request has ended. `took` is 0 if the request's duration says nothing about the origin. */
   ended(request: Sent, took: number): void {
     this.#earlier.delete(request);
     if (this.#timed.delete(request)) this.slowest = Math.max(this.slowest, took);
   }
 
-  /** It waits for every timed request, because the quick ones alone would always speak for an adaptive limit. */
+  /** An experiment waits for every timed request, because the fast ones alone would always favour an adaptive limit. */
   isOver(now: EpochMillis): boolean {
     return now >= this.#timesUntil + LINGER_MILLIS && this.#timed.size === 0;
   }

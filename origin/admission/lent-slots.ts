@@ -6,22 +6,22 @@ import { millis } from "../../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";
 import type { LentSlot, OriginPorts, ReportedHead } from "../ports.ts";
 
-/** One renewal may be lost, and the next may be late. */
+/** A lent slot lapses after this time without a renewal. One renewal may be lost, and the next may be late. */
 export const LENT_SLOT_LAPSES_MILLIS = 2.5 * ORIGIN_LIMITS.lentSlotRenewedMillis;
 
 /** Edge -> the lending shard, `POST /slot`. */
 export interface SlotReport {
   readonly v: 1;
   readonly id: string;
-  /** `waiting`: for the header, or for the rest of the body. */
+  /** `waiting`: the edge still waits for the response headers, or for the rest of the body. */
   readonly state: "waiting" | "ended";
-  /** Present once the origin has answered. */
+  /** The response's status and headers. Present once the origin has responded. */
   readonly header?: ReportedHead | undefined;
 }
 
 type Clock = Pick<OriginPorts<never, never>, "now" | "after">;
 
-/** The lent slots of one shard. Its origins' limiters limit their number. */
+/** The lent slots of one shard. The limiters of the shard's origins bound their number. */
 export class LentSlots {
   readonly #clock: Clock;
   readonly #listeners = new Map<string, (report: Pick<SlotReport, "state" | "header">) => void>();
@@ -34,7 +34,7 @@ export class LentSlots {
   /** Begins a loan. The caller leaves the limiter once the slot is `returned`. */
   lend(origin: string): LentSlot {
     const { now, after } = this.#clock;
-    // The time keeps a restarted shard from taking reports that are meant for its predecessor.
+    // The time keeps a restarted shard from accepting reports that are meant for its predecessor.
     const id = `${now()}.${++this.#count}`;
     const header = Promise.withResolvers<ReportedHead | undefined>();
     const returned = Promise.withResolvers<void>();
@@ -55,7 +55,7 @@ export class LentSlots {
     return { id, origin, cancel: end, header: header.promise, returned: returned.promise };
   }
 
-  /** Renews or returns a slot. A report on one that has lapsed changes nothing. */
+  /** Renews or returns a slot. A report on a slot that has lapsed changes nothing. */
   take(report: SlotReport): void {
     this.#listeners.get(report.id)?.(report);
   }

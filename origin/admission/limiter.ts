@@ -3,8 +3,9 @@
 // waiter, so that no request starves. A full queue refuses the lowest rank. Requests with a common property (client,
 // page, upload) are limited to a share of the slots and of the queue, so that one slow page, one client or many uploads
 // leave slots for all others. A share may also have a condition, such as room under an adaptive limit.
-// It does not look at requests, keeps no timer and reads no clock. Invariants: the limit and the shares are never exceeded; a
-// request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused or cancelled, once.
+// This file does not look at requests, keeps no timer and reads no clock. Invariants: the limit and the shares are
+// never exceeded; a request waits only while all slots, or one of its shares, are taken; every arrival is admitted,
+// refused or cancelled, once.
 
 import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 
@@ -13,26 +14,31 @@ export interface LimiterLimits {
   readonly maxConcurrent: number;
   readonly maxQueued: number;
   readonly queueTimeout: Millis;
-  /** With `progress`, the timeout begins again whenever a request is admitted, so a queue that moves refuses nobody. */
+  /**
+   * With `progress`, the timeout begins again whenever a request is admitted, so a queue that moves refuses no request.
+   */
   readonly timeoutFrom?: "arrival" | "progress";
 }
 
-/** After this many slots the longest waiter gets one, regardless of rank. */
+/** After this many slots have been assigned by rank, the longest waiter gets one, regardless of its rank. */
 const SLOTS_BY_RANK = 3;
 
-/** A property that several requests share, and how much of the limiter they may use together: at least one slot, by default all. */
+/**
+ * A property that several requests share, and how much of the limiter those requests may use together: at least one
+ * slot, by default all.
+ */
 export interface Share {
   readonly name: string;
   readonly owner?: string | undefined;
-  /** Slots at once, of `maxConcurrent`. */
+  /** How many of the `maxConcurrent` slots the share's requests may hold at once. */
   readonly max?: number;
-  /** The length of the queue. */
+  /** How many of the share's requests may wait in the queue. */
   readonly maxWaiting?: number;
-  /** A further condition for a slot. A `recheck` event admits waiters after it has changed. */
+  /** A further condition for a slot. After the condition has changed, a `recheck` event admits the waiters. */
   readonly hasRoom?: () => boolean;
 }
 
-/** Any number but NaN. A function is for a rank that changes while the request waits. */
+/** A waiter's priority: any number but NaN. A function is for a rank that changes while the request waits. */
 export type Rank = number | (() => number);
 
 const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank());
@@ -40,7 +46,7 @@ const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank(
 /**
  * `rank`: 0 if absent; of equal ranks the first to arrive goes first. `leave` returns an admitted request's slot.
  * `cancel` removes a waiting request and ignores any other id. `release` returns some shares of a request that keeps
- * its slot; it admits nobody.
+ * its slot; it admits no waiter.
  */
 export type LimiterEvent =
   | { readonly kind: "arrive"; readonly id: number; readonly rank?: Rank; readonly shares?: readonly Share[] }
@@ -81,14 +87,14 @@ class ShareCounts {
 export class Limiter {
   readonly #limits: LimiterLimits;
   readonly #running = new Map<number, readonly Share[]>();
-  /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
+  /** A Map preserves the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
   readonly #turnsHeld = new ShareCounts();
   readonly #waitingByShare = new ShareCounts();
   /** Consecutive slots that were decided by rank. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);
-  /** No waiter times out before this, because the queue has moved. */
+  /** No waiter times out before this time, because the queue has moved. */
   #movingUntil = epochMillis(0);
 
   constructor(limits: LimiterLimits) {
@@ -196,12 +202,12 @@ export class Limiter {
     return this.#turnsHeld.of(share) < (share.max ?? Number.POSITIVE_INFINITY) && (share.hasRoom?.() ?? true);
   }
 
-  /** The waiter that gets the slot that has become free, if one may have it. */
+  /** Admits waiters to the free slots, as far as their shares have room. */
   #next(): LimiterEffect[] {
     if (this.#running.size >= this.#limits.maxConcurrent) return [];
     let chosen: { readonly id: number; readonly rank: number; readonly shares: readonly Share[] } | undefined;
     const isByAge = this.#byRank >= SLOTS_BY_RANK;
-    // Most waiters of a long queue have the same first share, so that is looked at only once.
+    // Most waiters of a long queue have the same first share, so a full share is checked only once.
     const full = new Set<string | undefined>();
     for (const { id, shares, rank: own } of this.#waiting.values()) {
       if (full.has(shares[0]?.name)) continue;

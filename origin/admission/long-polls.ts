@@ -1,14 +1,15 @@
-// Remembers the endpoints at which an origin has held a call while it answered later requests in time. Such long polls
-// wait for no worker. So they neither show how the origin does, nor take a place under its adaptive limit. One prompt answer
-// ends that, and an overload begins with prompt answers.
+// Remembers the endpoints at which an origin has held a call while it responded to later requests in time. Such long
+// polls are not waiting for a worker of the origin. So they neither show how loaded the origin is, nor take a place
+// under its adaptive limit. One prompt response removes an endpoint from the list, and an overload begins with prompt
+// responses.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 
-/** More endpoints than a site polls. */
+/** How many endpoints are remembered: more than a site polls. */
 const POLLED_ENDPOINTS = 64;
 
-/** A path without its query, and without later segments that may be a client's id or a time. */
+/** The hash of a path without its query, and without later segments that may be a client's id or a time. */
 const endpointOf = (path: string): number =>
   hash32(
     path

@@ -1,33 +1,37 @@
-// An origin's *own time*: how long its headers take when no queue delays them. Two kinds of answers show it. One was sent
-// among few others. The other was sent at the usual load, and took much longer than all before: a queue grows
-// gradually, so a service behind the origin has become slower. It reads no clock.
-// **Decided: the slowest such answer counts.** One quick page would otherwise throttle a healthy origin.
+// An origin's *own time*: how long its response headers take when no queue delays them. Two kinds of responses show the
+// own time. In the first kind, the request was sent among few others. In the second, the request was sent at the usual
+// load, and took much longer than all earlier ones. A queue grows gradually, so such a jump means that a service behind
+// the origin has become slower. This file reads no clock.
+// **Decided: the slowest such response counts.** One fast page would otherwise throttle a healthy origin.
 
 import type { ResponseSample } from "./recent-responses.ts";
 
-/** A request among so few has not queued at the origin. */
+/** A request that is one of at most this many concurrent requests has not queued at the origin. */
 export const FEW = 2;
 /** A load is usual up to this many times its mean. */
 const USUAL_SPREAD = 2;
-/** How many times as long as all before an answer must take at that load. */
+/** At the usual load, a response shows the own time if it takes this many times as long as all earlier ones. */
 const JUMP = 1.3;
-/** The mean load, and an own time that no recent answer has reached, fade by half in this time. */
+/** The mean load decays by half in this time. So does an own time that no recent response has reached. */
 const HALF_LIFE_MILLIS = 15_000;
 
 export class OwnTime {
-  /** 0 before any answer. */
+  /** The own time; 0 before the first response. */
   millis = 0;
   /** The mean number of requests that the origin works on. */
   #load = 0;
   #learnedAt = 0;
 
-  /** A request that is sent `among` so many shows the own time if it takes longer than this. `slowest`: of recent answers. */
+  /**
+   * The latency above which a request shows the own time, if it is sent as one of `among` concurrent requests.
+   * `slowest` is the longest latency of the recent responses.
+   */
   shownAbove(among: number, slowest: number): number {
     if (among <= FEW) return 0;
     return among <= 1 + USUAL_SPREAD * this.#load ? JUMP * slowest : Number.POSITIVE_INFINITY;
   }
 
-  /** Learns from an answer, which `slowest` includes. */
+  /** Learns from a response. `slowest` already includes that response. */
   add(
     { at, took }: ResponseSample,
     { shownAbove, slowest }: { readonly shownAbove: number; readonly slowest: number },

@@ -1,15 +1,15 @@
-// An origin's latest answers to one shard, and the load that they amount to. They cover as long a time as the slowest of
-// them took, because a queue returns a shard's answers in bursts. Figures go by time and not by number, so a thousand
-// quick files hide no slow page. It decides nothing, and reads no clock.
+// An origin's latest responses to one shard, and the load that they amount to. The samples cover as long a time as the
+// slowest response took, because a queue returns a shard's responses in bursts. Figures go by time and not by count, so
+// a thousand fast files do not hide a slow page. This file decides nothing, and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
-/** The fewest and the most answers that are kept. */
+/** The minimum and the maximum number of samples that are retained. */
 const SAMPLE_COUNT = { min: 12, max: 512 } as const;
-/** The shortest time that they cover: one pause must not look like a slow origin. */
+/** The shortest time that the samples cover: one pause must not look like a slow origin. */
 const MIN_SPAN_MILLIS = 1_000;
 
-/** A response's header, or the failure to get one. `took` is in milliseconds. */
+/** The arrival of a response's headers, or the failure to get them. `took` is in milliseconds. */
 export interface ResponseSample {
   readonly at: EpochMillis;
   readonly took: number;
@@ -17,7 +17,7 @@ export interface ResponseSample {
 
 export class RecentResponses {
   readonly #samples: ResponseSample[] = [];
-  /** The longest time that one of them took; 0 without any. */
+  /** The longest latency among the samples; 0 without any. */
   slowest = 0;
 
   add(sample: ResponseSample): void {
@@ -28,22 +28,25 @@ export class RecentResponses {
     this.slowest = samples.reduce((max, { took }) => Math.max(max, took), 0);
   }
 
-  /** When the latest one came; 0 without any. */
+  /** When the latest response arrived; 0 without any. */
   get latestAt(): number {
     return this.#samples.at(-1)?.at ?? 0;
   }
 
-  /** The shortest time that one of them took; 0 without any. */
+  /** The shortest latency among the samples; 0 without any. */
   get quickest(): number {
     return this.#samples.reduce((min, { took }) => Math.min(min, took), this.slowest);
   }
 
-  /** How many took longer than so many milliseconds. */
+  /** How many of the recent responses took longer than `millis`. */
   slowerThan(millis: number): number {
     return this.#samples.filter(({ took }) => took > millis).length;
   }
 
-  /** The mean number of requests at the origin, by Little's law, if each stays there for the time that `stayOf` gives. */
+  /**
+   * The mean number of requests at the origin, by Little's law, if each request stays there for the time that `stayOf`
+   * returns.
+   */
   loadAt(now: EpochMillis, stayOf: (took: number) => number): number {
     const [oldest] = this.#samples;
     const isFull = oldest !== undefined && this.#samples.length === SAMPLE_COUNT.max;

@@ -1,19 +1,19 @@
 // Lets requests wait for the limiter's decisions: a promise for each request, one timer for the queue, and a way to
-// cancel. It decides nothing itself. Invariant: an admitted request returns its slot exactly once.
+// cancel. This file decides nothing itself. Invariant: an admitted request returns its slot exactly once.
 
 import { between, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal, OriginPorts } from "../ports.ts";
 import { Limiter, type LimiterEvent, type LimiterLimits, type Rank, type Share } from "./limiter.ts";
 
 export type SlotOutcome =
-  /** `leave` returns the slot, and `release` only some of its shares. */
+  /** `leave` returns the slot, and `release` returns only some of its shares. */
   | { readonly kind: "admitted"; readonly leave: () => void; readonly release: (shares: readonly Share[]) => void }
   | { readonly kind: "cancelled" | "queue-full" | "queue-timeout" };
 
-/** A request that has asked for a slot. */
+/** A request that has applied for a slot. */
 export interface Place {
   readonly outcome: Promise<SlotOutcome>;
-  /** Whether the limiter has not decided at once. */
+  /** Whether the request was queued, because the limiter did not decide at once. */
   readonly isWaiting: boolean;
   /** Cancels the request, unless the limiter has decided. */
   readonly withdraw: () => void;
@@ -40,12 +40,13 @@ export class Slots extends Limiter {
     return this.queue(signal, rank, shares).outcome;
   }
 
-  /** The same as `take`, for a request that may stop waiting for reasons of its own. */
+  /** Like `take`, for a request that may stop waiting for reasons of its own. */
   queue(signal: CancelSignal | undefined, rank: Rank, shares: readonly Share[]): Place {
     const id = ++this.#lastId;
     const { promise: outcome, resolve } = Promise.withResolvers<SlotOutcome>();
     const withdraw = (): void => {
-      // The limiter decides first: if this waiter has also timed out, the limiter reports that, and the next line finds none.
+      // The limiter decides first: if this waiter has also timed out, the limiter reports that, and the next line finds
+      // no waiter.
       this.#apply({ kind: "cancel", id });
       this.#waiters.get(id)?.("cancelled");
     };
