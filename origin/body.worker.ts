@@ -1,7 +1,7 @@
-// Watches an origin's body while it is read: a long pause makes it fail, and its end is reported once. Only time spent
-// waiting for the origin counts. A slow reader is tolerated up to a limit, and its slot is free meanwhile. A body below
-// the minimum rate continues, but is reported, so that it returns its slot. The first read must come within the
-// origin's own time limit, or the body is considered abandoned. Nothing is buffered.
+// Watches an origin's body while it is read: a long pause makes the body fail, and its end is reported once. Only time
+// spent waiting for the origin counts. A slow reader is tolerated up to a limit, and the request's slot is free
+// meanwhile. A body below the minimum rate continues, but is reported, so that its request returns its slot. The first
+// read must come within the origin's own time limit, or the body is considered abandoned. Nothing is buffered.
 
 import type { After } from "../config/runtime/time/timers.ts";
 import { KiB, type Millis, millis } from "../config/runtime/units.ts";
@@ -10,22 +10,22 @@ import type { BytesReader } from "./early-body.worker.ts";
 import { MinimumRate } from "./minimum-rate.ts";
 import type { OriginBody } from "./ports.ts";
 
-/** Chunk size for reading an origin's body, unless its reader asks for another one. */
+/** Chunk size for reading an origin's body, unless its reader requests another size. */
 const ORIGIN_READ_BYTES = 64 * KiB;
 /**
- * A reader that takes nothing from an origin's body for this long loses its slot: a few such readers could occupy
- * them all.
+ * A reader that reads nothing from an origin's body for this long loses its slot: a few such readers could occupy all
+ * slots.
  */
 export const ORIGIN_READER_REST_MILLIS = 500;
-/** A reader that takes nothing for this long is cut off: slow clients behind full buffers pause for a minute or two. */
+/** A reader that reads nothing for this long is cut off: slow clients behind full buffers pause for a minute or two. */
 export const ORIGIN_READER_GONE_MILLIS = 300_000;
 
 export interface Watch {
-  /** The longest pause, and the longest time until the first read. */
+  /** The origin's longest allowed pause, and the longest allowed time until the first read. */
   readonly idle: Millis;
-  /** The announced length in bytes, or infinity. It limits the size of reads. */
+  /** The body's announced length in bytes, or infinity. It limits the size of reads. */
   readonly length: number;
-  /** Ends the exchange with the origin. */
+  /** Aborts the exchange with the origin. */
   stop(): void;
   readonly after: After;
 }

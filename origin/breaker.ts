@@ -1,39 +1,51 @@
-// Circuit breaker of an origin. Closed: requests pass. After `failures` failures in a row it opens: no request passes
-// for `openFor`. Then it is half open: one request passes as a probe; its success closes the breaker, its failure opens
-// it again. It never sends anything and reads no clock. Invariants: probes are `BREAKER_PROBE_MILLIS` apart; a result
-// counts only if its request was let through since the breaker last changed, so that slow answers of the past decide
-// nothing. **Decided: one failing page never opens it.** A failure that a single page can cause names its part of the
-// site (`Evidence`), and a run of such failures opens the breaker only once it covers several. A client can send one
-// request as often as it likes, so a count alone would let anybody close the whole site. A refused connection names no
-// part: no page can cause it. **Decided: a passed check never outweighs failing pages.** A home page is often served
-// while everything behind it fails. So a check may end the pause, but then one more failure opens the breaker again.
+// Circuit breaker of an origin. While the breaker is closed, requests pass. After `failures` failures in a row it
+// opens: no request passes for `openFor`. Then it is half open: one trial request passes as a probe. The probe's
+// success closes the breaker, and its failure opens the breaker again. This file never sends anything and reads no
+// clock.
+// Invariants: probes are `BREAKER_PROBE_MILLIS` apart; a result counts only if its request was let through since the
+// breaker last changed, so that slow responses to older requests decide nothing.
+// **Decided: one failing page never opens the breaker.** A failure that a single page can cause names its part of the
+// site (`Evidence`), and a run of such failures opens the breaker only once it covers several parts. A client can send
+// one request as often as it likes, so a count alone would let anybody take the whole site offline. A refused
+// connection names no part: no page can cause it.
+// **Decided: a passed health check never outweighs failing pages.** A home page is often served while everything behind
+// it fails. So a check may end the pause, but then one more failure opens the breaker again.
 
 import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 
-/** Parts of a site that a run of failures must cover to count as the whole origin's, and the pause that ends a run. */
+/**
+ * How many parts of a site a run of failures must cover to count against the whole origin, and the pause that ends a
+ * run.
+ */
 const BREAKER_PARTS = 3;
 export const BREAKER_RUN_MILLIS = 60_000;
-/** A probe of a half-open breaker may be a long poll. After this time without its answer, another one is sent. */
+/** A probe of a half-open breaker may be a long poll. After this time without a response, another probe is sent. */
 const BREAKER_PROBE_MILLIS = 2_000;
 
 export interface BreakerLimits {
-  /** Failures in a row after which it opens; at least 1. */
+  /** Failures in a row after which the breaker opens; at least 1. */
   readonly failures: number;
   readonly openFor: Millis;
 }
 
-/** Failures in a row, and the parts of the site that they apply to: at most as many as are needed to open. */
+/**
+ * Failures in a row, and the parts of the site that they apply to: at most as many parts as are needed to open the
+ * breaker.
+ */
 interface Run {
   readonly failures: number;
   readonly parts: ReadonlySet<string>;
-  /** Whether one of them can only be the whole origin's. */
+  /** Whether one of the failures can only be a failure of the whole origin. */
   readonly certain: boolean;
   readonly lastAt: EpochMillis;
 }
 
 const NO_RUN: Run = { failures: 0, parts: new Set(), certain: false, lastAt: epochMillis(0) };
 
-/** What is left of a run after an answer. A check refutes failures of the connection, but not those of pages. */
+/**
+ * What is left of a run of failures after a response. A passed health check refutes failures of the connection, but not
+ * failures of pages.
+ */
 const runAfter = (result: "success" | "checked", run: Run): Run =>
   result === "checked" && !run.certain ? run : NO_RUN;
 
@@ -61,8 +73,8 @@ export interface Open {
 }
 
 /**
- * The outcome of an approved request. `checked`: a check has passed, which says nothing about other pages. `abandoned`
- * says nothing about the origin (the client disconnected).
+ * The outcome of an approved request. `checked`: a health check has passed, which says nothing about other pages.
+ * `abandoned` says nothing about the origin (the client disconnected).
  */
 export type BreakerResult = "success" | "checked" | "failure" | "abandoned";
 
@@ -84,14 +96,14 @@ export function partOf(evidence: Evidence, path: string): string | undefined {
 }
 
 /**
- * Whether a response of this status means that its section is unavailable, as 502, 503 and 504 do. 500 and other errors
- * concern one resource.
+ * Whether a response with this status means that its section is unavailable, as 502, 503 and 504 do. 500 and other
+ * errors concern one resource.
  */
 export const isFailureStatus = (status: number): boolean => status >= 502 && status <= 504;
 
 /**
- * Whether a check's status means that the origin fails. Health pages of many frameworks answer 500 when they do. Below
- * that it works: a site may have nothing at its `checkPath`.
+ * Whether a health check's status means that the origin is failing. The health pages of many frameworks then return
+ * 500. A lower status means that the origin works: a site may have nothing at its `checkPath`.
  */
 export const isFailedCheck = (status: number): boolean => status >= 500;
 
@@ -105,23 +117,23 @@ export class Breaker {
     this.#limits = limits;
   }
 
-  /** `closed`, `open` or `half-open`: for status pages. */
+  /** The breaker's state, for status pages: `closed`, `open` or `half-open`. */
   get state(): BreakerState["kind"] {
     return this.#state.kind;
   }
 
-  /** Whether a request would be refused at `now`; changes nothing. */
+  /** The refusal that a request would get at `now`, if any; changes nothing. */
   refusal(now: EpochMillis): Open | undefined {
     if (this.#state.kind === "half-open" && now - this.#state.probedAt < BREAKER_PROBE_MILLIS)
       return { kind: "open", retryIn: millis(0) };
     if (this.#state.kind === "open" && now < this.#state.until) {
-      // The wait is never longer than the whole time, even if the clock was set back meanwhile.
+      // The wait is never longer than `openFor`, even if the clock was set back meanwhile.
       return { kind: "open", retryIn: millis(Math.min(between(now, this.#state.until), this.#limits.openFor)) };
     }
     return undefined;
   }
 
-  /** What a request at `now` would meet; changes nothing. */
+  /** Whether the origin may get a request at `now`; changes nothing. */
   readiness(now: EpochMillis): Readiness {
     if (this.#state.kind === "closed") return "ready";
     return this.refusal(now) === undefined ? "due" : "resting";
@@ -138,8 +150,8 @@ export class Breaker {
   }
 
   /**
-   * Records the result of an approved request. `part` is where it failed; without one the whole origin failed. Returns
-   * whether the breaker opened or closed.
+   * Records the result of an approved request. `part` is the part of the site that failed; without a part, the whole
+   * origin failed. Returns whether the breaker opened or closed.
    */
   settle(
     approval: Approval,
@@ -177,7 +189,7 @@ export class Breaker {
     }
   }
 
-  /** Closes it, because a request that needed no approval was answered. */
+  /** Closes the breaker, because a request that needed no approval got a response. */
   close(): "closed" | "unchanged" {
     if (this.#state.kind === "closed") return "unchanged";
     this.#become({ kind: "closed", run: NO_RUN });

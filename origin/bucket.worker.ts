@@ -1,11 +1,11 @@
 // An R2 bucket as an origin: a path is an object's key (object-path.ts). GET and HEAD with ranges and conditions are
-// answered as by an HTTP server (RFC 9110); everything else is 405, because a site's clients must not write to its
+// served as by an HTTP server (RFC 9110); every other method gets 405, because a site's clients must not write to its
 // bucket. Invariant: no request can make the bucket look broken. R2 rejects odd keys and conditions with exceptions,
 // which would open the origin's breaker for all clients.
 
 import { objectPath } from "./object-path.ts";
 
-/** R2 has no longer keys (its documentation, "Limits"), and refuses to look for one. */
+/** R2's maximum key length (its documentation, "Limits"). R2 refuses to look up a longer key. */
 const KEY_BYTES = 1_024;
 
 /** What an origin's binding can be besides an R2 bucket: a service, or a client certificate. */
@@ -13,7 +13,7 @@ export interface OriginBinding {
   fetch(url: string, init: RequestInit): Promise<Response>;
 }
 
-/** A binding as something to send requests to. */
+/** Wraps a binding so that requests can be sent to it, even if it is an R2 bucket. */
 export const bindingOf = (binding: OriginBinding | R2Bucket | undefined): OriginBinding | undefined =>
   binding === undefined || "fetch" in binding ? binding : { fetch: (url, init) => serveFrom(binding, url, init) };
 
@@ -34,7 +34,7 @@ async function serveFrom(bucket: R2Bucket, url: string, init: RequestInit): Prom
     if (part !== null && hasBody(part)) return responseOf(part);
     requestHeaders.delete("range");
   }
-  // R2 may refuse a range behind the object's end and a malformed entity tag. HTTP allows ignoring both (RFC 9110
+  // R2 may refuse a range beyond the object's end and a malformed entity tag. HTTP allows ignoring both (RFC 9110
   // sections 13.1 and 14.2).
   const found = await bucket
     .get(key, { onlyIf: requestHeaders, ...(requestHeaders.has("range") && { range: requestHeaders }) })
@@ -45,12 +45,12 @@ async function serveFrom(bucket: R2Bucket, url: string, init: RequestInit): Prom
   return new Response(null, { status: isUnchanged ? 304 : 412, headers: headersOf(found) });
 }
 
-/** Without a body, a condition was not met. */
+/** R2 returns an object without a body if a condition was not met. */
 const hasBody = (found: R2Object | R2ObjectBody): found is R2ObjectBody => "body" in found;
 
 const notFound = (): Response => new Response(null, { status: 404 });
 
-/** The key for a URL's path. A path that is no valid UTF-8 names no object. */
+/** The key for a URL's path. A path that is not valid UTF-8 names no object. */
 function keyOf(url: string): string {
   const key = objectPath(new URL(url).pathname).slice(1);
   try {
@@ -68,7 +68,7 @@ function headersOf(object: R2Object): Headers {
   });
   object.writeHttpMetadata(headers);
   headers.set("content-length", `${object.size}`);
-  // R2 has no metadata for tags, so an upload may set its own.
+  // R2 has no metadata for cache tags, so an upload may set them as custom metadata.
   const tags = object.customMetadata?.["cache-tag"];
   if (tags !== undefined) headers.set("cache-tag", tags);
   return headers;

@@ -1,5 +1,5 @@
 // Chunks of a body in memory. Most of the processor time for a body is spent per chunk, not per byte. So a fast body is
-// read in chunks as large as its reader has memory for, and a slow one into buffers that it can fill.
+// read in chunks as large as its reader has memory for, and a slow body into buffers that it can fill.
 
 import { KiB } from "../config/runtime/units.ts";
 
@@ -15,7 +15,7 @@ interface BufferReader {
   read(buffer: Uint8Array): Promise<{ readonly done: boolean; readonly value?: Uint8Array | undefined }>;
 }
 
-/** Returns the next chunk, of at most so many bytes, or undefined at the end. */
+/** Returns the next chunk, of at most `max` bytes, or undefined at the end. */
 export type ReadChunk = (max: number) => Promise<Uint8Array | undefined>;
 
 /** The chunks of a body. `length` is its announced length in bytes, or infinity. */
@@ -23,7 +23,7 @@ export function chunksOf(reader: BufferReader, length: number): ReadChunk {
   let left = length;
   let expected = Number.POSITIVE_INFINITY;
   return async (max) => {
-    // The read that finds the end needs a buffer too, and it must not be empty.
+    // The read that finds the end needs a buffer too, and that buffer must not be empty.
     const size = Math.min(max, expected, left < 0 ? max : Math.max(1, left));
     const { done, value } = await reader.read(new Uint8Array(size));
     if (done || value === undefined) return undefined;

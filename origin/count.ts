@@ -1,5 +1,6 @@
-// Counts requests to origins in the metrics: answers by status, failures by kind, and the breaker's transitions, and
-// the client's state. One table, so that no new kind of failure is forgotten: the compiler requires its label.
+// Counts requests to origins in the metrics: responses by status, failures by kind, the breaker's transitions, and the
+// origin client's state. One table labels all failures, so that no new kind is forgotten: the compiler requires its
+// label.
 
 import { type ReadableHeaders, signOfCache } from "../config/runtime/http/sign-of-cache.ts";
 import type { Counters } from "../config/runtime/metrics/counters.ts";
@@ -42,7 +43,7 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
 };
 
 /**
- * Counts an answer of an origin, the bytes that its body announces, and whether a cache in front of the origin gave it.
+ * Counts an origin's response, the bytes that its body announces, and whether a cache in front of the origin served it.
  * `bodyBytes` is 0 without a body, as after a HEAD, and undefined if the length is unknown.
  */
 export function countReply(
@@ -57,13 +58,13 @@ export function countReply(
   if (signOfCache(headers) !== undefined) counters.count("meridian_origin_answers_from_a_cache_total", { origin });
 }
 
-/** Counts a request that got no answer. */
+/** Counts a request that got no response. */
 export function countFailure(counters: Counters, origin: string, error: OriginError): void {
   const failure = LABELS[error];
   if (failure !== undefined) counters.count("meridian_origin_failures_total", { origin, failure });
 }
 
-/** Nobody minds a shorter wait at the limiter. */
+/** A shorter wait at the limiter bothers nobody, and is not counted. */
 const HELD_MILLIS = 1_000;
 
 /** Counts a request that the limiter has held back. */

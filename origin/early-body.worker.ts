@@ -1,14 +1,14 @@
-// Reads a short body that arrives together with its header, as most do. Then it is a value: no stream has to be
-// watched, paced, shared and passed on, which costs several times as much as the request itself. A body that takes
-// longer remains a stream from its first byte, so its header need not wait for it.
+// Reads a short body that arrives together with its response headers, as most do. The body is then a plain value: no
+// stream has to be watched, rate-controlled, shared and forwarded, which costs several times as much as the request
+// itself. A body that takes longer remains a stream from its first byte, so the headers need not wait for it.
 
 import type { After } from "../config/runtime/time/timers.ts";
 import { KiB, millis } from "../config/runtime/units.ts";
 import { type ReadAhead, readAhead } from "./read-ahead.ts";
 
 /**
- * A body up to this length is read at once if it arrives within this time after its header. It would otherwise cost
- * more to pass on than to store.
+ * A body up to this length is read at once if it arrives within this time after the response headers. Such a body would
+ * otherwise cost more to forward than to store.
  */
 const EARLY_BODY_BYTES = 64 * KiB;
 const EARLY_BODY_MILLIS = 25;
@@ -19,16 +19,16 @@ export interface BytesReader {
   cancel(reason?: unknown): Promise<void>;
 }
 
-/** All bytes, or a reader that begins with the first one. */
+/** All bytes of a body, or a reader that begins with its first byte. */
 export type EarlyBody = Uint8Array | BytesReader;
 
-/** Whether a body of this announced length is worth the wait. */
+/** Whether a body of this announced length is short enough to be worth waiting for. */
 export const isShort = (length: number | undefined): length is number =>
   length !== undefined && length > 0 && length <= EARLY_BODY_BYTES;
 
 /**
- * Waits for at most `EARLY_BODY_MILLIS`. Never rejects: the reader gets an error, and the end of a body
- * that is too short.
+ * Reads a short body, and waits for at most `EARLY_BODY_MILLIS`. Never rejects: if the body fails or ends too early,
+ * the returned reader reports that.
  */
 export async function readEarly(source: ReadableStream<Uint8Array>, length: number, after: After): Promise<EarlyBody> {
   const reader = source.getReader({ mode: "byob" });
@@ -42,8 +42,8 @@ export async function readEarly(source: ReadableStream<Uint8Array>, length: numb
 }
 
 /**
- * What was read, then the rest. Requests attach to a body in the task in which its header arrives, so an end or an
- * error that is known already comes one task later.
+ * A reader that returns the chunks already read, and then the rest of the body. Requests attach to a body in the task
+ * in which its headers arrive, so an end or an error that is already known is delivered one task later.
  */
 const resumed = (reads: ReadAhead["taken"], reader: BytesReader, after: After): BytesReader => ({
   async read(room) {

@@ -1,24 +1,22 @@
-// Asks the origins of one site in order until one gives a usable answer. What is usable, and what a failure allows, is
-// in the answer's `elsewhere`. There are five rules:
-// 1. An origin whose breaker is open is skipped. If all are open, the first one refuses the request and says when to
-//    retry.
+// Tries the origins of one site in order until one returns a usable response. Each attempt's `elsewhere` says whether
+// its result is usable, and which requests may go to another origin. There are five rules:
+// 1. An origin whose breaker is open is skipped. If all breakers are open, the first origin refuses the request and
+//    says when to retry.
 // 2. A request that may have arrived is sent to another origin only if it is safe and has no body (RFC 9110 section
 //    9.2.2).
-// 3. **Decided: any other request goes to an origin that has just answered**, if there is one. An origin that has not
-//    is first sent a check. Otherwise forms and logins would fail until enough failures have opened the breaker of each
-//    isolate.
+// 3. **Decided: any other request goes to an origin that has just responded**, if there is one. An origin that has not
+//    responded recently is first sent a health check. Otherwise forms and logins would fail until enough failures have
+//    opened the breaker of each isolate.
 // 4. **Decided: no client waits for an origin that failed while another one works.** After a failed check, or when the
-//    pause of its breaker is over, it is sent a check in the background, and gets requests again once it answers. An
-//    origin that accepts connections and then hangs is given up when it has not answered a check either
-//    (send-in-time.ts), long before the header timeout, which slow pages need.
-// 5. **Decided: an origin's error page is better than none.** An origin that is skipped although it responds is asked
-//    after all if no origin works, or if the others have not responded.
+//    pause of its breaker is over, the failed origin is sent a check in the background, and gets requests again once it
+//    responds. An origin that accepts connections and then hangs is abandoned when it has not responded to a check
+//    either (send-in-time.ts). That happens long before the header timeout, which slow pages need.
+// 5. **Decided: an origin's error page is better than none.** An origin that is skipped although it responds is tried
+//    after all if no origin works, or if the other origins have not responded.
 
 import type { Readiness } from "./breaker.ts";
 
-/**
- * Which requests may be sent to another origin after an answer: all, because none was sent; only safe ones; or none.
- */
+/** Which requests may go to another origin after an attempt: all, because nothing was sent; only safe ones; or none. */
 export type Elsewhere = "all" | "safe" | "none";
 
 export interface Tried<Result> {
@@ -29,41 +27,41 @@ export interface Tried<Result> {
 /** One origin, and how the request reaches it. Its functions never reject. */
 export interface Candidate<Result> {
   readonly name: string;
-  /** The state of its breaker at this moment. */
+  /** The state of the origin's breaker at this moment. */
   readonly readiness: () => Readiness;
-  /** Whether it still responds, be it with error pages. */
+  /** Whether the origin still responds, even if only with error pages. */
   readonly isResponding: () => boolean;
-  /** Sends the request. `others`: how many origins can still be asked after this one. */
+  /** Sends the request. `others`: how many origins can still be tried after this one. */
   readonly send: (others: number) => Promise<Tried<Result>>;
-  /** Whether it has answered recently, or answers a check now. */
+  /** Whether the origin has responded recently, or responds to a health check now. */
   readonly isAlive: () => Promise<boolean>;
 }
 
 export interface FailoverRules<Result> {
   /**
-   * `safe`: GET or HEAD without a body. `resendable`: another method, without a body or with one that is kept
+   * `safe`: GET or HEAD without a body. `resendable`: another method, without a body or with one that is buffered
    * (resend.worker.ts). `upload`: the body can be read only once.
    */
   readonly kind: "safe" | "resendable" | "upload";
   /** Whether there is time for another attempt. */
   readonly hasTime: () => boolean;
-  /** Whether an answer is an origin's response, be it an error page, and not a failure to get one. */
+  /** Whether a result is an origin's response, even an error page, rather than a failure to get one. */
   readonly isResponse: (result: Result) => boolean;
-  /** Discards an answer that will not be used. */
+  /** Discards a result that will not be used. */
   readonly discard: (result: Result) => void;
-  /** Lets a check continue for which nobody waits. */
+  /** Lets a health check continue in the background. */
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
 interface SiteResult<Result> {
   readonly result: Result;
-  /** The name of the origin that gave it. */
+  /** The name of the origin that produced the result. */
   readonly by: string;
 }
 
 /**
- * The last response, or the last failure if no origin has responded. So an origin's own 404 or maintenance page reaches
- * the client although a backup is down. `candidates` are in order; there must be one at least.
+ * Returns the last response, or the last failure if no origin has responded. So an origin's own 404 or maintenance page
+ * reaches the client although a backup is down. `candidates` are in order; there must be at least one.
  */
 export async function fetchWithFailover<Result>(
   candidates: readonly Candidate<Result>[],

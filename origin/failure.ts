@@ -1,33 +1,43 @@
-// All failures of a request to an origin: the client's status, the RFC 9209 error type for `Proxy-Status`, whether the
-// breaker counts it, whether the request may be retried, and whether another origin may get it. One table, so that they
-// never disagree. The origin's own error answers are responses, not failures (breaker.ts).
+// All failures of a request to an origin. For each failure, the table has the client's status, the RFC 9209 error type
+// for `Proxy-Status`, whether the breaker counts the failure, whether the request may be retried, and whether another
+// origin may get the request. There is one table, so that these never disagree. The origin's own error pages are
+// responses, not failures (breaker.ts).
 
 import type { Seconds } from "../config/runtime/units.ts";
 import { KiB } from "../config/runtime/units.ts";
 import type { Evidence } from "./breaker.ts";
 import type { Elsewhere } from "./failover.ts";
 
-/** Field lines of an origin's response. The platform allows 128 KB, including those that Meridian adds. */
+/**
+ * The maximum total size of the headers of an origin's response. The platform allows 128 KB, including the headers that
+ * Meridian adds.
+ */
 export const ORIGIN_HEADER_BYTES = 96 * KiB;
 
 interface FailureInfo {
   readonly status: 408 | 502 | 503 | 504;
-  /** RFC 9209 section 2.3; absent if it is the failure's own name. */
+  /** The error type for `Proxy-Status` (RFC 9209 section 2.3); absent if it equals the failure's own name. */
   readonly proxyError?: string;
-  /** How much of the origin it indicates to be down; absent if it says nothing about that. */
+  /** How much of the origin the failure shows to be down; absent if the failure says nothing about that. */
   readonly breaker?: Evidence;
-  /** A safe request may be retried: the origin cannot be slow, but a connection may be stale. */
+  /** A safe request may be retried: the cause cannot be a slow origin, but may be a stale connection. */
   readonly mayRetry?: true;
-  /** Which requests another origin of the site may get after it: `all` only if this one certainly got nothing. */
+  /**
+   * Which requests may go to another origin of the site after this failure: `all` only if the failed origin certainly
+   * received nothing.
+   */
   readonly elsewhere: Elsewhere;
 }
 
 const TABLE = {
   connection_refused: { status: 502, breaker: "origin", mayRetry: true, elsewhere: "all" },
-  /** Closed before any response. workerd reports the same if nothing listens. */
+  /** The connection was closed before any response. workerd reports the same error if nothing listens. */
   connection_terminated: { status: 502, breaker: "section", mayRetry: true, elsewhere: "safe" },
   connection_timeout: { status: 504, breaker: "origin", elsewhere: "safe" },
-  /** Unreachable, or no reason given: some versions of workerd say "internal error" for unknown names and for broken TLS. */
+  /**
+   * The origin is unreachable, or no reason was given: some versions of workerd say "internal error" for unknown names
+   * and for broken TLS.
+   */
   destination_unavailable: { status: 502, breaker: "section", elsewhere: "safe" },
   dns_error: { status: 502, breaker: "origin", elsewhere: "all" },
   tls_protocol_error: { status: 502, breaker: "origin", elsewhere: "all" },
@@ -42,7 +52,10 @@ const TABLE = {
   /** No slot became free in time: the origin is slower than its limit of requests allows. */
   connection_limit_reached: { status: 503, elsewhere: "all" },
   "queue-full": { status: 503, proxyError: "connection_limit_reached", elsewhere: "all" },
-  /** It had a slot, but the platform's connections were taken (admission/connections.ts). Its edge sends it instead. */
+  /**
+   * The request had a slot, but the platform's connections were taken (admission/connections.ts). The edge sends the
+   * request instead.
+   */
   "no-free-connection": { status: 503, proxyError: "connection_limit_reached", elsewhere: "none" },
   /** The beginning of the upload was too slow or incomplete: the origin was not contacted. */
   "upload-too-slow": { status: 408, proxyError: "http_request_error", elsewhere: "none" },
@@ -52,12 +65,12 @@ const TABLE = {
   /** Too many uploads are beginning, from this client or in total. */
   "uploads-full": { status: 503, proxyError: "connection_limit_reached", elsewhere: "none" },
   "breaker-open": { status: 503, proxyError: "destination_unavailable", elsewhere: "all" },
-  /** The configuration does not allow this request (resolve-origin.ts), or its secret is missing. */
+  /** The configuration does not allow this request (resolve-origin.ts), or the origin's secret is missing. */
   "not-configured": { status: 502, proxyError: "proxy_configuration_error", elsewhere: "all" },
   /** A team's `fetchOrigin` has thrown, or has not returned in time. */
   "hook-failed": { status: 502, proxyError: "proxy_internal_error", elsewhere: "none" },
   "hook-timeout": { status: 504, proxyError: "http_response_timeout", elsewhere: "none" },
-  /** The caller cancelled it, so this is never sent. */
+  /** The caller cancelled the request, so this status is never sent. */
   cancelled: { status: 502, proxyError: "connection_terminated", elsewhere: "none" },
 } as const satisfies Record<string, FailureInfo>;
 
@@ -65,7 +78,7 @@ export type OriginError = keyof typeof TABLE;
 
 export const FAILURES: Readonly<Record<OriginError, FailureInfo>> = TABLE;
 
-/** A request that got no answer from its origin. */
+/** A request that got no response from its origin. */
 export interface OriginFailure {
   readonly kind: "failure";
   readonly error: OriginError;
@@ -99,9 +112,9 @@ const PLATFORM_STATUSES: Readonly<Record<number, OriginError>> = {
 };
 
 /**
- * The failure that a status indicates, if it is not the origin's response: a final 1xx (possible with a Worker's
- * `fetch`), one above 599, which HTTP does not define (RFC 9110 section 15) and `Response` does not accept, or one that
- * Cloudflare generates for an unreachable origin. 101 is a response.
+ * The failure that a status indicates, if the status is not the origin's own response: a final 1xx (possible with a
+ * Worker's `fetch`), a status above 599, which HTTP does not define (RFC 9110 section 15) and `Response` does not
+ * accept, or a status that Cloudflare generates for an unreachable origin. 101 is a response.
  */
 export function failureOfStatus(status: number): OriginError | undefined {
   if ((status < 200 && status !== 101) || status > 599) return "http_protocol_error";

@@ -1,8 +1,8 @@
 // The shell that sends requests to an origin, with the platform's `fetch` or a binding: the `send` port of origin.ts.
-// It converts values to a request and back, adds the secret field, and maps errors to the core's failures. It never
-// retries, follows redirects or decodes bodies, and interprets only a bucket's statuses. A client with a queue belongs to
-// one Durable Object instance: its waiting requests wake each other, which the runtime does not allow between requests
-// of a stateless Worker.
+// It converts values to a request and back, adds the secret header, and maps errors to the core's failures. It never
+// retries, follows redirects or decodes bodies, and interprets only a bucket's statuses. An origin client with a queue
+// belongs to one Durable Object instance: its waiting requests wake each other, which the runtime does not allow
+// between requests of a stateless Worker.
 
 import { boundAs, type Environment, secretNamed } from "../config/rpc/environment.worker.ts";
 import { configOf, ownRegion } from "../config/rpc/nodes.worker.ts";
@@ -41,8 +41,8 @@ export type WorkerBody = ReadableStream<Uint8Array>;
 export type WorkerOriginClient = OriginClient<WorkerBody, WebSocket>;
 
 /**
- * A client for one configured origin; `count` takes its metrics, `after` runs the object's timers. Keep one for the
- * life of a Durable Object instance.
+ * A client for one configured origin; `count` receives its metrics, and `after` runs the Durable Object's timers. Keep
+ * one client for the life of a Durable Object instance.
  */
 export const createOriginClient = (
   environment: Environment,
@@ -60,8 +60,9 @@ export const createOriginClient = (
 
 /**
  * The `send` port for one origin. It uses the binding `ORIGIN_<NAME>` if there is one, else the global `fetch`. A
- * binding leads to the address in the compiled configuration, so it is of no use if another version has changed that.
- * `without-secrets` is for port-80.worker.ts: nothing is sent through a binding, and a team's hook does not run.
+ * binding leads to the address in the compiled configuration, so it is of no use if another version has changed that
+ * address. `without-secrets` is for port-80.worker.ts: nothing is sent through a binding, and a team's hook does not
+ * run.
  */
 export function originSender(
   environment: Environment,
@@ -74,7 +75,9 @@ export function originSender(
   const binding = bindingFor(environment, name, origin);
   if (binding !== undefined && !hasSecrets) return () => notSent("not-configured");
 
-  /** The function that sends a request, with the origin's secret and signature. Undefined if that is not allowed. */
+  /**
+   * Prepares a request for sending, with the origin's secret and signature. Undefined if the request is not allowed.
+   */
   function prepare({ path: requestedPath, headers: requestHeaders, clientHost }: Addressed): Prepared | undefined {
     const given = headersFor(environment, origin, requestHeaders);
     const path = origin.s3 ? s3Path(requestedPath) : requestedPath;
@@ -94,7 +97,7 @@ export function originSender(
         headers,
         body,
         redirect: "manual",
-        // The origin's own encoding is kept: an encoded variant is a stored representation like any other.
+        // The origin's own encoding is preserved: an encoded variant is a stored representation like any other.
         encodeResponseBody: "manual",
         signal,
       };
@@ -136,11 +139,11 @@ export function originSender(
   };
 }
 
-/** Sends a request on that was meant for `target` and has returned to an edge (own-host.worker.ts). */
+/** Forwards a request that was meant for `target` and has returned to an edge (own-host.worker.ts). */
 export async function sendOnward(request: Request, target: Target): Promise<Response> {
   const headers = new Headers(request.headers);
   headers.delete(OWN_FETCH_HEADER);
-  // Without a `cf` of its own, the request would keep the one with which it arrived.
+  // Without a `cf` of its own, the request would keep the `cf` with which it arrived.
   const options = { cf: {}, ...platformOptions(target, request.method) };
   const init = { ...options, headers, redirect: "manual", encodeResponseBody: "manual" } as const;
   const response = await fetch(request, init);
@@ -183,14 +186,14 @@ const notSent = (error: OriginError): Sending<WebSocket> => ({
   cancel: () => undefined,
 });
 
-/** What a reply needs to know of its exchange. */
+/** The details of an exchange with an origin that are needed to build its reply. */
 interface Exchange {
   readonly origin: Origin;
-  /** Aborts it. */
+  /** Aborts the exchange. */
   readonly controller: AbortController;
   readonly after: After;
   readonly takesWhole: boolean;
-  /** Whether the origin is a binding. */
+  /** Whether the origin is reached through a binding. */
   readonly isBound: boolean;
 }
 
@@ -202,27 +205,30 @@ async function exchange(send: () => Promise<Response>, on: Exchange): Promise<Or
   }
 }
 
-/** Fields by their names. The runtime takes a plain object in much less time than a `Headers`, which it would copy. */
+/** Headers by name. The runtime processes a plain object in much less time than a `Headers`, which it would copy. */
 type PlainHeaders = Record<string, string>;
 
-/** What the runtime accepts in a field (Fetch standard, "header name" and "header value"). */
+/** What the runtime accepts in a header (Fetch standard, "header name" and "header value"). */
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
 const NOT_IN_VALUE = /[\0\r\n]/;
 
-/** The fields to send; undefined if one cannot be sent, or if the environment does not contain the origin's secret. */
+/**
+ * The headers to send; undefined if a header cannot be sent, or if the environment does not contain the origin's
+ * secret.
+ */
 function headersFor(
   environment: Environment,
   { secretHeader }: Origin,
   lines: OriginRequest<WorkerBody>["headers"],
 ): PlainHeaders | undefined {
-  // No prototype: a client may send a field named `constructor`.
+  // No prototype: a client may send a header named `constructor`.
   const headers: PlainHeaders = Object.create(null);
   const secretName = secretHeader?.name.toLowerCase();
   for (const [written, value] of lines) {
     const name = written.toLowerCase();
-    // A gateway could read the client's own field as ours, in any spelling that it considers equivalent.
+    // A gateway could read the client's own header as ours, in any spelling that it considers equivalent.
     if (secretName !== undefined && readsAs(name, secretName)) continue;
-    // Client fields are valid, so such a field comes from the configuration.
+    // A client's headers are valid, so an invalid header comes from the configuration.
     if (!HEADER_NAME.test(name) || NOT_IN_VALUE.test(value)) return undefined;
     const before = headers[name];
     headers[name] = before === undefined ? value : `${before}, ${value}`;
@@ -234,10 +240,10 @@ function headersFor(
   return headers;
 }
 
-/** A copy, because a team's hook may send the same fields with another method. */
+/** Adds `NEUTRAL_HEADERS` to a copy, because a team's hook may send the same headers with another method. */
 function withNeutralHeaders(given: PlainHeaders): PlainHeaders {
   const headers = { ...given };
-  // The runtime replaces an empty field too.
+  // The runtime replaces an empty header too.
   for (const [name, value] of NEUTRAL_HEADERS) headers[name] ||= value;
   return headers;
 }

@@ -1,6 +1,7 @@
-// Normalizes an answer's length: a transfer coding overrides `Content-Length`, and equal repeated lengths are one (RFC
-// 9112 section 6.3). A repeated, malformed or inapplicable length could otherwise be read differently by the next tier.
-// Control characters in its fields become spaces. It reads no body: the platform has found its end by the same rules.
+// Normalizes a response's length: a transfer coding overrides `Content-Length`, and equal repeated lengths count as one
+// (RFC 9112 section 6.3). A repeated, malformed or inapplicable length could otherwise be read differently by the next
+// tier. Control characters in the response's headers become spaces. This file reads no body: the platform has found the
+// body's end by the same rules.
 
 import { withoutControls } from "../config/runtime/http/header-value.ts";
 import type { OriginError } from "./failure.ts";
@@ -18,7 +19,7 @@ const CODED = new Set(["gzip", "x-gzip", "deflate", "compress", "x-compress"]);
 /** Statuses without a body, for which a length has no meaning (RFC 9110 sections 8.6, 15.3.5, 15.3.6). */
 const BODILESS = new Set([204, 205]);
 
-/** The fields of a response with at most one, correct `Content-Length`; or why the response is unusable. */
+/** Returns a response's headers with at most one, correct `Content-Length`; or why the response is unusable. */
 export function framingOf(status: number, headers: HeaderLines): Framing {
   const rest: (readonly [string, string])[] = [];
   const encodings: string[] = [];

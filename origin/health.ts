@@ -1,27 +1,33 @@
-// Whether an origin should come before the others of its site (failover.ts), for each host. Unlike the breakers that
-// refuse requests, it also counts error pages and failed checks, and it refuses only checks. One host's failures send
-// no other host to a backup. It sends nothing itself.
+// Tracks, for each host, whether an origin should come before the other origins of its site (failover.ts). Unlike the
+// breakers that refuse requests, this tracker also counts error pages and failed health checks, and it refuses only
+// checks. One host's failures send no other host to a backup. This file sends nothing itself.
 
 import { type EpochMillis, epochMillis } from "../config/runtime/units.ts";
 import type { BreakerLimits, BreakerResult, Readiness } from "./breaker.ts";
 import { HostBreakers } from "./host-breakers.ts";
 import { type Host, HostTable } from "./host-table.ts";
 
-/** So many failing hosts are more than one site with and without `www`. */
+/** This many failing hosts must be more than one site with and without `www`. */
 const SEVERAL_HOSTS = 3;
 
-/** What the latest requests have shown, of one host or of all. A member is absent until there was one. */
+/**
+ * What the latest requests have shown, for one host or for all hosts. An optional member is absent until there was a
+ * request.
+ */
 interface Signs {
-  /** When it last gave a usable answer; 0 if the latest request got none, even if that was its client's fault. */
+  /**
+   * When the origin last returned a usable response; 0 if the latest request got none, even if that was its client's
+   * fault.
+   */
   respondedAt?: EpochMillis;
-  /** Whether the latest request with a result got a response, be it an error page. */
+  /** Whether the latest request with a result got a response, even an error page. */
   isResponding?: boolean;
-  /** Checks under way. */
+  /** The number of health checks in progress. */
   checks: number;
 }
 
 interface HostSigns extends Signs {
-  /** Whether the latest check failed, and nothing has been answered since. */
+  /** Whether the latest health check failed, and no usable response has arrived since. */
   hasFailedCheck?: boolean;
   latestCheck?: Promise<boolean>;
 }
@@ -37,7 +43,10 @@ export class OriginHealth {
   readonly #breakers: HostBreakers;
   readonly #all: Signs = { checks: 0 };
   readonly #hosts = new HostTable<HostSigns>(() => ({ checks: 0 }));
-  /** Hosts whose checks have failed since the last usable answer. Several of them speak for all. */
+  /**
+   * Hosts whose health checks have failed since the last usable response. From `SEVERAL_HOSTS` on, they count for all
+   * hosts.
+   */
   readonly #failedChecks = new Set<Host>();
 
   constructor(limits: BreakerLimits, now: () => EpochMillis) {
@@ -45,14 +54,14 @@ export class OriginHealth {
     this.#breakers = new HostBreakers(limits);
   }
 
-  /** What its breakers say. */
+  /** The origin's readiness for a host, according to this tracker's own breakers. */
   readiness(clientHost: Host): Readiness {
     return this.#breakers.readiness({ clientHost }, this.#now());
   }
 
   /**
-   * After a failed check, the origin is `due` until it has answered, and `resting` while the next check is under way,
-   * so that clients' requests cause one check at a time.
+   * After a failed health check, the origin is `due` until it has responded, and `resting` while the next check is in
+   * progress, so that clients' requests cause one check at a time.
    */
   readinessByChecks(host: Host): Readiness {
     const own = this.#hosts.of(host);
@@ -65,7 +74,10 @@ export class OriginHealth {
     return this.#hosts.of(host).isResponding ?? this.#all.isResponding ?? false;
   }
 
-  /** When the origin last showed that it works. Other hosts' answers count, unless this one's latest request failed. */
+  /**
+   * When the origin last showed that it works. Responses for other hosts count, unless this host's latest request
+   * failed.
+   */
   respondedAt(host: Host): number {
     const own = this.#hosts.of(host).respondedAt;
     return own === 0 ? 0 : Math.max(own ?? 0, this.#all.respondedAt ?? 0);
@@ -76,7 +88,7 @@ export class OriginHealth {
     return checks > 0 ? latestCheck : undefined;
   }
 
-  /** Whether the host gets a usable answer while `send` makes an attempt. */
+  /** Runs a health check. Resolves to whether the host gets a usable response while `send` makes an attempt. */
   check(host: Host, send: () => Promise<void>): Promise<boolean> {
     const [own, sentAt] = [this.#hosts.of(host), this.#now()];
     for (const signs of [own, this.#all]) signs.checks += 1;
@@ -89,7 +101,7 @@ export class OriginHealth {
     return own.latestCheck;
   }
 
-  /** Records that an attempt begins. Call the result with what it has shown. */
+  /** Records that an attempt begins. Call the returned function with the attempt's outcome. */
   begin(clientHost: Host): (attempted: Attempted) => void {
     const own = this.#hosts.of(clientHost);
     const permit = this.#breakers.acquire({ clientHost }, this.#now());

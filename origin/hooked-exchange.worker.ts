@@ -1,5 +1,6 @@
-// Connects one request to an origin with a team's `fetchOrigin`. The hook gets the request without secret and signature.
-// What it passes to `next` is checked and signed like any other request, and can go only to the same origin.
+// Routes one request to an origin through a team's `fetchOrigin` hook. The hook gets the request without secret and
+// signature. A request that the hook passes to `next` is checked and signed like any other, and can go only to the same
+// origin.
 
 import type { Environment } from "../config/rpc/environment.worker.ts";
 import type { After } from "../config/runtime/time/timers.ts";

@@ -1,6 +1,7 @@
-// The circuit breakers of an origin: one for each host, and a common one that counts the results of all. A server may
-// lack one host's certificate, or close its connections. So an open common breaker refuses only hosts that are not known
-// to work, after very many have failed (`OUTAGE`). Any host's answer closes it. It sends nothing and reads no clock.
+// The circuit breakers of an origin: one for each host, and a common one that counts the results of all hosts. A server
+// may lack one host's certificate, or close that host's connections. So an open common breaker refuses only hosts that
+// are not known to work, and only after very many hosts have failed (`OUTAGE`). A response for any host closes the
+// common breaker. This file sends nothing and reads no clock.
 // Invariants: with one host, both breakers are always in the same state. A host that works is never refused.
 
 import { type EpochMillis, millis } from "../config/runtime/units.ts";
@@ -9,31 +10,36 @@ import { type Host, HostTable } from "./host-table.ts";
 import type { OriginRequest } from "./ports.ts";
 
 const OUTAGE = {
-  /** Hosts that are not known to work are refused once so many have failed. */
+  /** Hosts that are not known to work are refused once this many hosts have failed. */
   failedHosts: 64,
-  /** If fewer clients have asked for those, only they are refused, because a scanner may have invented the names. */
+  /**
+   * If fewer clients than this have requested the failed hosts, only those clients are refused, because a scanner may
+   * have invented the names.
+   */
   clients: 4,
 } as const;
-/** A host probes for all only once in so many pauses. One that always fails could otherwise take every probe. */
+/**
+ * A host probes for all hosts only once in this many pauses. A host that always fails could otherwise take every probe.
+ */
 const PAUSES_BETWEEN_PROBES = 3;
 
 type Requester = Pick<OriginRequest<never>, "clientHost" | "client">;
 
 interface Row {
   readonly breaker: Breaker;
-  /** Whether its latest result was an answer. */
+  /** Whether the host's latest result was a response. */
   isWorking: boolean;
   mayProbeAt: number;
 }
 
-/** Permission for one request. Call `settle` once; it returns what became of the common breaker. */
+/** Permission for one request. Call `settle` once; it returns whether the common breaker opened or closed. */
 export interface Permit {
   readonly kind: "permit";
   readonly isProbe: boolean;
   readonly settle: (result: BreakerResult, now: EpochMillis, part: string | undefined) => ReturnType<Breaker["settle"]>;
 }
 
-/** Who has met failures since the last answer. */
+/** The hosts and clients whose requests have failed since the last response. */
 interface Failures {
   readonly hosts: Set<Host>;
   readonly clients: Set<Requester["client"]>;
@@ -56,7 +62,7 @@ export class HostBreakers {
     return this.#common.state;
   }
 
-  /** Whether a request would be refused at `now`. */
+  /** The refusal that a request would get at `now`, if any. */
   refusal(requester: Requester, now: EpochMillis): Open | undefined {
     const row = this.#hosts.of(requester.clientHost);
     const own = row.breaker.refusal(now);
@@ -64,7 +70,7 @@ export class HostBreakers {
     return this.#common.refusal(now) ?? (now < row.mayProbeAt ? { kind: "open", retryIn: millis(0) } : undefined);
   }
 
-  /** What a request at `now` would meet. */
+  /** Whether the origin may get this requester's request at `now`. */
   readiness(requester: Requester, now: EpochMillis): Readiness {
     const row = this.#hosts.of(requester.clientHost);
     if (!this.#isInOutage(requester, row)) return row.breaker.readiness(now);

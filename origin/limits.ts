@@ -1,14 +1,17 @@
-// Limits of requests to an origin that several files read.
+// The limits on requests to an origin that several files use.
 
 export const ORIGIN_LIMITS = {
   /** How long a request for an origin's `checkPath` may take: longer than a new connection across the world. */
   checkMillis: 5_000,
-  /** Hosts of one origin whose failures and latencies a node remembers. Those that fail or are busy are used often. */
+  /**
+   * For how many hosts of one origin a node remembers failures and latencies. Hosts that fail or are busy are used
+   * often, so they stay.
+   */
   hosts: 512,
-  /** The part of the slots and of the queue that one page, one client, all uploads or all crawlers may take. */
+  /** The fraction of the slots and of the queue that one page, one client, all uploads or all crawlers may take. */
   largestShare: 3 / 4,
-  /** How often an edge tells a shard that it still uses a lent slot. Most responses end sooner. */
+  /** How often an edge reports to a shard that it still uses a lent slot. Most responses end sooner. */
   lentSlotRenewedMillis: 2_000,
-  /** Response headers that the platform may let a Durable Object wait for at once. */
+  /** For how many responses' headers the platform may let a Durable Object wait at once. */
   platformConnections: 6,
 } as const;

@@ -1,12 +1,12 @@
 // Enforces a minimum rate of a body: a number of bytes per time spent waiting for its sender. Time without a pending
-// read does not count, so a sender is never blamed for a slow reader. A burst earns no credit for a later pause. It
-// keeps no timer and reads no clock. Web servers limit uploads alike (Apache's `RequestReadTimeout`, Kestrel's
+// read does not count, so a sender is never blamed for a slow reader. A burst earns no credit for a later pause. This
+// file keeps no timer and reads no clock. Web servers limit uploads alike (Apache's `RequestReadTimeout`, Kestrel's
 // `MinRequestBodyDataRate`).
 
 import { LIMITS } from "../config/limits.ts";
 import { type Millis, millis } from "../config/runtime/units.ts";
 
-/** `bytes` within every `within` of waiting. */
+/** A minimum rate: at least `bytes` must arrive in every period `within` of waiting for the sender. */
 export interface MinRate {
   readonly bytes: number;
   readonly within: Millis;

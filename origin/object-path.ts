@@ -1,5 +1,5 @@
-// Which object of a bucket a request means. **Decided: a bucket gets no query of a client.** On a signed request, S3
-// reads it as an operation: `?list-type=2` lists a private bucket, `?versionId=` returns deleted objects, and
+// Which object of a bucket a request means. **Decided: a bucket never gets a client's query.** On a signed request, S3
+// reads the query as an operation: `?list-type=2` lists a private bucket, `?versionId=` returns deleted objects, and
 // `?response-content-type=text/html` turns an uploaded picture into a page. `GET /` also lists the bucket, so a folder
 // always means its index page.
 
@@ -12,8 +12,8 @@ export function objectPath(target: string): string {
 }
 
 /**
- * The same for S3, which reads a `+` in a path as a space: `/c++.pdf` means `/c%2B%2B.pdf`. A folder may end in `%2F`
- * too, and some servers read `/%5C` as the bucket itself.
+ * Like `objectPath`, but for S3, which reads a `+` in a path as a space: `/c++.pdf` means `/c%2B%2B.pdf`. A folder may
+ * end in `%2F` too, and some servers read `/%5C` as the bucket itself.
  */
 export function s3Path(target: string): string {
   const path = objectPath(target).replaceAll("+", "%2B");
@@ -24,8 +24,8 @@ export function s3Path(target: string): string {
 const DOT_SEGMENT = /[/\\]\p{Cc}*\.\p{Cc}*\.? *(?:$|[/\\;?#\p{Cc}])/u;
 
 /**
- * Whether a server may find `.` or `..` among a path's segments. One that keeps objects as files resolves these after it
- * has verified the signature, so `/..%2Fother/a` reads another bucket.
+ * Whether a server may find `.` or `..` among a path's segments. A server that stores objects as files resolves such
+ * segments after it has verified the signature, so `/..%2Fother/a` reads another bucket.
  */
 export function hasDotSegment(path: string): boolean {
   let text = path;

@@ -1,10 +1,11 @@
-// One request to an origin: breaker, a slot at the limiter, sending, header within the timeout, at most one retry. It
-// decides which responses count as failures. It never reads a body, caches or follows a redirect. Invariants: a slot is
-// always released once, and a permit is always settled once. Each attempt, including the retry, consults the breaker;
-// both share one timeout for the header. There is one client per origin and per isolate or object.
-// **Decided: only an origin that does not answer is refused requests.** A 502, 503 or 504 is the origin's own answer,
-// such as a maintenance page, and the next visitor may be one whom it serves. Such answers only make the site's other
-// origins come first (failover.ts).
+// The client that sends a request to an origin. The steps are: the breaker, a slot at the limiter, sending, the
+// response headers within the timeout, and at most one retry. The client decides which responses count as failures. It
+// never reads a body, caches or follows a redirect. There is one client per origin and per isolate or Durable Object.
+// Invariants: a slot is always released once, and a permit is always settled once. Each attempt, including the retry,
+// consults the breaker. Both attempts share one timeout for the response headers.
+// **Decided: requests are refused only for an origin that does not respond.** A 502, 503 or 504 is the origin's own
+// response, such as a maintenance page, and the origin may well serve the next visitor. Such responses only make the
+// site's other origins come first (failover.ts).
 
 import { isEventStream } from "../config/runtime/http/event-stream.ts";
 import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
@@ -31,15 +32,15 @@ import type { LentSlot, OriginCheck, OriginOutcome, OriginPorts, OriginRequest, 
 import { sendInTime } from "./send-in-time.ts";
 
 /**
- * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
- * check, if the site has other origins.
+ * How long a response proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
+ * health check, if the site has other origins.
  */
 export const ALIVE_MILLIS = 10_000;
 /** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
 export const ORIGIN_RETRIES_IN_STORE = 10;
 /**
- * Slow responses of one origin client that continue without a slot, each on its own connection: common servers accept
- * a few hundred in all.
+ * How many slow responses of one origin client may continue without a slot, each on its own connection. Common servers
+ * accept a few hundred connections in all.
  */
 export const DRIPPING_RESPONSES = 256;
 
@@ -49,10 +50,10 @@ type Attempt<Socket> =
 
 /** The state of an origin's client. */
 export interface OriginState {
-  /** Requests that hold a slot, and those that wait for one. */
+  /** The number of requests that hold a slot, and the number that wait for one. */
   readonly running: number;
   readonly waiting: number;
-  /** The most requests at a time now: up to `maxConcurrent`, and fewer while the origin is overloaded. */
+  /** The current maximum of concurrent requests: up to `maxConcurrent`, and fewer while the origin is overloaded. */
   readonly limit: number;
   readonly breaker: Breaker["state"];
 }
@@ -73,17 +74,17 @@ export class OriginClient<Body, Socket = never> {
   readonly #ports: OriginPorts<Body, Socket>;
   readonly #admission: Admission;
   readonly #connections: Connections | undefined;
-  /** Counts requests without an answer, and refuses further ones. */
+  /** Counts requests that got no response, and refuses further requests. */
   readonly #breakers: HostBreakers;
   readonly #health: OriginHealth;
   readonly #budget: RetryBudget;
   readonly #beginnings: Beginnings<Body>;
-  /** When it last answered a client's request, whatever happened afterwards. */
+  /** When the origin last responded to a client's request, whatever happened afterwards. */
   #servedAt = epochMillis(0);
-  /** Responses below the minimum rate that continue without a slot. */
+  /** The number of responses below the minimum rate that continue without a slot. */
   #dripping = 0;
 
-  /** `connections`: those of the Durable Object, if the client belongs to one. */
+  /** `connections`: the connections of the Durable Object, if the client belongs to one. */
   constructor(name: string, origin: Origin, ports: OriginPorts<Body, Socket>, connections?: Connections) {
     this.name = name;
     this.#origin = origin;
@@ -102,27 +103,28 @@ export class OriginClient<Body, Socket = never> {
     return { ...this.#admission.load, breaker: this.#breakers.state };
   }
 
-  /** Whether it should get a request for this host now, if the site has other origins. */
+  /** Whether the origin should get a request for this host now, if the site has other origins. */
   readiness(clientHost?: Host): Readiness {
     const both = [this.#breakers.readiness({ clientHost }, this.#ports.now()), this.#health.readiness(clientHost)];
     if (both.includes("resting")) return "resting";
     return both.includes("due") ? "due" : this.#health.readinessByChecks(clientHost);
   }
 
-  /** Whether a request for this host would probably get a response now, be it an error page. */
+  /** Whether a request for this host would probably get a response now, even an error page. */
   isResponding(host?: Host): boolean {
     return this.#health.isResponding(host);
   }
 
   /**
-   * Whether the origin has answered within `ALIVE_MILLIS`, or answers this request for its `checkPath`
-   * now. It needs no slot, and its breaker counts the result.
+   * Whether the origin has responded within `ALIVE_MILLIS`, or now responds to a health check, which is a request for
+   * its `checkPath`. The check needs no slot, and the origin's breaker counts its result.
    */
   async isAlive(check: OriginCheck = { headers: [] }): Promise<boolean> {
     const now = this.#ports.now();
     const host = check.clientHost;
     if (this.readiness(host) === "ready" && now - this.#health.respondedAt(host) < ALIVE_MILLIS) return true;
-    // Requests that can wait for each other in a queue can also share a check. Those of a stateless Worker cannot.
+    // Requests that can wait for each other in a queue can also share a check. The requests of a stateless Worker
+    // cannot.
     const running = this.#health.runningCheck(host);
     if (running !== undefined && this.#origin.maxQueued > 0) return running;
     return this.#health.readiness(host) !== "resting" && this.#health.check(host, () => this.#check(check));
@@ -208,7 +210,7 @@ export class OriginClient<Body, Socket = never> {
   }
 
   async #attemptTwice(given: OriginRequest<Body>): Promise<Attempt<Socket>> {
-    // Fields may be readable only once, and a retry sends them again.
+    // The headers may be readable only once, and a retry sends them again.
     const request = { ...given, headers: [...given.headers] };
     const headerBy = this.#ports.now() + this.#origin.headerTimeoutSeconds * 1000;
     this.#budget.earn();
@@ -242,7 +244,7 @@ export class OriginClient<Body, Socket = never> {
         if (upload.kind === "broken") return { kind: "failed", error: "cancelled" };
         if (upload.kind === "too-slow") return { kind: "failed", error: "upload-below-rate" };
         const named = error ?? "http_protocol_error";
-        // The client determines the speed of its upload: an unfinished one says nothing about the origin.
+        // The client determines the speed of its upload: an unfinished upload says nothing about the origin.
         const breaker = this.#evidenceOf(named, requestAt);
         if (breaker !== undefined && upload.kind !== "moving") {
           result = "failure";
@@ -265,7 +267,7 @@ export class OriginClient<Body, Socket = never> {
     }
   }
 
-  /** Whether a response speaks for asking other origins first. A status that never fails over is meant for clients. */
+  /** Whether a response is a reason to try other origins first. A status that never fails over is meant for clients. */
   #isErrorPage({ isCheck }: OriginRequest<Body>, status: number): boolean {
     return isCheck ? isFailedCheck(status) : isFailureStatus(status) && this.#origin.failoverStatuses.includes(status);
   }
@@ -280,7 +282,7 @@ export class OriginClient<Body, Socket = never> {
 
   /**
    * How long a response keeps its slot: until it ends, its reader pauses, or it falls below the minimum rate. If too
-   * many slow responses already continue without a slot, it is aborted.
+   * many slow responses already continue without a slot, a response that falls below the rate is aborted.
    */
   #busyUntil({ ended, resting, dripping, cancel }: Busy): Promise<unknown> {
     const drips = dripping?.then(() => {
@@ -309,7 +311,7 @@ function holdsSlotAfterHeader<Body, Socket>(request: OriginRequest<Body>, outcom
   return outcome.status !== 101 && !isEventStream(contentTypeOf(outcome.headers));
 }
 
-/** The value of Content-Type among field lines. */
+/** The value of `Content-Type` in a list of headers. */
 export function contentTypeOf(headers: Iterable<readonly [string, string]>): string | undefined {
   for (const [name, value] of headers) if (name.toLowerCase() === "content-type") return value;
   return undefined;
@@ -325,7 +327,7 @@ export function contentTypeOf(headers: Iterable<readonly [string, string]>): str
 export const isRepeatable = (method: string, body: "body" | "no-body", error: OriginError): boolean =>
   (method === "GET" || method === "HEAD") && body === "no-body" && FAILURES[error].mayRetry === true;
 
-/** A share of requests that may be retries: each request earns that share of one retry, up to a small maximum. */
+/** Limits retries to a share of all requests: each request earns that share of one retry, up to a small maximum. */
 export class RetryBudget {
   readonly #share: number;
   #earned: number;

@@ -1,11 +1,12 @@
-// What the Worker knows of a team's own code (docs/reference/own-code.md). The code that runs it is in edge/own-code/, which is
-// bundled only for a project with a meridian.worker.ts, and registers itself here when the script starts.
+// What the Worker knows of a team's own code (docs/reference/own-code.md). The team's code is run by edge/own-code/.
+// That folder is bundled only for a project with a meridian.worker.ts, and registers the team's handlers here when the
+// script starts.
 
 import type { Environment } from "../config/rpc/environment.worker.ts";
 import type { After } from "../config/runtime/time/timers.ts";
 import type { OriginRequest } from "./ports.ts";
 
-/** What an attempt tells the team's `fetchOrigin` (edge/own-code/public-types.worker.ts). */
+/** The context that an attempt passes to the team's `fetchOrigin` (edge/own-code/public-types.worker.ts). */
 export interface AttemptContext<Env = Environment> {
   /** The origin's name in the configuration. */
   readonly origin: string;
@@ -46,5 +47,8 @@ export function useOwnCode(code: typeof own): void {
 /** The handlers that the team has written. */
 export const ownHandlers = (): readonly HandlerName[] => own.handlers;
 
-/** Makes an attempt through the team's `fetchOrigin`; undefined if there is none. */
+/**
+ * Returns the function that makes an attempt through the team's `fetchOrigin`; undefined if the team has no such
+ * handler.
+ */
 export const aroundOrigin = (): AroundOrigin | undefined => own.aroundOrigin;

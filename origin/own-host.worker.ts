@@ -1,8 +1,9 @@
-// An origin that is fetched by a name of the site itself. Cloudflare's documents ("Routes") say that such a fetch
-// passes the route and reaches the server in DNS, if it comes from the same zone. They do not say that a Durable Object
-// counts as that zone, and workerd issue 4129 reports that objects ignore `resolveOverride`. So these requests carry a
-// signed field. If one returns to an edge, which is in the zone, the edge sends it on unchanged and without the field.
-// It can therefore return only once, and no client can use the field to get past a route's rules.
+// An origin that is fetched by a name of the site itself. Cloudflare's documentation ("Routes") says that such a fetch
+// bypasses the route and reaches the server in DNS, if it comes from the same zone. The documentation does not say that
+// a Durable Object counts as that zone, and workerd issue 4129 reports that objects ignore `resolveOverride`. So these
+// requests carry a signed header. If such a request returns to an edge, which is in the zone, the edge forwards it
+// unchanged and without the header. A request can therefore return only once, and no client can use the header to get
+// past a route's rules.
 
 import { coversHost, hostPattern, isWildcardInZoneOf } from "../config/deployment/public-routes.ts";
 import type { Environment } from "../config/rpc/environment.worker.ts";
@@ -13,20 +14,27 @@ import { INTERNAL_PREFIX } from "../config/schema/reserved-headers.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Target } from "./resolve-origin.ts";
 
-/** How long the mark of a request to the site's own name is valid. If it returns to an edge, it does so at once. */
+/**
+ * How long the mark of a request to the site's own name is valid. If the request returns to an edge, it does so at
+ * once.
+ */
 const OWN_FETCH_MILLIS = 60_000;
 
 /** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
 export const OWN_FETCH_HEADER = `${INTERNAL_PREFIX}fetch`;
 
-/** Marks the response to such a request if it has returned to an edge. Only `doctor`'s probe reads it. */
+/**
+ * Marks the response to a request with `OWN_FETCH_HEADER` that has returned to an edge. Only `doctor`'s probe reads
+ * this header.
+ */
 export const RETURNED_HEADER = `${INTERNAL_PREFIX}returned`;
 
 /**
- * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, one that a
- * route has in full, or a subdomain that a route covers in the origin's zone. Any other name is never resolved, because
- * the client could choose the server. A server on this machine then gets its own name: only `wrangler dev` reaches one,
- * and it cannot send another.
+ * Returns the origin with the client's `Host` as its fixed `host`, if the origin has `host: "client"` and the name is
+ * known. A known name is the origin's own, one that a route has in full, or a subdomain that a route covers in the
+ * origin's zone. Any other name is never resolved, because the client could choose the server. For an unknown name, a
+ * server on this machine gets its own name as `Host`: only `wrangler dev` reaches such a server, and it cannot send
+ * another name.
  */
 export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
   if (origin.host !== "client" || clientHost === undefined) return origin;
@@ -45,7 +53,9 @@ function signedText(method: string, url: string, seal: string): string {
   return [OWN_FETCH_HEADER, method, decoded.replaceAll(/\/+/g, "/"), seal].join("\n");
 }
 
-/** The field's value for a request that could return to this deployment; undefined for any other. */
+/**
+ * The value of `OWN_FETCH_HEADER` for a request that could return to this deployment; undefined for any other request.
+ */
 export async function ownFetchMark(
   env: Environment,
   method: string,
@@ -59,7 +69,7 @@ export async function ownFetchMark(
   return `${seal};${await makeMac(env.CLUSTER_KEY, signedText(method, href, seal))}`;
 }
 
-/** Where a request with the field was meant to go; undefined if the field is forged or too old. */
+/** Where a request with `OWN_FETCH_HEADER` was meant to go; undefined if the header is forged or too old. */
 export async function markedTarget(env: Environment, { method, url, headers }: Request): Promise<Target | undefined> {
   const [at = "", name = "", mac = ""] = (headers.get(OWN_FETCH_HEADER) ?? "").split(";");
   if (!(Math.abs(Date.now() - Number(at)) <= OWN_FETCH_MILLIS)) return undefined;

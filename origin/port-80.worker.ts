@@ -1,7 +1,7 @@
-// One request to an origin's port 80, for a visitor on plain HTTP (edge/request/plain-http.ts). It has no limiter, breaker
-// or retry, so it leaves no state: a closed port says nothing about the origin's https port. Invariant: the request
-// has nothing secret, neither `secretHeader`, nor the mark of own-host.worker.ts, nor anything from a team's
-// `fetchOrigin`. Only edges send it. They are in the zone, so it needs no mark.
+// One request to an origin's port 80, for a visitor on plain HTTP (edge/request/plain-http.ts). The request has no
+// limiter, breaker or retry, so it leaves no state: a closed port says nothing about the origin's https port.
+// Invariant: the request has nothing secret, neither `secretHeader`, nor the mark of own-host.worker.ts, nor anything
+// from a team's `fetchOrigin`. Only edges send the request. They are in the zone, so the request needs no mark.
 
 import type { Environment } from "../config/rpc/environment.worker.ts";
 import { after, now } from "../config/runtime/time/timers.worker.ts";
@@ -14,12 +14,12 @@ import { sendInTime } from "./send-in-time.ts";
 
 /** A firewall may drop port 80's packets. After this time, a GET or HEAD is redirected to https instead. */
 const PORT_80_READ_SECONDS = 3;
-/** How servers refuse a request without their secret header. */
+/** The statuses with which servers refuse a request that lacks their secret header. */
 const REFUSALS: readonly number[] = [401, 403, 404];
 
 /**
  * The response of `origin`, whose `url` is that of its port 80. The failure is `not-configured` if only the https port
- * can answer: the origin has a binding, or refuses the request without its secret. Never rejects.
+ * can serve the request: the origin has a binding, or refuses the request without its secret. Never rejects.
  */
 export async function fetchFromPort80(
   environment: Environment,

@@ -1,6 +1,6 @@
 // The origin client's values and ports, with `Body` for the shell's type of upload and `Socket` for an upgraded
-// connection. Fields are end-to-end: the caller has removed hop-by-hop fields (RFC 9110 section 7.6.1) and added those
-// that the origin should get.
+// connection. Headers are end-to-end: the caller has removed hop-by-hop headers (RFC 9110 section 7.6.1) and added
+// those that the origin should get.
 
 import type { After } from "../config/runtime/time/timers.ts";
 import type { EpochMillis, Millis } from "../config/runtime/units.ts";
@@ -13,7 +13,10 @@ export interface CancelSignal {
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
-/** Meridian's own request, which shows whether an origin works: it contains nothing that a client could choose. */
+/**
+ * A health check: Meridian's own request, which shows whether an origin works. It contains nothing that a client could
+ * choose.
+ */
 export interface OriginCheck {
   readonly headers: readonly (readonly [string, string])[];
   readonly clientHost?: string | undefined;
@@ -22,11 +25,14 @@ export interface OriginCheck {
 /** How a request competes for the connections of a Durable Object (admission/connections.ts). */
 export interface Urgency {
   readonly priority: "low" | "normal" | "high";
-  /** How long it waits for a connection. Absent: for as long as a request may take. */
+  /** How long the request waits for a connection. Absent: for as long as a request may take. */
   readonly queueTimeout?: Millis;
-  /** How many visitors want its response. */
+  /** How many visitors want the request's response. */
   readonly visitors?: number;
-  /** If it gets no connection, an edge sends it, and needs its slot for that (admission/lent-slots.ts). */
+  /**
+   * Whether an edge sends the request if it gets no connection. The edge then needs the request's slot
+   * (admission/lent-slots.ts).
+   */
   readonly lendsSlot?: boolean;
 }
 
@@ -39,17 +45,20 @@ export interface ReportedHead {
 /** A slot at the limiter that an edge uses. */
 export interface LentSlot {
   readonly id: string;
-  /** The name of the origin whose limiter it is. */
+  /** The name of the origin whose limiter the slot belongs to. */
   readonly origin: string;
-  /** Returns a slot that no edge has got. */
+  /** Returns the slot to the limiter, if no edge has received it. */
   readonly cancel: () => void;
-  /** Resolves to the header that the edge got, or to undefined if it got none or the slot has lapsed. */
+  /**
+   * Resolves to the response head that the edge received, or to undefined if the edge received none or the slot has
+   * lapsed.
+   */
   readonly header: Promise<ReportedHead | undefined>;
   /** Resolves when the origin is no longer busy with the edge's request, or the slot has lapsed. */
   readonly returned: Promise<void>;
 }
 
-/** Runs a call to an origin once it has a connection. The call must reject instead of throwing. */
+/** Runs a call to an origin once the call has a connection. The call must reject instead of throwing. */
 export type Connect = <Result>(call: () => Promise<Result>) => Promise<Result>;
 
 export interface OriginRequest<Body> {
@@ -57,59 +66,74 @@ export interface OriginRequest<Body> {
   /** Path and query, `/a?b`; the configuration decides the host. */
   readonly path: string;
   readonly headers: Iterable<readonly [string, string]>;
-  /** For a bucket, which gets few of `headers`: those that the route sets, adds or has in its key. */
+  /**
+   * The headers that the route sets, adds or has in its key. They are for a bucket, which gets only a few of `headers`.
+   */
   readonly configured?: Iterable<readonly [string, string]> | undefined;
   readonly body?: Body | null | undefined;
   /**
-   * Content of a request that only reads, and the method that the origin gets with it. Here the request is a GET: it
-   * can be repeated, and is no upload.
+   * The content of a request that only reads, and the method with which the origin gets that content. The origin client
+   * treats such a request as a GET: it can be repeated, and is not an upload.
    */
   readonly content?: { readonly method: string; readonly bytes: Uint8Array } | undefined;
-  /** The client's `Host`. Origins with `host: "client"` get it, and failures and load are counted by it. */
+  /** The client's `Host`. Origins with `host: "client"` get it, and failures and load are counted per host. */
   readonly clientHost?: string | undefined;
   /** Cancels the request at any time. A fetch that the origin works on keeps its slot for a while (send-in-time.ts). */
   readonly signal?: CancelSignal | undefined;
   /**
-   * How long it keeps its slot. `body` (the default): until the response's body has ended, for fetches, which read at
-   * their own pace. `header`: for responses that bypass the cache, whose client could hold a slot indefinitely.
+   * How long the request holds its slot. `body` (the default): until the response's body has ended. This is for
+   * fetches, which read at their own rate. `header`: until the response headers arrive. This is for responses that
+   * bypass the cache, whose client could hold a slot indefinitely.
    */
   readonly holdSlot?: "body" | "header" | undefined;
   /**
-   * The caller can use a short body as a value. It gets `whole` instead of `body` if all of it arrives with the header.
+   * Whether the caller can use a short body as a value. The caller then gets `whole` instead of `body` if the entire
+   * body arrives with the response headers.
    */
   readonly takesWhole?: boolean | undefined;
-  /** For a team's `fetchOrigin`: the fields of the stored response that the request revalidates. */
+  /** For a team's `fetchOrigin`: the headers of the stored response that the request revalidates. */
   readonly stored?: { get(name: string): string | undefined } | undefined;
   /** For a team's `fetchOrigin`: no cache takes part, so the request's conditions are a client's own. */
   readonly isPassed?: boolean | undefined;
-  /** For a team's `fetchOrigin`, which may make several calls at once. Absent if nothing limits them. */
+  /**
+   * Gets a connection for each call of a team's `fetchOrigin`, which may make several calls at once. Absent if nothing
+   * limits the calls.
+   */
   readonly connect?: Connect | undefined;
-  /** Whether it seems to be a long poll by now. If it is cancelled, it then need not keep its slot. */
+  /** Whether the request seems to be a long poll by now. A cancelled long poll need not keep its slot. */
   readonly mayBeHeld?: (() => boolean) | undefined;
   /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
   readonly client?: string | undefined;
-  /** It is an `OriginCheck`, so its failure is evidence against the whole origin. */
+  /** The request is an `OriginCheck`, so its failure is evidence against the whole origin. */
   readonly isCheck?: true;
   /**
-   * Another origin can answer, so this one is sent a check if it takes long, and is given up if it does not answer that
-   * either. Absent if there is no other one, which makes waiting the best choice.
+   * The health check that this origin is sent if the request takes long. If the origin does not respond to the check
+   * either, the request is abandoned, because another origin can serve it. Absent if there is no other origin, which
+   * makes waiting the best choice.
    */
   readonly check?: OriginCheck | undefined;
   /**
-   * When its client gives up. It is not sent after that: a request that waited for a slot too long must not change
-   * anything.
+   * When the request's client gives up. The request is not sent after that time: a request that waited for a slot too
+   * long must not change anything.
    */
   readonly until?: EpochMillis | undefined;
   /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
   /**
-   * Its kind, so that no other kind blocks it under the origin's adaptive limit (admission/places.ts). `data`: the call of a
-   * script or an app. `crawl`: a crawler's request. Absent if the adaptive limit does not apply, as for a checkout.
+   * The request's kind, so that no other kind blocks it under the origin's adaptive limit (admission/places.ts).
+   * `data`: the call of a script or an app. `crawl`: a crawler's request. Absent if the adaptive limit does not apply,
+   * as for a checkout.
    */
   readonly wants?: "page" | "data" | "file" | "crawl" | undefined;
-  /** The caller takes a response whose header arrives after `signal` has fired, to store it. It reads or cancels the body. */
+  /**
+   * Whether the caller accepts a response whose headers arrive after `signal` has fired, in order to store it. The
+   * caller must then read or cancel the body.
+   */
   readonly keepsLateResponse?: boolean | undefined;
-  /** It is a function because more visitors may come while the request waits. Absent: `normal`. */
+  /**
+   * How the request competes for a connection. This is a function because more visitors may come while the request
+   * waits. Absent: priority `normal`.
+   */
   readonly urgency?: (() => Urgency) | undefined;
 }
 
@@ -121,14 +145,14 @@ export interface OriginBody {
   cancel(): void;
 }
 
-/** The shell's answer to `send`. Expected failures are values: the promise never rejects. */
+/** The result of the shell's `send`. Expected failures are values: the promise never rejects. */
 export type OriginReply<Socket> =
   | {
       readonly kind: "reply";
       readonly status: number;
       readonly headers: readonly (readonly [string, string])[];
       readonly body: OriginBody | null;
-      /** See `takesWhole`. */
+      /** The entire body, if it was short (see `takesWhole`). */
       readonly whole?: Uint8Array;
       readonly socket?: Socket;
       /** Settles when the body has ended, failed or been cancelled; at once if there is none. */
@@ -146,7 +170,9 @@ export type UploadState =
   | { readonly kind: "moving" | "sent"; readonly movedAt: EpochMillis }
   | { readonly kind: "broken" | "too-slow" };
 
-/** A request that was sent. `cancel` aborts it, also while its body is read, and may be called at any time. */
+/**
+ * A request that was sent. `cancel` aborts it, also while the response's body is read, and may be called at any time.
+ */
 export interface Sending<Socket> {
   readonly reply: Promise<OriginReply<Socket>>;
   upload(): UploadState;
@@ -155,7 +181,7 @@ export interface Sending<Socket> {
   cancel(): void;
 }
 
-/** An upload whose beginning is read before it takes a slot. `cancel` aborts that. */
+/** An upload whose beginning is read before the request takes a slot. `cancel` aborts the reading. */
 export interface Gathering<Body> {
   /** The complete body, or undefined if it failed. Never rejects. */
   readonly body: Promise<Body | undefined>;
@@ -171,12 +197,15 @@ export interface OriginPorts<Body, Socket> {
   now(): EpochMillis;
   /** Reads an upload until `LIMITS.uploadHeadBytes`, or all of it, have arrived. */
   gather(body: Body): Gathering<Body>;
-  /** Sends once; never retries, and follows no redirect. */
+  /** Sends the request once; never retries, and follows no redirect. */
   send(request: OriginRequest<Body>): Sending<Socket>;
   readonly after: After;
   /** Counts one event, for metrics. */
   count(metric: OriginMetric): void;
-  /** Takes a request's time at the limiter, whether it was admitted, was refused or left. Absent without a queue. */
+  /**
+   * Reports how long a request waited at the limiter, whether it was admitted, was refused or left. Absent without a
+   * queue.
+   */
   waited?(wait: Millis, wants: OriginRequest<Body>["wants"]): void;
 }
 
@@ -184,18 +213,21 @@ export interface OriginResponse<Socket> {
   readonly kind: "response";
   readonly status: number;
   readonly headers: readonly (readonly [string, string])[];
-  /** Null if there is none. It must be read to its end or cancelled; until then it holds a slot (`holdSlot`). */
+  /**
+   * Null if the response has no body. The body must be read to its end or cancelled; until then it holds a slot
+   * (`holdSlot`).
+   */
   readonly body: OriginBody | null;
-  /** All of the body, if the request `takesWhole` and it arrived with the header; `body` is null then. */
+  /** The entire body, if the request `takesWhole` and the body arrived with the headers; `body` is null then. */
   readonly whole?: Uint8Array;
   /** The accepted connection of a 101. */
   readonly socket?: Socket;
-  /** When the successful attempt was sent, and when its header arrived (RFC 9111 section 4.2.3). */
+  /** When the successful attempt was sent, and when its response headers arrived (RFC 9111 section 4.2.3). */
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
-  /** Settles when its slot is released. Absent if that has happened with the header. */
+  /** Settles when the request's slot is released. Absent if the slot was released when the headers arrived. */
   readonly busy?: Promise<unknown> | undefined;
-  /** Whether it needed a second attempt. */
+  /** Whether the request needed a second attempt. */
   readonly retried: boolean;
 }
 

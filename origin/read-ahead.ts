@@ -1,6 +1,6 @@
 // Reads the beginning of a body, to learn whether it is short or to have it at hand. No byte is lost, and the way in
-// which the body ends or fails is kept for its reader. Small chunks are gathered in one buffer, because thousands of
-// them would cost many times their bytes.
+// which the body ends or fails is preserved for its reader. Small chunks are gathered in one buffer, because thousands
+// of them would cost many times their bytes.
 
 import type { After } from "../config/runtime/time/timers.ts";
 import type { Millis } from "../config/runtime/units.ts";
@@ -15,16 +15,18 @@ export interface ReadTimeout {
 }
 
 export interface ReadAhead {
-  /** `end`: `bytes` is the whole body. `size`: it has more bytes than were asked for. */
+  /** `end`: `bytes` is the whole body. `size`: the body has more than `max` bytes. */
   readonly stoppedBy: "end" | "size" | "time" | "failure";
   readonly bytes: Uint8Array;
-  /** The reads that a reader of the whole body must get before any new one: `bytes`, then a read that added none. */
+  /**
+   * The reads that a reader of the whole body must get before any new one: `bytes`, then a read that added no bytes.
+   */
   readonly taken: Read[];
 }
 
 /**
- * Reads until the body ends, fails, exceeds `max` bytes or outlasts `timeout`. It holds at most `max` bytes and one
- * chunk. `read` is told how many bytes have arrived. Never rejects.
+ * Reads until the body ends, fails, exceeds `max` bytes or outlasts `timeout`. Holds at most `max` bytes and one chunk.
+ * `read` is passed the number of bytes that have arrived. Never rejects.
  */
 export async function readAhead(read: (size: number) => Read, max: number, timeout?: ReadTimeout): Promise<ReadAhead> {
   let buffer: Uint8Array = new Uint8Array();

@@ -1,12 +1,13 @@
-// Keeps a short upload while it is sent, so that another origin can get it if the first one refuses the connection.
-// The runtime reads a body before it knows that. Nothing is delayed: bytes are forwarded as they arrive. Whether an
-// upload may be sent again is decided in failover.ts.
+// Buffers a short upload while it is sent, so that another origin can get it if the first one refuses the connection.
+// The runtime reads a body before it knows of the refusal. Nothing is delayed: bytes are forwarded as they arrive.
+// Whether an upload may be sent again is decided in failover.ts.
 
 import { LIMITS } from "../config/limits.ts";
 
 /**
- * Opens the upload from its beginning, any number of times. Undefined unless `contentLength` announces at most
- * `LIMITS.uploadHeadBytes`; `source` is untouched then. A read rejects if the upload breaks or exceeds that length.
+ * Returns a function that opens the upload from its beginning, any number of times. Returns undefined unless
+ * `contentLength` announces at most `LIMITS.uploadHeadBytes`; `source` is untouched then. A read rejects if the upload
+ * breaks or exceeds that length.
  */
 export function resendable(
   source: ReadableStream<Uint8Array>,

@@ -1,8 +1,8 @@
-// Where a request is sent: only to the scheme, host and port of a configured origin. The request's path adds a path and
-// a query, never another host. This also decides which `Host` the origin sees. In workerd that field always comes from
-// the URL, so a binding (`ORIGIN_<NAME>`, which always leads to the same place) can send any host. The global `fetch`
-// can send only the origin's own, or a fixed one with the platform's `resolveOverride`. A client's `Host` is never
-// resolved.
+// Decides where a request is sent: only to the scheme, host and port of a configured origin. The request's path adds a
+// path and a query, never another host. This file also decides which `Host` the origin sees. In workerd that header
+// always comes from the URL, so a binding (`ORIGIN_<NAME>`, which always leads to the same place) can send any host.
+// The global `fetch` can send only the origin's own host, or a fixed host with the platform's `resolveOverride`. A
+// client's `Host` is never resolved.
 
 import { LIMITS } from "../config/limits.ts";
 import { memoized } from "../config/runtime/memoized.ts";
@@ -70,12 +70,12 @@ export function resolveOrigin(origin: Origin, path: string, reach: Reach, client
 }
 
 /**
- * Whether the platform's cache could answer this method. Bypassing it adds a `Cache-Control`, which an upload must not
- * get: a bucket would store that with the object.
+ * Whether the platform's cache could serve a request with this method. Bypassing that cache adds a `Cache-Control`,
+ * which an upload must not get: a bucket would store the header with the object.
  */
 export const isCachedByPlatform = (method: string): boolean => method === "GET" || method === "HEAD";
 
-/** What the platform's `fetch` is told besides the request: members of a Worker's `RequestInit`. */
+/** The options for the platform's `fetch`, besides the request: members of a Worker's `RequestInit`. */
 export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverride">, method = "GET") {
   const cache = isCachedByPlatform(method) ? "no-store" : undefined;
   // The platform's own cache lies between a Worker's fetch and the origin. It could return bytes from before a purge,
@@ -85,9 +85,10 @@ export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverri
 }
 
 /**
- * Values that require nothing, for a request that lacks these fields. With `cache: "no-store"` the runtime would send
- * `no-cache` in both. Express and Next.js then never answer 304, and Apache's cache forwards every request. `0` is an
- * unknown pragma, and the only value that nginx's `proxy_cache_bypass $http_pragma` treats as absent.
+ * Values that require nothing, for a request that lacks these headers. With `cache: "no-store"` the runtime would send
+ * `no-cache` in both headers. Express and Next.js then never respond with 304, and Apache's cache forwards every
+ * request. `0` is an unknown pragma, and the only value that nginx's `proxy_cache_bypass $http_pragma` treats as
+ * absent.
  */
 export const NEUTRAL_HEADERS = [
   ["cache-control", "min-fresh=0"],

@@ -1,8 +1,8 @@
-// A private bucket of Amazon S3, or of a compatible service, as an origin (AWS Signature Version 4). **Decided: its
-// request is built from nothing.** The signature lends the owner's rights to the request, and buckets act on fields that
-// a web server ignores: SeaweedFS verifies `X-Forwarded-Host` as the host, and Amazon refuses an unsigned `x-amz-*`.
-// Only the host and `x-amz-*` fields are signed, because the platform may change others on the way. Invariants: only GET
-// and HEAD of one object are signed (object-path.ts), and no signed secret returns to a client.
+// A private bucket of Amazon S3, or of a compatible service, as an origin (AWS Signature Version 4). **Decided: a
+// bucket's request is built from scratch.** The signature lends the owner's rights to the request, and buckets act on
+// headers that a web server ignores: SeaweedFS verifies `X-Forwarded-Host` as the host, and Amazon refuses an unsigned
+// `x-amz-*`. Only the host and `x-amz-*` headers are signed, because the platform may change others on the way.
+// Invariants: only GET and HEAD of one object are signed (object-path.ts), and no signed secret returns to a client.
 
 import { AwsV4Signer } from "aws4fetch";
 import { type Environment, secretNamed } from "../config/rpc/environment.worker.ts";
@@ -14,7 +14,10 @@ import type { OriginRequest } from "./ports.ts";
 type Lines = OriginRequest<never>["headers"];
 type Bucket = NonNullable<Origin["s3"]>;
 
-/** The fields that select an object's bytes, its conditions, and those to which the bucket's CORS rules answer. */
+/**
+ * The headers that a bucket gets: those that select an object's bytes, the conditions, and those that the bucket's CORS
+ * rules use.
+ */
 const FORWARDED_HEADERS: ReadonlySet<string> = new Set([
   "range",
   "accept-encoding",
@@ -28,7 +31,9 @@ const FORWARDED_HEADERS: ReadonlySet<string> = new Set([
   "access-control-request-headers",
 ]);
 
-/** The fields for a bucket, before the signature. Those of the configuration replace any others of their names. */
+/**
+ * The headers for a bucket, before the signature is added. Configured headers replace any others with the same names.
+ */
 export function bucketHeaders({ headers, configured = [] }: OriginRequest<unknown>): Lines {
   const own = [...configured];
   const replaced = new Set(own.map(([name]) => name.toLowerCase()));
@@ -42,14 +47,14 @@ export interface BucketRequest {
   readonly method: string;
   readonly path: string;
   readonly url: string;
-  /** The signature's fields are added to these. */
+  /** The signature's headers are added to this object. */
   readonly headers: Record<string, string>;
 }
 
 /**
- * The bucket's response, for which `send` is called once the request is signed. Writes get 405, and a path that is no
- * object's gets 404, without a request. A CORS preflight needs no signature. If the environment lacks a secret, the
- * request is unsigned too, and the bucket answers 403 as to any stranger.
+ * Signs the request, calls `send`, and returns the bucket's response. Writes get 405, and a path that cannot name an
+ * object gets 404, without a request to the bucket. A CORS preflight needs no signature. If the environment lacks a
+ * secret, the request is unsigned too, and the bucket responds with 403, as to any stranger.
  */
 export async function fetchFromBucket(
   environment: Environment,
@@ -84,8 +89,8 @@ function keysOf(environment: Environment, bucket: Bucket) {
 }
 
 /**
- * An error with nothing but its code, which stands at its beginning. Amazon quotes an expired token, and all signed
- * fields if the signature differs.
+ * Reduces a bucket's error response to its code, which is at the beginning of the body. Amazon's errors quote an
+ * expired token, and all signed headers if the signature differs.
  */
 async function withCodeOnly({ status, headers, body }: Response): Promise<Response> {
   const reader = body?.getReader();

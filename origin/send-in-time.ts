@@ -1,7 +1,9 @@
-// Sends one request and waits for the header of its response: for a limited time, until the caller cancels, or until
-// the origin turns out to answer nothing at all. Then it aborts the request. It does not know the breaker or the limiter.
-// **Decided: a cancelled fetch still waits for its header.** A worker goes on after its client has gone. If an abort
-// freed the slot, impatient clients would drain the limiter's whole queue into the origin. But a long poll has no worker.
+// Sends one request and waits for its response headers. The request is aborted when the time is up, when the caller
+// cancels, or when the origin turns out not to respond to anything. This file knows neither the breaker nor the
+// limiter.
+// **Decided: a cancelled fetch still waits for its response headers.** An origin's worker goes on after its client has
+// gone. If an abort freed the slot, clients that give up early would drain the limiter's whole queue into the origin. A
+// long poll is the exception, because it occupies no worker.
 
 import { addMillis, between, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { errorOfReply, type OriginError } from "./failure.ts";
@@ -21,11 +23,11 @@ interface Sent<Socket> {
 
 interface SendOptions<Body, Socket> {
   readonly ports: Pick<OriginPorts<Body, Socket>, "now" | "after" | "send">;
-  /** The longest time until the header. */
+  /** The longest wait for the response headers. */
   readonly allowed: Millis;
   /**
-   * Whether the origin answers other requests. It is asked every `ORIGIN_LIMITS.checkMillis`. Absent if that changes
-   * nothing.
+   * Whether the origin responds to other requests. Called every `ORIGIN_LIMITS.checkMillis`. Absent if the result would
+   * change nothing.
    */
   readonly isAlive?: (() => Promise<boolean>) | undefined;
 }
@@ -63,7 +65,7 @@ export function sendInTime<Body, Socket>(
       signal?.removeEventListener("abort", onAbort);
       finish({ kind: "error", error });
       sending.cancel();
-      // Its caller may have left already, and a body that nobody reads would keep the slot.
+      // The caller may have left already, and a body that nobody reads would keep the slot.
       body?.cancel();
     };
     const onAbort = () => {
@@ -101,7 +103,8 @@ export function sendInTime<Body, Socket>(
         sending.cancel();
         return;
       }
-      // From here on, cancelling aborts the body. The header of a cancelled fetch still shows how the origin does.
+      // From here on, cancelling aborts the body. The headers of a cancelled fetch's response still show how the origin
+      // is doing.
       body = reply.body;
       if (signal?.aborted && !request.keepsLateResponse) return giveUp("cancelled");
       const forget = () => signal?.removeEventListener("abort", onAbort);

@@ -1,7 +1,7 @@
 // Watches a client's upload to an origin: whether it is in progress, complete, aborted or too slow. The client
-// determines its speed, so the origin must not be blamed for it, and a long upload in progress does not make the origin
-// slow. Only its beginning is buffered. An upload of known length keeps it: workerd sends any other stream in chunks,
-// which some servers refuse.
+// determines the upload's speed, so the origin must not be blamed for it, and a long upload in progress does not make
+// the origin slow. Only the upload's beginning is buffered. A known length is preserved: workerd sends any other stream
+// with chunked encoding, which some servers refuse.
 
 import { LIMITS } from "../config/limits.ts";
 import type { After } from "../config/runtime/time/timers.ts";
@@ -16,14 +16,14 @@ export interface WatchedUpload {
 }
 
 export interface UploadWatch {
-  /** The value of that field, if the client sent one. */
+  /** The value of `Content-Length`, if the client sent one. */
   readonly contentLength: string | null;
-  /** Aborts the exchange with the origin. It is called when the client falls below `MIN_RATE`. */
+  /** Aborts the exchange with the origin. Called when the client falls below `MIN_RATE`. */
   stop(): void;
   readonly after: After;
 }
 
-/** `source`, watched. */
+/** Wraps `source` in a stream whose progress is watched. */
 export function watchUpload(
   source: ReadableStream<Uint8Array>,
   { contentLength, stop, after }: UploadWatch,
@@ -44,7 +44,7 @@ export function watchUpload(
     state = { kind: "too-slow" };
     controller.error(reason);
     stop();
-    // It may have failed already, and then cannot be cancelled.
+    // The source may have failed already, and then cannot be cancelled.
     reader.cancel(reason).catch(() => undefined);
   };
   const body = new ReadableStream<Uint8Array>(
@@ -80,7 +80,7 @@ export function watchUpload(
     },
     { highWaterMark: 0 },
   );
-  // Time spent waiting for the client does not count against the origin. The minimum rate limits it.
+  // Time spent waiting for the client does not count against the origin. The minimum rate limits that time.
   const stateNow = (): UploadState =>
     state.kind === "moving" && waitingSince !== undefined
       ? { kind: "moving", movedAt: epochMillis(Date.now()) }
@@ -89,8 +89,8 @@ export function watchUpload(
 }
 
 /**
- * Reads the first `LIMITS.uploadHeadBytes` of an upload before it takes a slot at its origin, so that a slow client
- * occupies none. The resulting body is complete, with the beginning as one chunk.
+ * Reads the first `LIMITS.uploadHeadBytes` of an upload before the request takes a slot at its origin, so that a slow
+ * client occupies no slot. The resulting body is complete, with the beginning as one chunk.
  */
 export function gatherUpload(source: ReadableStream<Uint8Array>): Gathering<ReadableStream<Uint8Array>> {
   const reader = source.getReader();

@@ -1,5 +1,6 @@
-// The example shop's products and their changes: each has a version that `POST /admin/products/:id` increments, and all
-// of its content is derived from its number and version. Pure and deterministic, so that tests can say what to expect.
+// The example shop's products and their changes: each product has a version that `POST /admin/products/:id` increments,
+// and all of its content is derived from its number and version. Pure and deterministic, so that tests can say what to
+// expect.
 
 /** A product as it is sold now. */
 export interface Product {
@@ -26,10 +27,10 @@ const KINDS = ["navigation", "timekeeping", "reading"];
 
 /** How many products there are; they are numbered from 1. */
 export const PRODUCT_COUNT = 24;
-/** When version 1 of everything was made; each later version counts as an hour younger. */
+/** When version 1 of everything was made; each later version counts as an hour later. */
 const FIRST_CHANGE_AT = Date.UTC(2026, 0, 5, 8);
 
-/** Versions of products, by number; those that are absent are at version 1. */
+/** Versions of products, by number; products that are absent are at version 1. */
 export type Versions = ReadonlyMap<number, number>;
 
 /** A product by its number as text; undefined if there is none. */
@@ -46,7 +47,7 @@ function product(id: number, versions: Versions): Product {
   const version = versions.get(id) ?? 1;
   const edition = Math.floor((id - 1) / NAMES.length);
   const name = `${NAMES[(id - 1) % NAMES.length]}${edition === 0 ? "" : ` ${"I".repeat(edition + 1)}`}`;
-  // The price moves with the version, so that a purge can be seen without looking at fields.
+  // The price moves with the version, so that a purge can be seen without looking at headers.
   const priceCents = 1900 + ((id * 700 + version * 150) % 9000);
   return { id, name, kind: KINDS[id % KINDS.length] ?? "reading", hue: (id * 47) % 360, version, priceCents };
 }

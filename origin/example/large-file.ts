@@ -1,9 +1,9 @@
-// The bytes of the large file. Each is derived from its position alone, so any part can be generated and checked by
-// itself.
+// The bytes of the large file. Each byte is derived from its position alone, so any part can be generated and checked
+// by itself.
 
 /**
- * The byte at an offset is one of the four of a mixed 32-bit number of its position; different everywhere, and
- * repeatable.
+ * Fills `target` with the file's bytes from `offset` on. Each byte is one of the four bytes of a 32-bit hash of its
+ * position, so the content differs everywhere and is repeatable.
  */
 export function fillBytes(target: Uint8Array, offset: number): void {
   for (let index = 0; index < target.length; index++) {

@@ -1,7 +1,8 @@
 // Runs the example origin by itself: `node origin/example/main.node.ts [--port 8799] [--copy-port 8800]`. The second
-// port serves a copy of the same shop, as a second server would, and each can fail alone. The local launcher starts it
-// this way and is notified over the process channel when it listens; it exits on request, and when its parent is gone.
-// With `--until PID` it exits when that process is gone, for a starter that ends earlier.
+// port serves a copy of the same shop, as a second server would, and each copy can fail alone. The local launcher
+// starts the origin this way, and is notified over the process channel when the origin listens. The origin exits on
+// request, and when its parent is gone. With `--until PID` it exits when that process is gone, for a starter that ends
+// earlier.
 
 import { once } from "node:events";
 import { parseArgs } from "node:util";
@@ -26,7 +27,7 @@ const listening = ports.map(async (port) => {
 void Promise.all(listening).then(() => process.send?.("listening"));
 const end = (): void => process.exit(0);
 process.on("SIGINT", end).on("SIGTERM", end);
-// Started by a launcher, the channel to it closes with its process, however that ended.
+// If a launcher started this process, the channel closes when the launcher's process ends, for whatever reason.
 process.on("disconnect", end);
 
 if (values.until !== undefined) {

@@ -1,5 +1,5 @@
-// A product's picture as a bitmap, drawn from its number. It needs no file and no library: the PNG is the smallest that
-// the specification allows (W3C PNG, sections 5 and 11).
+// A product's picture as a bitmap, drawn from the product's number. Drawing needs no file and no library: the PNG is
+// the smallest that the specification allows (W3C PNG, sections 5 and 11).
 
 import { crc32, deflateSync } from "node:zlib";
 import type { Product } from "./catalogue.ts";

@@ -1,10 +1,10 @@
 // A reply as a value, and two features of all cacheable replies: conditional requests (RFC 9110 section 13) and single
 // ranges (section 14). Pure; server.node.ts and shop.worker.ts send replies.
 
-/** A reply's fields, in their order. A name may repeat. */
+/** A reply's headers, in their order. A name may repeat. */
 export type ReplyHeaders = readonly (readonly [name: string, value: string])[];
 
-/** What a handler answers. */
+/** The response that a handler returns. */
 export interface Reply {
   readonly status: number;
   readonly headers: ReplyHeaders;
@@ -26,18 +26,18 @@ export const html = (body: string, headers: ReplyHeaders, status = 200): Reply =
 export const json = (value: unknown, headers: ReplyHeaders = [["Cache-Control", "no-store"]], status = 200): Reply =>
   typed(status, "application/json", `${JSON.stringify(value)}\n`, headers);
 
-/** A request's fields, by lower-case name. */
+/** A request's headers, by lower-case name. */
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
 const text = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(", ") : value;
 
-/** The value of a reply's field. */
+/** The value of a reply's header. */
 const headerOf = (reply: Reply, name: string): string | undefined =>
   reply.headers.find((header) => header[0].toLowerCase() === name)?.[1];
 
 /**
- * Fields that a 304 repeats from the 200 that it stands for (RFC 9110 section 15.4.5), and the tags that go with them.
+ * Headers that a 304 repeats from the 200 that it stands for (RFC 9110 section 15.4.5), and the tags that go with them.
  */
 const REPEATED_IN_304 = new Set([
   "cache-control",
@@ -73,7 +73,7 @@ export interface ReplyRange {
 }
 
 /**
- * The part of `length` bytes that a `Range` field selects: one range; everything (no field, another unit, several
+ * The part of `length` bytes that a `Range` header selects: one range; everything (no header, another unit, several
  * ranges, or an `If-Range` other than `etag`); or nothing (416).
  */
 export function readRange(request: RequestHeaders, length: number, etag: string): ReplyRange | "all" | "unsatisfiable" {

@@ -1,7 +1,7 @@
-// Counts the example origin's requests per path, for tests of "one origin request". Bounded by the number of different
-// paths; beyond it new paths are counted together, and the log says so.
+// Counts the example origin's requests per path, for tests of "one origin request". The number of different paths is
+// limited. Beyond that limit, new paths are counted together, and the log says so.
 
-/** Request targets that are counted separately. */
+/** How many request targets are counted separately. */
 const MAX_TARGETS = 10_000;
 
 export interface Counted {
@@ -21,7 +21,10 @@ export class RequestLog {
     this.#counts.set(key, methods);
   }
 
-  /** The requests for `path`: with a query only that target, without one the path under every query. */
+  /**
+   * The counts for `path`. A `path` with a query matches only that target. A `path` without one matches under every
+   * query.
+   */
   of(path: string): Counted {
     const byMethod: Record<string, number> = {};
     for (const [target, methods] of this.#counts) {

@@ -1,5 +1,5 @@
-// The example origin's server: counts each request, calls its handler, and sends the response. It is a small shop with
-// everything that a site behind a CDN needs, including slow and failing resources to try.
+// The example origin's server: counts each request, calls its handler, and sends the response. The origin is a small
+// shop with everything that a site behind a CDN needs, including slow and failing resources to try.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { conditional, type Reply } from "./reply.ts";
@@ -12,7 +12,8 @@ import { echoWebSocket } from "./websocket.node.ts";
 const MAX_DROPPED_BYTES = 64 << 20;
 
 /**
- * Makes a server for the shop; `listen` opens it. Several servers of one shop are copies, and each can be made to fail.
+ * Creates a server for the shop; `listen` opens it. Several servers of one shop are copies, and each can be made to
+ * fail.
  */
 export function createExampleOrigin(shop = new Shop()): Server {
   let isDown = false;
@@ -28,7 +29,7 @@ export function createExampleOrigin(shop = new Shop()): Server {
     try {
       await serve(shop, request, response);
     } catch (error) {
-      // Readers may disconnect at any time; for any other fault the closed connection notifies the client.
+      // Readers may disconnect at any time; for any other error the closed connection notifies the client.
       if (!response.destroyed) console.error(`${request.method} ${request.url}: ${(error as Error).message}`);
       response.destroy();
     }
@@ -69,8 +70,8 @@ async function serve(shop: Shop, request: IncomingMessage, response: ServerRespo
 }
 
 /**
- * The whole body as text. Undefined if it is too large; the rest is then discarded, so that the client gets the error
- * response.
+ * The whole body as text. Undefined if the body is too large; the rest is then discarded, so that the client gets the
+ * error response.
  */
 async function readForm(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = [];

@@ -21,7 +21,7 @@ export class Shop {
   readonly #versions = new Map<number, number>();
   #flaky = 0;
 
-  /** Answers a request, with 404 if the shop has nothing at that path. */
+  /** Responds to a request, with 404 if the shop has nothing at that path. */
   respond(visit: ShopVisit): Reply {
     return this.#localCorner(visit) ?? respondToVisit(visit, { kind: "local", versions: this.#versions });
   }
@@ -47,7 +47,10 @@ export class Shop {
     return product && pictureReply(product, "image/png", drawPng(product));
   }
 
-  /** Fails so that of any n requests in a row the asked share fails: evenly spread, and the same in every run. */
+  /**
+   * Fails for the requested share of any n requests in a row. The failures are evenly spread, and the same in every
+   * run.
+   */
   #maybe(visit: ShopVisit): Reply {
     const rate = Math.min(1, Math.max(0, Number(visit.url.searchParams.get("rate") ?? 0.5)));
     const before = Math.floor(this.#flaky * rate);

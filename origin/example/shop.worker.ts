@@ -1,6 +1,6 @@
-// The public shop: the storefront as an entrypoint that a service binding reaches. A trial on Cloudflare uses it as its
-// origin. It has no state, and imports nothing of the local shop, so no request can make it wait, fail or send a large
-// file.
+// The public shop: the storefront as an entrypoint that a service binding reaches. A trial deployment on Cloudflare
+// uses the shop as its origin. The shop has no state, and imports nothing of the local shop, so no request can make it
+// wait, fail or send a large file.
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import { epochMillis } from "../../config/runtime/units.ts";

@@ -1,6 +1,6 @@
-// The shop's ordinary responses, for Node and workerd: pages, products, pictures and personal pages. Each is small and
-// quick, and none changes any state, so all of them may be public. Cacheable responses have tags and a lifetime;
-// personal ones have `private` or `no-store`.
+// The shop's ordinary responses, for Node and workerd: pages, products, pictures and personal pages. Each response is
+// small and quick, and none changes any state, so all of them may be public. Cacheable responses have tags and a
+// lifetime; personal ones have `private` or `no-store`.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import {
@@ -46,7 +46,10 @@ export type Edition =
   | { readonly kind: "local"; readonly versions: Versions }
   | { readonly kind: "public"; readonly now: EpochMillis };
 
-/** For a page that shows its time. Browsers do not keep it, and it has no validators: a 304 would keep the old time. */
+/**
+ * The lifetime of a page that shows its time. Browsers do not cache such a page, and it has no validators: a 304 would
+ * preserve the old time.
+ */
 const TIMED: readonly [string, string] = ["Cache-Control", "public, max-age=0, s-maxage=3600"];
 /** One hour for shared caches, which can be purged; one minute for browsers, which cannot. */
 const SHARED: readonly [string, string] = ["Cache-Control", "public, max-age=60, s-maxage=3600"];
@@ -62,7 +65,7 @@ const notFound = (title: string, advice: string): Reply =>
 
 const versionsOf = (edition: Edition): Versions => (edition.kind === "local" ? edition.versions : new Map());
 
-/** Answers a request, with 404 if the shop has nothing at that path. */
+/** Responds to a request, with 404 if the shop has nothing at that path. */
 export const respondToVisit = (visit: ShopVisit, edition: Edition): Reply =>
   route(visit, edition) ?? notFound("Not found", "There is nothing here. /corners lists what there is.");
 
@@ -139,7 +142,7 @@ function headersOf(product: Product): ReplyHeaders {
   return [SHARED, tagsOf(product), ["ETag", etag], ["Last-Modified", lastModified]];
 }
 
-/** Lists its pages under the host that clients use, which the proxy in front of the shop reports. */
+/** Lists the shop's pages under the host that clients use, which the proxy in front of the shop reports. */
 function sitemap({ headers }: ShopVisit): Reply {
   const named = (name: string, otherwise: string): string => String(headers[name] ?? otherwise);
   const site = `${named("x-forwarded-proto", "http")}://${named("x-forwarded-host", named("host", "localhost"))}`;
@@ -149,7 +152,7 @@ function sitemap({ headers }: ShopVisit): Reply {
   return typed(200, "application/xml", body, [SHARED, ["Surrogate-Key", "sitemap"]]);
 }
 
-/** The cart is one visitor's: stored in a cookie, never in a shared cache. */
+/** The cart belongs to one visitor: it is stored in a cookie, never in a shared cache. */
 function cart(visit: ShopVisit, edition: Edition): Reply {
   const added = visit.method === "POST" ? new URLSearchParams(visit.body).get("product") : null;
   const items = [...cookieOf(visit, "cart").split("."), added ?? ""].filter((item) => /^\d{1,4}$/.test(item));

@@ -1,5 +1,5 @@
 // The shop's streamed responses: the large file, event streams, slow and broken responses, and the echo of a request.
-// Each writes to the response itself, at its reader's pace, and stops when the reader disconnects.
+// Each handler writes to the response itself, as fast as the client reads, and stops when the client disconnects.
 
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -10,7 +10,7 @@ import { fillBytes } from "./large-file.ts";
 import { plainPage } from "./pages.ts";
 import { readRange } from "./reply.ts";
 
-/** The maximum size of the large file; larger requests get this one. */
+/** The maximum size of the large file; a request for more gets this size. */
 const MAX_MIB = 1024;
 const MAX_SLOW_MILLIS = 60_000;
 const MAX_EVENTS = 3600;
@@ -83,7 +83,7 @@ export async function sendEvents(url: URL, response: ServerResponse): Promise<vo
   response.end();
 }
 
-/** `/fail?how=reset|truncate`: responses that are aborted, before the header or in the body. */
+/** `/fail?how=reset|truncate`: responses that are aborted, before the headers or in the body. */
 export async function breakOff(how: string, response: ServerResponse): Promise<void> {
   if (how === "truncate") {
     response.writeHead(200, {
@@ -91,7 +91,8 @@ export async function breakOff(how: string, response: ServerResponse): Promise<v
       "Content-Length": 1000,
       "Cache-Control": "public, max-age=60",
     });
-    // The header and the first half must be sent before the connection is closed, or the client would see neither.
+    // The headers and the first half of the body must be sent before the connection is closed, or the client would see
+    // neither.
     await new Promise((resolve) => response.write("x".repeat(500), resolve));
   }
   response.socket?.resetAndDestroy();

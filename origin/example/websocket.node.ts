@@ -11,11 +11,11 @@ const MAX_BYTES = 1 << 20;
 
 const server = new WebSocketServer({ noServer: true, maxPayload: MAX_BYTES, handleProtocols: () => false });
 
-/** Answers the handshake and echoes until either side closes. */
+/** Completes the handshake and echoes messages until either side closes. */
 export function echoWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer): void {
   server.handleUpgrade(request, socket, head, (client) => {
     client.on("message", (data, binary) => client.send(data, { binary }));
-    // The library has already sent the client the fault's code. Without a listener, the fault would end the process.
+    // The library has already sent the client the error's code. Without a listener, the error would end the process.
     client.on("error", () => undefined);
   });
 }
