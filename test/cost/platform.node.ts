@@ -12,6 +12,7 @@ import type { Scope } from "../../control-plane/purge/event.ts";
 import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
 import { META_HEADER } from "../../edge/tier/wire.ts";
 import { type BrowserHeaders, navigationHeaders } from "../fixtures/browser-headers.ts";
+import { refuseUnknownOptions } from "../fixtures/known-options.ts";
 import type { Chances } from "../sim/chance.ts";
 import type { Scheduler, VirtualTime } from "../sim/scheduler.ts";
 import { emulatedStore } from "./data-centre.ts";
@@ -85,6 +86,13 @@ const KIND_OF_PATH: Readonly<Record<string, Kind>> = { "/counts": "meter", "/lea
 
 const CLASSES = { shard: "Shard", hub: "Hub", meter: "Meter" } as const;
 
+interface ServeOptions {
+  readonly method?: string;
+  readonly host?: string;
+  readonly headers?: BrowserHeaders;
+  readonly signal?: AbortSignal;
+}
+
 export class Platform {
   readonly parts: PlatformParts;
   /** How all calls to objects fail. */
@@ -139,22 +147,14 @@ export class Platform {
     return headers.get("cache-status")?.startsWith("meridian-edge;hit") === true;
   }
 
-  /** Sends a client's request to an isolate of the edge. */
+  /** Sends a client's request to an isolate of the edge. Rejects if an option is unknown. */
   async serve(
     { colo, script, store = this.#storeOf(colo) }: Edge,
     path: string,
-    {
-      method = "GET",
-      headers = navigationHeaders(0),
-      signal,
-      host = "www.site.test",
-    }: {
-      readonly method?: string;
-      readonly host?: string;
-      readonly headers?: BrowserHeaders;
-      readonly signal?: AbortSignal;
-    } = {},
+    options: ServeOptions = {},
   ): Promise<Response> {
+    refuseUnknownOptions(options, ["method", "host", "headers", "signal"]);
+    const { method = "GET", headers = navigationHeaders(0), signal, host = "www.site.test" } = options;
     const { usage } = this.parts;
     usage.workerRequests += 1;
     const request = new Request(`https://${host}/${path}`, {
