@@ -61,7 +61,7 @@ async function launch({ origin = {}, binding = false }: Setting = {}): Promise<n
       host: "127.0.0.1",
       port: 0,
       bindings: { ORIGIN: JSON.stringify(config), SHOP_SECRET: "s3cret" },
-      durableObjects: { ASKER: "Asker" },
+      durableObjects: { CLIENT: "ClientObject" },
       ...(binding && {
         serviceBindings: { ORIGIN_SHOP: { external: { address: `127.0.0.1:${originPort}`, http: {} } } },
       }),

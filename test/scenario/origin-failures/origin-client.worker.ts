@@ -9,14 +9,14 @@ import { streamOf } from "../../../edge/tier/message.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 
 interface Env extends Environment {
-  readonly ASKER: DurableObjectNamespace<Asker>;
+  readonly CLIENT: DurableObjectNamespace<ClientObject>;
   /** The origin's configuration: JSON with all defaults filled in. */
   readonly ORIGIN: string;
 }
 
 const PASSED_ON = /^(?:x-|content-length$|upgrade$)/;
 
-export class Asker extends DurableObject<Env> {
+export class ClientObject extends DurableObject<Env> {
   readonly #client: WorkerOriginClient;
   readonly #counts: Record<string, number> = {};
 
@@ -57,5 +57,5 @@ export class Asker extends DurableObject<Env> {
 
 export default {
   // One object for each test, so that no breaker counts another test's failures.
-  fetch: (request, env) => env.ASKER.getByName(request.headers.get("x-test") ?? "").fetch(request),
+  fetch: (request, env) => env.CLIENT.getByName(request.headers.get("x-test") ?? "").fetch(request),
 } satisfies ExportedHandler<Env>;
