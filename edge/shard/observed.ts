@@ -12,7 +12,8 @@ import type { TierRequest, TierResponse } from "../tier/tier.ts";
 /** The most characters that a traced response retains of its URL, and of each member of Cache-Status. */
 export const TRACED_CHARACTERS = 512;
 /**
- * How many hits an isolate remembers, at about 700 bytes each. They are few, because stored responses need the memory.
+ * How many hits, and how many other responses, an isolate remembers, at about 700 bytes each. They are few, because
+ * stored responses need the memory.
  */
 export const TRACED_HITS = 128;
 const TRACED_OTHERS = 256;

@@ -29,8 +29,8 @@ import { type KnownVersions, versionsInUse, type WholeVersion } from "../version
 import { ANY_LEASE, type PurgeState } from "./purges/purge-state.ts";
 
 /**
- * How long edges may still use a replaced version. This covers the time for which an edge holds a version, a lease with
- * its margin, and the hubs' gossip.
+ * How long edges may still use a replaced version. This covers an edge's `versionHeldMillis`, a lease with its margin,
+ * and the hubs' gossip.
  */
 export const VERSION_LATE_MILLIS = 10_000;
 /** Residency rules that are longer than this are stored as a hash, so that the rules of all versions fit one row. */

@@ -134,8 +134,8 @@ export class Eviction {
   }
 
   /**
-   * The next sample for eviction. It wraps around to the first row, or the last few rows would be compared only with
-   * each other.
+   * The next sample for eviction. It wraps around to the first row. Otherwise the last few rows would be compared only
+   * with each other.
    */
   #sample(): readonly SizedRow[] {
     const last = this.#rows.rowsFrom(this.#next, SAMPLED_ROWS);

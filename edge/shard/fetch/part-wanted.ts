@@ -56,8 +56,8 @@ export function howToFetch(
 }
 
 /**
- * The range to fetch of an unstored object: a segment, or the client's own range if `forward` is "all". Undefined for
- * the whole object.
+ * The range to fetch if the object is not stored: a segment, or the client's own range if `forward` is "all". Undefined
+ * for the whole object.
  */
 export function partToFetch({ method, headers }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
   const range = headers.get("range");

@@ -64,7 +64,7 @@ export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">
 
 /**
  * Whether a CORS request must not use the stored response. A bucket sends `Vary: Origin` only if the request has an
- * Origin, so a font that was stored without that header seems to suit everybody. `named`: the last response's `Vary`.
+ * Origin, so a font that was fetched without an Origin seems to suit everybody. `named`: the last response's `Vary`.
  */
 export const needsOtherVariant = (
   { visitor, route }: Pick<ShardRequest, "visitor" | "route">,
@@ -127,8 +127,8 @@ export function ownByVary(
 
 /**
  * A response's variant. It depends on the response's `Vary`, the headers that the fill sent, and the headers by which
- * the next tier selected the response. `hasUnlisted`: fills never send one of these headers, so the response belongs to
- * one client.
+ * the next tier selected the response. `hasUnlisted`: one of these is a header that fills never send, so the response
+ * belongs to one client.
  */
 export function selection(
   { store }: { readonly store: ShardStore },

@@ -13,8 +13,8 @@ import type { ReuseCheck } from "../reuse-check.ts";
 import { type ShardRequest, timeLeft } from "./shard-request.ts";
 
 /**
- * Reloads revalidate a fresh response at most once in this time. Reloads in between wait; pip may send one for every
- * page.
+ * Reloads revalidate a fresh response at most once in this time. Reloads in between wait. The time is short, because
+ * pip may have to wait like that for every page.
  */
 export const RELOAD_PAUSE_MILLIS = 100;
 /** For how many keys a shard remembers the last reload. The next reload of a forgotten key does not wait. */

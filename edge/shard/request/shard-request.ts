@@ -64,7 +64,9 @@ export function shardRequestOf(
   return { key, url, forwardPath, request, whole, visitor, route, policy, personal, leaseState, arrivedAt, waits: [] };
 }
 
-/** Reduces a request to a shared fill. Of the cookies outside the cache key, only the names are forwarded. */
+/**
+ * Reduces a request to a shared fill. Of the cookies outside the cache key, only the names remain, in `context.fill`.
+ */
 function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">): TierRequest {
   const { logins: _ofClient, ...context } = request.context;
   const fill = { cookies: [], ...fillFor(visitor), isSpare: context.fill?.isSpare };

@@ -1,7 +1,7 @@
 // Chooses where a shard sends a miss. The shard tries the origin's shield regions in order (call-in-order.ts), and
-// regions that failed recently come last. It fetches from the origin itself if its own region may do so. Every request
-// names the purges that the shard knows. If the shard has `weur.7` and the shield only `weur.6`, the shard sends the
-// missing purge and retries once.
+// regions that failed recently come last. When the turn of its own region comes, the shard fetches from the origin
+// itself. Every request names the purges that the shard knows. If the shard has `weur.7` and the shield only `weur.6`,
+// the shard sends the missing purge and retries once.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
