@@ -1,6 +1,6 @@
 // Lets several clients read one body while it arrives, each at its own speed. The whole body is retained while it may
-// still be cached. Otherwise the buffer is *paced*: it holds only what the slowest reader still needs, and makes the
-// writer wait. So a body of any size passes in bounded memory. A truncated body always ends with an error.
+// still be cached. Otherwise the buffer is *throttled*: it holds only what the slowest reader still needs, and makes
+// the writer wait. So a body of any size passes in bounded memory. A truncated body always ends with an error.
 //
 // Small chunks are copied into blocks, which take at most twice their content. Each separate chunk has hundreds of
 // bytes of overhead, so an origin that sends byte by byte could otherwise fill the isolate with uncounted memory.
@@ -14,7 +14,7 @@ import type { Body, ByteSource } from "./source.ts";
 export const SMALL_CHUNK_BYTES = 4 * KiB;
 /** The largest block for small chunks. Up to this size, each block is as large as all earlier ones together. */
 const CHUNK_BLOCK_BYTES = 64 * KiB;
-/** The most that a paced flight holds. */
+/** The most that a throttled flight holds. */
 export const THROTTLED_FLIGHT_BYTES = 512 * KiB;
 /** The overhead of one reader: its messages and streams in the shard and in the edge. */
 export const BODY_READER_BYTES = 24 * KiB;
@@ -97,7 +97,7 @@ export class BodyBuffer {
     return this.#held;
   }
 
-  /** Adds a chunk. A retained body that becomes too large for an entry is paced from then on. */
+  /** Adds a chunk. A retained body that becomes too large for an entry is throttled from then on. */
   write(chunk: Uint8Array): void {
     if (this.#end.kind !== "open" || chunk.byteLength === 0) return;
     this.#append(chunk);
@@ -295,7 +295,7 @@ export class BodyBuffer {
 }
 
 /**
- * A body that is still arriving. Its reader attaches at once, because a paced body drops bytes that no reader needs.
+ * A body that is still arriving. Its reader attaches at once, because a throttled body drops bytes that no reader needs.
  */
 export function bodyFrom(buffer: BodyBuffer, response: { readonly body: Body }): Body {
   const reader = buffer.read();

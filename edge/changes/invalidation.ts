@@ -1,5 +1,5 @@
 // Invalidation by unsafe methods (RFC 9111 section 4.4, RFC 9875): which URLs and groups a response invalidates, under
-// the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
+// the key rules of the routes that GET them, and what a shard does with such a change. It applies the change in its
 // region. If that fails, or the route or an edge demands it, its hub makes the change a purge.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";

@@ -3,9 +3,9 @@
 // because an application's page may change with any request. Lifetimes count from the response's birth, so all tiers
 // compute the same result.
 // **Decided: another cache's `Age` does not use up a lifetime that the route gives.** Hosts such as Vercel and Netlify
-// cache a page for weeks, so it would never be fresh. The origin's own lifetime is for all caches together. **Decided:
-// a stream's playlists and segments get a second in place of the guess** (stream-parts.ts), so a video on demand needs
-// a lifetime from its origin or route. A playlist also gets it in place of a default for other responses.
+// cache a page for weeks, so it would never be fresh. The origin's own lifetime is for all caches together.
+// **Decided: a stream's playlists and segments get a second in place of the guess** (stream-parts.ts), so a video on
+// demand needs a lifetime from its origin or route. A playlist also gets it in place of a default for other responses.
 
 import { isFromFileServer } from "../../config/runtime/http/file-server.ts";
 import {

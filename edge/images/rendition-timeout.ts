@@ -24,7 +24,7 @@ export class RenditionWaits {
     this.#clock = clock;
   }
 
-  /** The response of `respond`, or undefined if it is late. Only a key's first request then continues. */
+  /** The result of `respond`, or undefined if it is late. Only a key's first request then continues. */
   async inTime(
     key: string,
     respond: (signal: Cancellation) => Promise<TierResponse>,

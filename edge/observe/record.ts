@@ -163,7 +163,7 @@ export class RequestRecord {
   }
 }
 
-/** The parts of a key that come from them are not shown. */
+/** The parts of a key that come from request headers are not shown. */
 const NO_HEADERS = new HeadersList();
 
 /** The URL in a request's cache key. */

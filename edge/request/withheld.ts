@@ -5,7 +5,7 @@
 //   learned    Accept, Accept-Language and Origin, and with `detectVary` all others: later fills of this URL send them,
 //              and its variants are stored by them. That is safe, because everything that a fill sends is a part of its
 //              variant.
-//   unlisted   any other header: the whole request goes to the origin, and the response to its client alone.
+//   unlisted   any other header: the whole request goes to the origin, and only its client gets the response.
 //              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and header: the route should
 //              list the header. Every request has the headers that Meridian sets for its client (client-headers.ts).
 //   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all whose own

@@ -21,7 +21,7 @@ interface Outlined {
   readonly headers: HeadersList;
 }
 
-/** Outlines a header. The visitor's unkeyed `parameters`, such as `utm_id=7`, are removed from a redirect's target. */
+/** Outlines a response. The visitor's unkeyed `parameters`, such as `utm_id=7`, are removed from a redirect's target. */
 export function outlineOf({ status, headers }: Outlined, parameters: readonly string[] = []): ResponseOutline {
   const vary = varyOf(headers);
   const type = (headers.get("content-type") ?? "").replace(/;.*/s, "").trim().toLowerCase();

@@ -1,10 +1,11 @@
 // Normalizes an origin's response before anything else is decided about it. Connection headers are removed, since the
 // next hop does not know the `Connection` that named them (RFC 9110 section 7.6.1, RFC 9111 section 3.1). A missing
 // Date is set to the time of receipt, which a tier that serves the response from its store could not know (RFC 9110
-// section 6.6.1). A shield's responses are already normalized. **Decided: a response that does not fit the request is a
-// 502.** A browser would take a 304 to a GET without conditions for nothing, and a 206 to a GET without Range for the
-// whole object (RFC 9110 sections 15.3.7, 15.4.5). Only a bypassed route passes such a 304, which an updater reads as
-// "no update". A 206 that covers the whole object becomes the 200 that it should have been.
+// section 6.6.1). A shield's responses are already normalized.
+// **Decided: a response that does not fit the request is a 502.** A browser would take a 304 to a GET without
+// conditions for nothing, and a 206 to a GET without Range for the whole object (RFC 9110 sections 15.3.7, 15.4.5).
+// Only a bypassed route passes such a 304, which an updater reads as "no update". A 206 that covers the whole object
+// becomes the 200 that it should have been.
 // **Decided: a challenge of a cache's fetch is a failure, not a response.** It is about the shard, so it is never
 // stored or shared, and shows nothing about its URL. The edge then contacts the origin itself (serve/fallback.ts).
 

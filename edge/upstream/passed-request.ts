@@ -11,7 +11,7 @@ import type { Change } from "../tier/wire.ts";
 export interface PassPorts {
   readonly routes: readonly Route[];
   readonly upstream: Upstream;
-  /** Invalidates a change. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects. */
+  /** Applies a change. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects. */
   readonly invalidate: (
     change: Change,
     extent: ChangeExtent,

@@ -10,7 +10,7 @@ import { type DataCentreStore, STORE_RECORD_BYTES } from "../store/data-centre-s
 const NAME = "version";
 /** Even an old record's rules are newer than the deployed ones. */
 const RETENTION_MILLIS = millis(365 * 86_400_000);
-/** The pause between an isolate's writes. The first is short, because another isolate may be writing the version before. */
+/** The pause between an isolate's writes. The first is short, because another isolate may be writing the prior version. */
 const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
 /** The hosts whose last write an isolate remembers. One that is forgotten costs a write. */

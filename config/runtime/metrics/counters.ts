@@ -28,7 +28,7 @@ import { mergeTops, type Tops, takeTops } from "./tops.ts";
 import { RecentResponses, type TracedResponse } from "./traced-response.ts";
 
 /**
- * Responses of edges that wait with the counters, of each kind (5xx, 4xx, others). Together they add 20 KB to a push.
+ * Edge responses that wait for a push, of each kind (5xx, 4xx, others). Together they add 20 KB to a push.
  */
 export const MAX_PENDING_RESPONSES = 16;
 /** Characters of a label's value: names in the configuration are shorter. */
@@ -234,7 +234,7 @@ export class Counters {
   readonly tops: Tops = {};
   readonly countries = new Map<string, CountryCounts>();
   readonly popular = new PopularUrls(PENDING_POPULAR);
-  /** Responses of edges that wait for a push. They cause none of their own. */
+  /** Edge responses that wait for a push. They cause none of their own. */
   readonly responses = RecentResponses.byStatus(MAX_PENDING_RESPONSES);
   readonly #counters = new Map<SeriesKey, number>();
   readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();

@@ -28,7 +28,7 @@ export interface TailLine {
    */
   readonly cause?: string;
   readonly route: string;
-  /** Until the response's header. */
+  /** Until the response's headers. */
   readonly took: Millis;
   /** The client's network, or its address if the configuration says so. Absent on routes with `residency`. */
   readonly client?: string;
