@@ -50,7 +50,7 @@ const hasBody = (found: R2Object | R2ObjectBody): found is R2ObjectBody => "body
 
 const notFound = (): Response => new Response(null, { status: 404 });
 
-/** The key for a URL's path. A path that is not valid UTF-8 names no object. */
+/** The key for a URL's path, percent-decoded. If an escape is malformed or not UTF-8, the whole key stays undecoded. */
 function keyOf(url: string): string {
   const key = objectPath(new URL(url).pathname).slice(1);
   try {

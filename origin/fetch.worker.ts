@@ -282,8 +282,8 @@ function unusable(response: Response, error: OriginError, bucketRegion?: string)
 
 /**
  * workerd's errors are vague: "Network connection lost." for a connection that was refused or reset, and, depending on
- * its version, "internal error" for unknown names and failed handshakes. No finer distinction is guessed. An error from a bound
- * Worker may be its own exception ("payment refused"), thrown after it has carried out the request.
+ * its version, "internal error" for unknown names and failed handshakes. No finer distinction is guessed. An error from
+ * a bound Worker may be its own exception ("payment refused"), thrown after it has carried out the request.
  */
 function errorFrom(error: unknown, { controller, isBound }: Exchange): OriginError {
   if (controller.signal.aborted) return "cancelled";

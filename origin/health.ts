@@ -7,7 +7,7 @@ import type { BreakerLimits, BreakerResult, Readiness } from "./breaker.ts";
 import { HostBreakers } from "./host-breakers.ts";
 import { type Host, HostTable } from "./host-table.ts";
 
-/** This many failing hosts must be more than one site with and without `www`. */
+/** This many failing hosts cannot be just one site, with and without `www`. */
 const SEVERAL_HOSTS = 3;
 
 /**

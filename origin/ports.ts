@@ -47,7 +47,7 @@ export interface LentSlot {
   readonly id: string;
   /** The name of the origin whose limiter the slot belongs to. */
   readonly origin: string;
-  /** Returns the slot to the limiter, if no edge has received it. */
+  /** Returns the slot to the limiter. Call this only for a slot that no edge has received. */
   readonly cancel: () => void;
   /**
    * Resolves to the response head that the edge received, or to undefined if the edge received none or the slot has

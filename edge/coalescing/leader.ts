@@ -43,7 +43,7 @@ import type { Slot } from "./waiting-list.ts";
  */
 export const LEADERS_OF_OWN = 256;
 /**
- * A leader with this many followers is never refused as excess load. In an overload every popular page has a few
+ * A sole leader with this many followers is never refused as excess load. In an overload every popular page has a few
  * followers. With a lower threshold nothing would be refused, and the shard's queue would grow until all its responses
  * are late.
  */

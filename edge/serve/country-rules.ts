@@ -8,7 +8,7 @@ import { actionsOf } from "../action/route-actions.ts";
 import type { Admitted } from "../request/admit.ts";
 import { comparable, compiled, possibleMatches } from "../route/match-route.ts";
 
-/** The routes among which the visitor's country selects for this URL; empty if the country has no effect. */
+/** The routes that this URL may match, depending on the visitor's country; empty if the country has no effect. */
 export function routesByCountry({ config, url }: Admitted, method: string): Route[] {
   const { host, pathname: path } = new URL(url);
   const routes = possibleMatches(compiled(config.routes), { host, path, method }, (one) => one.paths(comparable(path)));

@@ -54,7 +54,8 @@ export function clientFor(
     // Without a queue, an upload may begin at once: no other request waits for the upload's client.
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
     count: (metric) => noteTransition(counters, name, metric),
-    // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/time/timers.ts).
+    // A body needs a timer for each piece, so each exchange has timers that share ticks
+    // (config/runtime/time/timers.ts).
     send: (request) => originSender(env, name, origin, bodyTimers(millis(DIRECT_TICK_MILLIS)))(request),
   });
   clients.set(name, { origin, client, madeAt: now() });

@@ -65,8 +65,8 @@ export class EdgeIsolate {
   }
 
   /**
-   * Invalidates the copies of what a request through this edge has changed. It applies the version of the configuration
-   * that the edge's next request will use.
+   * Invalidates the copies of what a request through this edge has changed, under the version of the configuration that
+   * the edge's next request will use.
    */
   async forgetCopies(admitted: Admitted, change: Pick<Change, "urls" | "groups">, ports: EdgePorts): Promise<void> {
     const config = this.version.config(ports);

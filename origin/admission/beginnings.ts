@@ -1,6 +1,7 @@
 // Uploads that have no slot at the origin yet: the beginning of each is read first, so that a slow client delays no
 // other client. The number of concurrent reads is limited, also per client. This file does not read bodies itself.
-// **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section 15.5.9).
+// **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section
+// 15.5.9).
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis } from "../../config/runtime/units.ts";

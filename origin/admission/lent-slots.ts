@@ -1,6 +1,7 @@
-// Slots of an origin's limiter that a shard has lent to edges. A shard without a free connection lets the visitor's edge
-// send the request. That request keeps its slot, so `maxConcurrent` still limits what the origin gets. The platform may
-// end an edge's request at any time, so a slot lapses unless the edge renews it. Invariant: each slot is returned once.
+// Slots of an origin's limiter that a shard has lent to edges. A shard without a free connection lets the visitor's
+// edge send the request. That request keeps its slot, so `maxConcurrent` still limits what the origin gets. The
+// platform may end an edge's request at any time, so a slot lapses unless the edge renews it. Invariant: each slot is
+// returned once.
 
 import { millis } from "../../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";

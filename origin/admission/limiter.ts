@@ -182,7 +182,8 @@ export class Limiter {
       this.#forget(lowest.id);
       effects.push({ kind: "refuse", id: lowest.id, reason: "queue-full" });
     }
-    // Even if the clock was set back, a later arrival must not time out first: the first in the queue is always due next.
+    // Even if the clock was set back, a later arrival must not time out first: the first in the queue is always due
+    // next.
     const deadline = addMillis(now, this.#limits.queueTimeout);
     this.#latestDeadline = epochMillis(Math.max(deadline, this.#waiting.size === 0 ? 0 : this.#latestDeadline));
     this.#waiting.set(id, { id, until: this.#latestDeadline, rank, shares });

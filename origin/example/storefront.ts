@@ -186,8 +186,8 @@ function account(page: string, visit: ShopVisit, edition: Edition): Reply | unde
 }
 
 /**
- * A page that shows its time never equals the cached one, so Meridian could not learn that a cookie leaves it unchanged.
- * The public shop's cookies are therefore limited to the `path` that reads them.
+ * A page that shows its time never equals the cached one, so Meridian could not learn that a cookie leaves it
+ * unchanged. The public shop's cookies are therefore limited to the `path` that reads them.
  */
 const cookieAttributes = (path: string, edition: Edition): string =>
   `Path=${edition.kind === "public" ? path : "/"}; HttpOnly; SameSite=Lax`;
