@@ -1,9 +1,10 @@
 // Which regions get more requests than their shards should, according to the responses to `GET /v1/regions` and
 // `GET /v1/stats`. It takes the average of the last minute, so that a short burst counts for little. The statistics do
 // not count the requests of shards, so they are estimated: from a region's clients, or for a shield from its requests
-// to origins. A miss is taken to hold a connection for the median time of the origin's responses. The mean would
-// include long polls, which pass no shard. More shards would send an overloaded origin still more requests, so it gets
-// no such advice.
+// to origins.
+// A miss is taken to hold a connection for the median time of the origin's responses. The mean would include long
+// polls, which pass no shard. More shards would send an overloaded origin still more requests, so it gets no such
+// advice.
 
 import type { z } from "zod";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";

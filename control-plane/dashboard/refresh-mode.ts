@@ -1,6 +1,6 @@
 // How often the page refreshes. Each refresh queries every hub and meter, and the platform bills those requests. So a
 // deployment's page that nobody touches becomes idle: it refreshes rarely, and suspends the live tail.
-// `npm run bench -- free-day` counts the requests at both rates.
+// `npm run bench -- free-day` counts the requests in both modes.
 
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";

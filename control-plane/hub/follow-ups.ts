@@ -21,7 +21,7 @@ const OTHERS = "*";
 const SAVES_INTERVAL_MILLIS = 30_000;
 /** The saves that purge at once. Only a whole interval without a purge allows another one. */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
-/** Hosts whose saves are counted. Those of further hosts have the rate of other changes. */
+/** Hosts whose saves are counted. Saves for further hosts are limited like other changes. */
 export const RATE_LIMITED_HOSTS = 64;
 
 /** The calls of one webhook, or the saves for one host. */

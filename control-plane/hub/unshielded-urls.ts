@@ -3,8 +3,9 @@
 // (edge/changes/report-change.ts). Every response to a sync has the list, and lease holders get each edit at once.
 // Invariant: a URL stays until the shields have confirmed its latest change, or can have no response from before it. A
 // shard that may lack the list, because its hub has not responded since its start or its last such change, treats all
-// URLs so. **Decided: the list is on the hub's disk.** With a hold in the shards' memory, a restarted shard would
-// refill from a shield that lacks the change.
+// URLs so.
+// **Decided: the list is on the hub's disk.** With a hold in the shards' memory, a restarted shard would refill from a
+// shield that lacks the change.
 
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { ChangeCount, RegionChanges } from "../purge/changes.ts";

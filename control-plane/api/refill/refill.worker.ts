@@ -1,7 +1,7 @@
 // Refills after a purge: gets the popular URLs from the regions' meters, and has each region's warmers fetch its part.
-// Every visit requires its purge, so no tier serves it an older response, whatever the purge's state. Invariant: a
-// refill never fails its purge. Each region and each visit that is not warm afterwards is in the result. Popular URLs
-// are visitors' data: a token gets only those within its limits, and their queries only with `read`.
+// Every visit requires its purge, so no tier serves the visit an older response, whatever the purge's state.
+// Invariant: a refill never fails its purge. Each region and each visit that is not warm afterwards is in the result.
+// Popular URLs are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { COUNTS_DEPLOYED_MILLIS } from "../../../config/rpc/push-rate.worker.ts";

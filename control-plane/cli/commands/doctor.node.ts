@@ -1,6 +1,6 @@
 // `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
 // compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
-// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 the page of `--url`, or the cookie's login, was
+// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 the page of `--url` or the cookie's login was
 // not compared.
 
 import type { Command } from "commander";

@@ -1,7 +1,7 @@
 // Remembers which purges are complete in every region, so that the state which a user is shown never goes back. Every
 // region's hub stores this in its log of purges. Otherwise a complete purge would be `partial` again as soon as a
-// region that had confirmed it is lost. A purge's id is its dot: a hub's name and a counter, like `weur.7`. The first
-// hub tells the others while it responds to its client. That saves a round trip, but leaves two exceptions
+// region that had confirmed it is lost. A purge's id is its dot: a hub's name and a counter, like `weur.7`.
+// The first hub tells the others while it responds to its client. That saves a round trip, but leaves two exceptions
 // (docs/reference/consistency.md#why-it-stays-complete).
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";

@@ -4,10 +4,11 @@
 // its lease has expired. An acknowledgement counts only for the isolate that it names: a shard may have moved to
 // another one, while the old isolate still releases responses under its lease. It counts once the responses are over
 // that the isolate sent to edges before it knew the purge. A shard without a lease may release what it has just
-// fetched, so one that does not acknowledge is waited for as if it had synced when the purge was logged. The list is in
-// memory. So a restarted hub first waits until all earlier leases have expired, unless its log says that there were
-// neither leases nor purges lately. **Decided: acknowledgements only end the wait early.** Without leases, they would
-// be wrong as soon as a node restarts or does not respond.
+// fetched, so one that does not acknowledge is waited for as if it had synced when the purge was logged.
+// The list is in memory. So a restarted hub first waits until all earlier leases have expired, unless its log says that
+// there were neither leases nor purges lately.
+// **Decided: acknowledgements only end the wait early.** Without leases, they would be wrong as soon as a node restarts
+// or does not respond.
 
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";

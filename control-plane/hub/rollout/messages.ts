@@ -4,7 +4,7 @@
 //   GET  /rollout                          -> RolloutState
 //   GET  /versions/{id}                    -> KnownVersion, or 404
 //   POST /versions        VersionCommand   -> RolloutState with the new version, or RolloutRefusal
-//   POST /rollout/end     EndCanaryCommand  -> RolloutState
+//   POST /rollout/end     EndCanaryCommand -> RolloutState
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
