@@ -200,7 +200,7 @@ test.each<[string, Policy, RegExp]>([
   ["changes the media type", replacing("content-type", "text/plain"), /^wrong: media type/],
   ["changes a redirect", replacing("location", "/elsewhere"), /^wrong: location/],
   ["truncates a body", changing(({ body }) => ({ body: body.slice(0, 2000) })), /^wrong: length/],
-  ["answers 304 without a condition", changing(() => ({ status: 304, body: "" })), /^wrong: status is "304"/],
+  ["returns 304 without a condition", changing(() => ({ status: 304, body: "" })), /^wrong: status is "304"/],
   [
     "drops a login's cookie",
     changing(({ headers: { "set-cookie": _, ...headers } }) => ({ headers })),

@@ -57,7 +57,7 @@ test("one slow response too many is aborted, and another may continue once one h
 
 test.each([
   ["event streams", {}, [["content-type", "text/event-stream"]]],
-  ["answers that pass to one client", { holdSlot: "header" }, []],
+  ["responses that pass to one client", { holdSlot: "header" }, []],
 ] as const)("%s keep no slot and may drip in any number", async (_what, request, headers) => {
   const { world, client, send } = setUp();
   const all = [];

@@ -113,9 +113,9 @@ describe("an origin that only sends error pages", () => {
   test.each<[string, readonly Found[], string]>([
     ["is skipped while another one works", [page, {}], "b"],
     ["is skipped if another one has an error page too", [page, { elsewhere: "safe" }], "b"],
-    ["is asked after the others have not responded", [page, silent, silent], "bca"],
+    ["is contacted after the others have not responded", [page, silent, silent], "bca"],
     ["comes before one that does not respond", [{ ...silent, readiness: "due" }, page], "b"],
-    ["is the only one asked if all are like it", [page, page], "a"],
+    ["is the only one contacted if all are like it", [page, page], "a"],
   ])("%s", async (_, found, tried) => {
     expect(await send("safe", found)).toMatchObject({ tried, by: tried.at(-1) });
   });

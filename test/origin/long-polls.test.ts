@@ -12,9 +12,9 @@ async function twentyPolls(settings = {}, request = {}) {
 }
 
 test.each([
-  ["leave the breaker closed if the origin has answered meanwhile", 1, {}, "closed"],
+  ["leave the breaker closed if the origin has responded meanwhile", 1, {}, "closed"],
   ["leave it closed at an edge, which may send nothing else", 0, { maxQueued: 0 }, "closed"],
-  ["open it at a shield if the origin has answered nothing", 0, {}, "open"],
+  ["open it at a shield if the origin has not responded at all", 0, {}, "open"],
 ])("polls that time out together %s", async (_, responseCount, settings, breaker) => {
   const { world, client } = await twentyPolls(settings);
   await world.advance(1_000);

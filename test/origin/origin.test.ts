@@ -81,9 +81,9 @@ describe("a request to an origin", () => {
   });
 
   test.each([
-    ["an answer without a body", originResponse(304, null), {}],
+    ["a response without a body", originResponse(304, null), {}],
     ["an event stream", originResponse(200, "data:", [["Content-Type", "text/event-stream; charset=utf-8"]]), {}],
-    ["an answer that passes through", originResponse(200), { holdSlot: "header" as const }],
+    ["a response that passes through", originResponse(200), { holdSlot: "header" as const }],
   ])("%s gives the slot back at its header", async (_name, { reply }, options) => {
     const { world, client } = setUp({ maxConcurrent: 1 });
     await start(world, client, { ...get(), ...options });
@@ -303,9 +303,9 @@ describe("the breaker of an origin", () => {
   });
 
   test.each([
-    ["answers 503", originResponse(503, null).reply],
+    ["returns 503", originResponse(503, null).reply],
     ["loses its connections", lost],
-    ["answers nonsense", originResponse(103, null).reply],
+    ["returns nonsense", originResponse(103, null).reply],
   ])("stays closed where one page %s, under however many names", async (_what, reply) => {
     const { world, client } = setUp({ retryBudget: 0 });
     for (let index = 0; index < 60; index += 1) {
@@ -389,7 +389,7 @@ describe("a client that cancels", () => {
 
   test.each([
     [
-      "the origin answers",
+      "the origin responds",
       (world) => {
         const { reply, end } = originResponse(200);
         world.at(0).respond({ ...reply, body: { ...reply.body, cancel: end } });

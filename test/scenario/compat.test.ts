@@ -57,7 +57,7 @@ describe("the client `cloudflare`", () => {
   test.each([
     ["files", 1, () => ({ files: [`http://${site()}/products/1`] })],
     [
-      "files with fields",
+      "files with headers",
       2,
       () => ({ files: [{ url: `http://${site()}/products/2`, headers: { "CF-IPCountry": "US" } }] }),
     ],
@@ -108,7 +108,7 @@ describe("the client `fastly`", () => {
 
   test.each([
     ["in a body", 14, { purge_response: { surrogate_keys: ["product-14", "other"] } }],
-    ["in a field", 15, { surrogate_key: "product-15 other" }],
+    ["in a header", 15, { surrogate_key: "product-15 other" }],
   ])("purges several keys %s", async (_where, product, keys) => {
     const before = await storedThenChanged(product);
     const ids = await fastly.bulkPurgeTag({ service_id: "any", ...keys });

@@ -73,7 +73,7 @@ test.each([
   ["revalidates a file", [line(0, "GET /a.png"), line(11, "GET /a.png")], [2, 2000], [2, 1000]],
   ["fills for a HEAD", [line(0, "HEAD /a", "200 0"), line(1)], [2, 1000], [1, 1000]],
   [
-    "answers ranges and conditions",
+    "serves ranges and conditional requests",
     [line(0), line(1, "GET /a", "206 10"), line(2, "GET /a", "304 0")],
     [3, 1010],
     [1, 1000],

@@ -83,8 +83,8 @@ describe("a message", () => {
     ["with another query", { url: "http://node.internal/sync?a=2" }, "forged"],
     ["by another method", { method: "PUT" }, "forged"],
     ["to another node", { headers: { "meridian-internal-node": "shard/1" } }, "forged"],
-    ["with a field more", { headers: { "meridian-internal-context": "{}" } }, "forged"],
-    ["with a field of the platform more", { headers: { "cf-connecting-ip": "203.0.113.1" } }, "forged"],
+    ["with one more header", { headers: { "meridian-internal-context": "{}" } }, "forged"],
+    ["with one more header of the platform", { headers: { "cf-connecting-ip": "203.0.113.1" } }, "forged"],
     ["with another body", { sent: '{"v":2}' }, "forged"],
   ] as const)("%s is refused", async (_, changes: Changes, reason) => {
     expect(await verdict(await message(changes))).toBe(reason);

@@ -72,7 +72,7 @@ describe("valid", () => {
     ],
     ["cookies that are not sent", { request: { remove: ["Cookie", "Authorization", "Accept-Language"] } }],
     [
-      "response fields",
+      "response headers",
       { response: { set: { "X-Frame-Options": "DENY" }, add: { Vary: "X-A" }, remove: ["ETag", "Server"] } },
     ],
     [

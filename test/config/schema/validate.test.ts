@@ -70,7 +70,7 @@ describe("valid", () => {
         routes: [{ name: "b", match: { paths: ["/b"] }, origin: "b" }, ...base.routes],
       },
     ],
-    ["a secret field", withOrigin({ secretHeader: { name: "X-Secret", secret: "S" } })],
+    ["a secret header", withOrigin({ secretHeader: { name: "X-Secret", secret: "S" } })],
     [
       "a residency without the configured shield",
       {

@@ -99,7 +99,7 @@ describe("a route's stored responses", () => {
     ["lifetime", { ttl: { edgeSeconds: 60 } }],
     ["origin", { origin: "other" }],
     ["rewrite", { actions: { rewrite: [{ from: "/a", to: "/b" }] } }],
-    ["fields for the origin", { actions: { request: { set: { "X-Site": "2" } } } }],
+    ["headers for the origin", { actions: { request: { set: { "X-Site": "2" } } } }],
     ["rule for cookies", { storeSetCookie: "always" }],
     ["mode, and back", { mode: "bypass" }],
   ])("are not used after a change of its %s, nor after a rollback of that change", (_what, change) => {
@@ -138,7 +138,7 @@ describe("a route's stored responses", () => {
 
   test.each([
     ["its regions", { residency: ["weur"], prefer: {} }],
-    ["fields of its responses", { actions: { response: { set: { "X-A": "1" } } } }],
+    ["headers of its responses", { actions: { response: { set: { "X-A": "1" } } } }],
     ["copies at edges", { edgeCache: "never" }],
     ["their lease", { edgeLeaseSeconds: 30 }],
   ])("stay in use after a change of %s, over several versions", (_what, change) => {

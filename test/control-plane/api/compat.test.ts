@@ -68,7 +68,7 @@ describe("Cloudflare's purge_cache", () => {
   test.each<[string, object, readonly Scope[]]>([
     ["files", { files: ["https://shop.example/a?v=1"] }, [url("https://shop.example/a?v=1")]],
     [
-      "files with fields, which choose one variant there and none here",
+      "files with headers, which choose one variant there and none here",
       { files: [{ url: "http://shop.example/a", headers: { "CF-Device-Type": "mobile" } }, "http://shop.example/b"] },
       [url("http://shop.example/a"), url("http://shop.example/b")],
     ],

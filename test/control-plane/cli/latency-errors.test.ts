@@ -88,7 +88,7 @@ it.each<[string, string, number, string, () => Promise<string>]>([
     async () => `http://127.0.0.1:${await listenWithStatus(302, { location: "/" })}`,
   ],
   [
-    "another protocol answers",
+    "another protocol responds",
     "not-http",
     1,
     "its answer is not HTTP",

@@ -35,7 +35,7 @@ test.each([
   ["more requests than they should get", { requests: 30_000 }, {}, 5],
   ["as many as they should get", { requests: 24_000 }, {}, undefined],
   ["a crowd that left two minutes ago", { requests: 30_000, at: "2026-01-01T00:00:00Z" }, {}, undefined],
-  ["a crowd that edges answer", { requests: 30_000 }, EDGE_HITS, undefined],
+  ["a crowd that edges serve", { requests: 30_000 }, EDGE_HITS, undefined],
   ["a crowd that bypasses the cache", { requests: 30_000, originRequests: 27_300 }, MOSTLY_BYPASSED, undefined],
   ["the misses of other regions, as their shield", { originRequests: 36_000 }, NO_CLIENTS, 6],
   ["ten misses a second that take 1.5 s", { requests: 6_000 }, SLOW, 5],

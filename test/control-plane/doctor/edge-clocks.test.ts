@@ -18,7 +18,7 @@ test.each([
   ],
   ["a difference just below the bound", [reading("a", 0), reading("b", 4_950)], /^ok: .* 4990 ms/],
   ["a clock that is too far behind", [reading("a", 0), reading("b", -5_050), reading("c", 0)], /^problem: .* 5010 ms/],
-  ["answers too slow to tell", [reading("a", 0), reading("b", 4_000, { took: 3_000 })], /^warning: .* were slow/],
+  ["responses too slow to tell", [reading("a", 0), reading("b", 4_000, { took: 3_000 })], /^warning: .* were slow/],
   ["one isolate", [reading("a", 0), reading("a", 0)], /^warning: .* no two isolates/],
   ["two data centres", [reading("a", 0), reading("b", 9_000, { colo: "GIG" })], /^warning: .* no two isolates/],
   ["a release that has no such probe", [], /^warning: .* no edge told its time/],

@@ -65,10 +65,10 @@ test.each<[string, Seen]>([
   ["a platform as Meridian expects it", {}],
   ["one slow call beside a clock that catches up", { clock: trials([50, 400], [50, 51]) }],
   ["a longer chain", { chain: { reached: 32, error: TOO_DEEP } }],
-  ["removed tags that another field has too", { direct: { replies: all({ ...tagged, "surrogate-key": "a" }) } }],
+  ["removed tags that another header has too", { direct: { replies: all({ ...tagged, "surrogate-key": "a" }) } }],
   ["an origin that ignores ranges", { replies: all().fill(reply(200)), direct: { replies: all().fill(reply(200)) } }],
   ["a cache that was bypassed", { replies: all({ etag: '"1"', "cf-cache-status": "BYPASS" }) }],
-  ["an origin out of this machine's reach, whose fields arrive", { replies: all(tagged), direct: UNREACHED }],
+  ["an origin out of this machine's reach, whose headers arrive", { replies: all(tagged), direct: UNREACHED }],
 ])("there is no finding for %s", (_, seen) => {
   expect(problemsIn(seen)).toEqual([]);
 });

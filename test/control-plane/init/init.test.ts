@@ -343,7 +343,7 @@ describe("the project's folder", () => {
     ["Vite, which is not running", serving(/^$/), "{}", /^Vite's development server serves/],
     ["Vite, which denies it", serving(/^$/), '{ deny: ["**/.meridian/**"] }'],
     ["Vite, which has not served it", serving(/^$/, VITE), "{}"],
-    ["an application that answers every path", serving(/^$/), undefined],
+    ["an application that responds to every path", serving(/^$/), undefined],
   ])("gets a warning only if its token can be fetched: %s", async (_, site, vite, warning) => {
     const folder = folderWith({ ".meridian/.gitignore": "*\n", ...(vite && { "vite.config.ts": vite }) });
     const warnings = await servedState(fetcherOf(site), await surveyed(site, undefined, LOCAL), folder);

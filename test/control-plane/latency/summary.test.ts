@@ -120,7 +120,7 @@ describe("notes", () => {
     ],
     ["a warm probe that was a miss", [["warm", resultOf(1, miss)]], {}, "1 of 1 warm responses were not hits"],
     ["a warm probe that bypassed", [["warm", resultOf(1, { outcome: { kind: "bypass" } })]], {}, "bypassed the cache"],
-    ["answers without Cache-Status", [["warm", resultOf(1)]], {}, "no Cache-Status"],
+    ["responses without Cache-Status", [["warm", resultOf(1)]], {}, "no Cache-Status"],
     ["failures, with the first reason", [["cold", failed]], {}, "1 of 1 cold probes failed (connection refused)"],
     [
       "an origin that is down",

@@ -118,11 +118,11 @@ const CALLS = 'import meridian from "meridian/worker";\n';
 const NO_CALL = { kind: "does-not-ask", file: OWN, line: 3 };
 test.each([
   [
-    "asks",
+    "requests an encoding",
     `${CALLS}set("accept-encoding", "gzip, deflate"); ungzip("tea");`,
     { kind: "asks", encodings: ["gzip, deflate"] },
   ],
-  ["does not ask", `${CALLS}const files = "/static/*";\nnew DecompressionStream(encoding); /* */`, NO_CALL],
+  ["requests no encoding", `${CALLS}const files = "/static/*";\nnew DecompressionStream(encoding); /* */`, NO_CALL],
   ["is warned of at its call", `${CALLS}import { gunzipSync } from "node:zlib";\ngunzipSync(bytes);`, NO_CALL],
   ["has removed the call", `${CALLS}import { gunzipSync } from "node:zlib";\n// gunzipSync(bytes);`, undefined],
   ["decodes other data", `${CALLS}new DecompressionStream("deflate-raw");`, undefined],

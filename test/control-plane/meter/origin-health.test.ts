@@ -29,7 +29,7 @@ type Step = Partial<Record<keyof typeof SERIES, number>> | number;
 const LATER = 2 * ERROR_SPAN_MILLIS;
 
 test.each<[string, string | undefined, Step[]]>([
-  ["answers", "up", [{ ok: 1 }]],
+  ["responds", "up", [{ ok: 1 }]],
   ["failed once, which opened a breaker and caused a failover", "up", [{ failed: 1, opened: 1 }, { failovers: 1 }]],
   ["failed twice", "up", [{ failed: 2 }]],
   ["failed three times in a row", "down", [{ ok: 900 }, { failed: 3 }]],
@@ -42,12 +42,12 @@ test.each<[string, string | undefined, Step[]]>([
   ["is spared requests by a full queue", "up", [{ failed: 1 }, { rejected: 90, failovers: 90 }]],
   ["fails a quarter of its requests", "errors", [{ ok: 9, errors: 2, failed: 1 }]],
   ["fails less than a quarter", "up", [{ ok: 10, errors: 2, failed: 1 }]],
-  ["answers only with 5xx", "errors", [{ errors: 2 }, ERROR_SPAN_MILLIS, { errors: 1 }]],
+  ["responds only with 5xx", "errors", [{ errors: 2 }, ERROR_SPAN_MILLIS, { errors: 1 }]],
   ["has just come back", "errors", [{ failed: 50 }, { ok: 1 }]],
   ["came back half a minute ago", "up", [{ failed: 50 }, { ok: 1 }, LATER]],
   ["has passed a check since its outage", "up", [{ failed: 50 }, LATER, { closed: 1 }]],
-  ["was not asked since it failed", "down", [{ failed: 3 }, GAUGE_MILLIS]],
-  ["was not asked for long", undefined, [{ failed: 3 }, GAUGE_MILLIS + 1]],
+  ["was not contacted since it failed", "down", [{ failed: 3 }, GAUGE_MILLIS]],
+  ["was not contacted for long", undefined, [{ failed: 3 }, GAUGE_MILLIS + 1]],
   ["failed once, long after an outage", "up", [{ failed: 3 }, GAUGE_MILLIS + 1, { failed: 1 }]],
 ])("an origin that %s is %s", (_, health, steps) => {
   const origins = new OriginHealth();

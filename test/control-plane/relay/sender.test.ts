@@ -131,7 +131,7 @@ test("what a limited token may not purge is logged and retained, and the rest is
 
 test.each<[string, Reply]>([
   ["a firewall", { status: 403, body: "blocked" }],
-  ["a fault of the API", problemReply("internal", "failed")],
+  ["an error of the API", problemReply("internal", "failed")],
 ])("a URL that always fails at %s blocks no other, and is not given up", async (_, failure) => {
   const isPoisoned = (body: Body): boolean => (body.urls as string[]).includes("//a.test/77");
   const { sender, api, backlog, calls } = world(urls(500), (body, call) => {

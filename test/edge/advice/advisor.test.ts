@@ -157,7 +157,7 @@ describe("a lifetime", () => {
     ["GraphQL", { "/graphql": JSON_TYPE, "/shop-api?query=%7Ba%7D": JSON_TYPE }, {}],
     ["a token as data", { "/members/api/integrity-token/": { "content-type": "text/plain" } }, {}],
     ["data that says no-store", { "/korb": { ...JSON_TYPE, ...control("no-store") } }, {}],
-    ["an empty answer", { "/members/api/member/": { status: 204, "content-type": "" } }, {}],
+    ["an empty response", { "/members/api/member/": { status: 204, "content-type": "" } }, {}],
     ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
     ["data that a header selects", { "/korb": JSON_TYPE }, { request: { "x-korb-id": "1" } }],
     ["a preview", { "/tea?live-preview=1": {} }, {}],

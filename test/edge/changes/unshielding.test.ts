@@ -37,14 +37,14 @@ test("the hub lists the URLs before the shards forget them, and their return del
 test.each([
   ["the hub is of an earlier release", { hub: { unshield: refused } }, undefined],
   ["a shard is of an earlier release", { forgotten: "still-shielded" }, MARK],
-  ["a shard does not answer", { forgotten: "failed" }, MARK],
+  ["a shard does not respond", { forgotten: "failed" }, MARK],
 ])("the client must wait for the shields if %s", async (_, setup, mark) => {
   expect(await shardWith(setup).take({ unshield: true })).toEqual({ unshielded: { mark, isInForce: false } });
 });
 
 test.each([
   ["has lost its list", async () => ({ v: 1, wasListed: false })],
-  ["does not answer", refused],
+  ["does not respond", refused],
 ])("the shards forget the URLs again if the hub %s", async (_, reshield) => {
   const { steps, take } = shardWith({ hub: { reshield } });
   await take({ reshield: MARK });

@@ -58,7 +58,7 @@ describe("a response may be encoded", () => {
     ["as text of a length that is worth it", 200, {}],
     ["at the least length", 200, { "content-length": `${EDGE_LIMITS.compressFromBytes}` }],
     ["at the greatest length", 200, { "content-length": `${COMPRESS_TO_BYTES}` }],
-    ["when it varies by other fields", 200, { vary: "Accept-Language" }],
+    ["when it varies by other headers", 200, { vary: "Accept-Language" }],
     ["when a word only looks like no-transform", 200, { "cache-control": 'x="no-transform", max-age=1' }],
   ])("%s", (_name, status, extra) => {
     expect(mayEncode({ status, headers: headersOf({ ...TEXT, ...extra }) })).toBe(true);

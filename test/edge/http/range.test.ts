@@ -62,7 +62,7 @@ describe("several ranges of a thousand bytes", () => {
     parts: ranges.map(([first, last]) => ({ first, last })),
   });
   test.each<[string, string, RangeSelection]>([
-    ["in the order in which they were asked for", "bytes=500-599,0-99", parts([500, 599], [0, 99])],
+    ["in the order in which they were requested", "bytes=500-599,0-99", parts([500, 599], [0, 99])],
     ["from the end, too", "bytes=0-0, -1", parts([0, 0], [999, 999])],
     ["with empty members skipped", "bytes=,0-0,,500-,", parts([0, 0], [500, 999])],
     ["those that overlap joined, at the place of the first", "bytes=500-,0-99,400-600", parts([400, 999], [0, 99])],
@@ -131,7 +131,7 @@ describe("RFC 9110 section 13.1.5: If-Range", () => {
     ["a later date, which is not the same", dateIn(-30), STORED, false],
     ["a date in whose second more may have changed", dateIn(0), weak, false],
     [
-      "a date without a Date to judge it by",
+      "a date without a Date to check it against",
       dateIn(-60),
       { status: 200, headers: headersOf({ "last-modified": dateIn(-60) }) },
       false,

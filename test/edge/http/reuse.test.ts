@@ -110,7 +110,10 @@ describe("RFC 5861: stale while revalidating, stale if there is an error", () =>
 
   test.each<[string, Parameters<typeof reuse>[1]]>([
     ["where it must be revalidated", { freshness: { ...SWR, ...SIE, mustRevalidate: true } }],
-    ["by a shield, whose answer a shard would take for fresh", { freshness: { ...SWR, ...SIE }, mayServeStale: false }],
+    [
+      "by a shield, whose response a shard would take for fresh",
+      { freshness: { ...SWR, ...SIE }, mayServeStale: false },
+    ],
   ])("is not done %s", (_name, options) => {
     expect(reuse(65, options)).toEqual({ kind: "revalidate", reason: "stale", usableOnErrorUntil: undefined });
   });

@@ -103,7 +103,7 @@ describe("Set-Cookie in a response", () => {
     ["public", { "cache-control": "public, max-age=60" }, "stored"],
     ["s-maxage", { "cache-control": "s-maxage=60" }, "stored"],
     ["a targeted lifetime", { "cdn-cache-control": "max-age=60" }, "stored"],
-    ["a targeted field without one", { "cdn-cache-control": "foo", "last-modified": dateIn(-DAY) }, "set-cookie"],
+    ["a targeted header without one", { "cdn-cache-control": "foo", "last-modified": dateIn(-DAY) }, "set-cookie"],
     ["must-revalidate", { "cache-control": "max-age=60, must-revalidate" }, "set-cookie"],
   ])("with %s: %s %s", (_name, response, expected) => {
     const explicit = { policy: policyWith({ storeSetCookie: "explicit" }) };
@@ -230,7 +230,7 @@ describe("the longest freshness that a route lets an origin give", () => {
     ["shortens max-age", [FRESH, { policy: limited }], 20],
     ["shortens s-maxage", [{ "cache-control": "max-age=1, s-maxage=60" }, { policy: limited }], 20],
     ["shortens Expires", [{ expires: dateIn(60) }, { policy: limited }], 20],
-    ["shortens a targeted field", [{ "cdn-cache-control": "max-age=60" }, { policy: limited }], 20],
+    ["shortens a targeted header", [{ "cdn-cache-control": "max-age=60" }, { policy: limited }], 20],
     ["shortens a guess from Last-Modified", [{ "last-modified": dateIn(-1000) }, { policy: limited }], 20],
     ["shortens a redirect's", [FRESH, { policy: limited, status: 302 }], 20],
     ["extends nothing", [{ "cache-control": "max-age=10" }, { policy: limited }], 10],
@@ -312,7 +312,7 @@ describe("RFC 9213: headers for CDNs", () => {
       "no-store",
     ],
     [
-      "is ignored in capitals, which structured fields do not have",
+      "is ignored in capitals, which Structured Fields do not have",
       { "cdn-cache-control": "Max-Age=60", "cache-control": "max-age=1" },
       1,
     ],
@@ -358,7 +358,7 @@ describe("an error that is not stored may still be shared by waiting requests", 
     ["a failure with no-store", [{ "cache-control": "no-store" }, { status: 503 }], true],
     ["a failure with no-cache", [{ "cache-control": "no-cache" }, { status: 503 }], true],
     ["a failure by Vary: *", [{ vary: "*" }, { status: 503 }], false],
-    ["an answer to POST", [{}, { status: 503, method: "POST" }], false],
+    ["a response to POST", [{}, { status: 503, method: "POST" }], false],
     ["no failure", [{}, { status: 499 }], false],
     ["a page", [{}], false],
   ])("%s", (_name, parameters, shareable) => {

@@ -10,7 +10,7 @@ const freshFor = (response: Record<string, string>, targets: string[]): number =
 describe("RFC 9213 section 2.2: the target list", () => {
   test.each<[string, Record<string, string>, string[], number]>([
     [
-      "a field of the list counts",
+      "a header of the list counts",
       { "acme-cache-control": "max-age=60", "cache-control": "max-age=1" },
       ["Acme-Cache-Control"],
       60,
@@ -34,7 +34,7 @@ describe("RFC 9213 section 2.2: the target list", () => {
       9,
     ],
     [
-      "a field that is not in the list says nothing",
+      "a header that is not in the list says nothing",
       { "cdn-cache-control": "max-age=60", "cache-control": "max-age=1" },
       [],
       1,

@@ -59,11 +59,11 @@ describe("RFC 9111 section 4.1: a variant's key", () => {
 
   test.each<[string, Record<string, string | string[]>, Record<string, string | string[]>, boolean]>([
     ["the same values", { foo: "1", bar: "2" }, { bar: "2", foo: "1" }, true],
-    ["other fields", { foo: "1", other: "2" }, { foo: "1", other: "3" }, true],
+    ["other headers", { foo: "1", other: "2" }, { foo: "1", other: "3" }, true],
     ["another value", { foo: "1" }, { foo: "2" }, false],
-    ["another case of an unknown field", { foo: "a" }, { foo: "A" }, false],
-    ["a field that is missing", { foo: "1" }, {}, false],
-    ["a field that is empty is not one that is missing", { foo: "" }, {}, false],
+    ["another case of an unknown header", { foo: "a" }, { foo: "A" }, false],
+    ["a header that is missing", { foo: "1" }, {}, false],
+    ["a header that is empty is not one that is missing", { foo: "" }, {}, false],
     ["both missing", {}, {}, true],
     ["a value under another name", { foo: "1" }, { bar: "1" }, false],
     ["several lines are a list", { foo: ["1", "2"] }, { foo: "1, 2" }, true],

@@ -113,17 +113,17 @@ describe("the key", () => {
     ["the scheme", key(url, route()), key("http://h.example/a", route())],
     ["the port", key(url, route()), key("https://h.example:8443/a", route())],
     [
-      "a key field",
+      "a key header",
       key(url, keyed({ headers: ["X-A"] }), [["x-a", "1"]]),
       key(url, keyed({ headers: ["X-A"] }), [["x-a", "2"]]),
     ],
     [
-      "an absent and an empty key field",
+      "an absent and an empty key header",
       key(url, keyed({ headers: ["x-a"] }), [["x-a", ""]]),
       key(url, keyed({ headers: ["x-a"] })),
     ],
     [
-      "which of two key fields has the value",
+      "which of two key headers has the value",
       key(url, keyed({ headers: ["x-a", "x-b"] }), [["x-a", "1"]]),
       key(url, keyed({ headers: ["x-a", "x-b"] }), [["x-b", "1"]]),
     ],
@@ -173,12 +173,12 @@ describe("the key", () => {
 
   test.each([
     ["the query rule", keyed({ query: "none" })],
-    ["the key fields", keyed({ headers: ["x-a"] })],
+    ["the key headers", keyed({ headers: ["x-a"] })],
     ["the forwarding", route({ forward: "all" })],
-    ["the variant fields", route({ variantHeaders: ["x-a"] })],
+    ["the variant headers", route({ variantHeaders: ["x-a"] })],
     ["the name", route({ name: "other" })],
     ["a rewrite", route({ actions: { rewrite: [{ from: "/a", to: "/b" }] } })],
-    ["a field for the origin", route({ actions: { request: { set: { "X-A": "1" } } } })],
+    ["a header for the origin", route({ actions: { request: { set: { "X-A": "1" } } } })],
   ])("lies in another namespace when %s of the route changes", (_, changed) => {
     expect(key(url, changed).key.split(" ")[0]).not.toBe(key(url, route()).key.split(" ")[0]);
   });

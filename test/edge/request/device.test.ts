@@ -14,7 +14,7 @@ test.each([
   ],
   ["Firefox on Linux", "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0", undefined, "desktop"],
   [
-    "Safari on a Mac, or an iPad that asks for desktop pages",
+    "Safari on a Mac, or an iPad that requests desktop pages",
     "Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Safari/605.1.15",
     undefined,
     "desktop",

@@ -22,7 +22,7 @@ test.each([
   ["a trace of zeros", `00-${"0".repeat(32)}-${CALLER}-01`],
   ["a caller of zeros", `00-${TRACE}-${"0".repeat(16)}-01`],
   ["capital letters", `00-${TRACE.toUpperCase()}-${CALLER}-01`],
-  ["two fields", `00-${TRACE}-${CALLER}-01, 00-${TRACE}-${CALLER}-01`],
+  ["two headers", `00-${TRACE}-${CALLER}-01, 00-${TRACE}-${CALLER}-01`],
 ])("%s gives a new trace with the request's id", (_, incoming) => {
   expect(traceOf(incoming, ID)).toEqual({ traceId: ID, flags: 1 });
   expect(traceparent(incoming, ID)).toBe(`00-${ID}-${spanId(ID, "origin")}-01`);

@@ -37,7 +37,7 @@ async function callRegions(replies: readonly Reply[], { once = false, dead = [] 
 
 describe("a request that may be repeated", () => {
   test.each([
-    ["the first region answers", [success], { kind: "response", response: "hello", region: "weur" }, []],
+    ["the first region responds", [success], { kind: "response", response: "hello", region: "weur" }, []],
     ["a lost region is left for the next and avoided", [lost, success], { kind: "response", region: "enam" }, ["weur"]],
     ["a region that is late ends the request: its time is up", [late], { kind: "late" }, []],
     [
@@ -48,7 +48,7 @@ describe("a request that may be repeated", () => {
     ],
     ["a region that cannot handle it yet ends the request", [{ kind: "other-release" }], { kind: "other-release" }, []],
     ["one that broke it off twice is the last", [{ kind: "refused", sent: 2 }], { kind: "broke-off" }, []],
-    ["what one region broke off, another may answer", [refused, success], { kind: "response", region: "enam" }, []],
+    ["what one region broke off, another may serve", [refused, success], { kind: "response", region: "enam" }, []],
     ["what two regions broke off goes to no third one", [refused, refused], { kind: "broke-off" }, []],
     ["lost regions do not count as breaking off", [lost, refused, lost], { kind: "broke-off" }, ["weur", "apac"]],
     ["all are lost", [lost, lost, lost], { kind: "lost", storage: false }, REGIONS],

@@ -263,7 +263,7 @@ describe("an older response does not return", () => {
 
   test.each<[string, string, number, Record<string, string>]>([
     ["a newer one", "GET", 200, FRESH],
-    ["one that varies by other fields", "GET", 200, { ...FRESH, vary: "accept-language" }],
+    ["one that varies by other headers", "GET", 200, { ...FRESH, vary: "accept-language" }],
     ["one that is private", "GET", 200, { "cache-control": "private" }],
     ["an error", "GET", 404, FRESH],
     ["a HEAD with another tag", "HEAD", 200, { ...FRESH, etag: '"2"' }],

@@ -144,7 +144,7 @@ test.each<[string, Fills, SharingDecision]>([
 });
 
 test.each<[string, Record<string, string>, AfterFetch]>([
-  ["takes a fill's response that may answer her", {}, TAKE],
+  ["takes a fill's response that may serve her", {}, TAKE],
   ["sends her own request if the fill's response varies by everything", { vary: "*" }, OWN_REQUEST],
 ])("under sameForAll, Ann %s", (_, headers, expected) => {
   const visitor = { ...BARE.visitor, isVouchedFor: true };

@@ -157,7 +157,7 @@ describe("an error that the platform describes", () => {
   };
 
   test.each([
-    ["an overloaded node is neither probed nor asked again", {}, [overloaded], ["overloaded", "/request"]],
+    ["an overloaded node is neither probed nor called again", {}, [overloaded], ["overloaded", "/request"]],
     ["a transient error is retried once", {}, [transient], ["response", "/request", "/request"]],
     ["a reset is no overload, although it is marked as one", {}, [reset], ["response", "/request", "/request"]],
     [

@@ -16,7 +16,7 @@ import {
 test.each([
   ["healthy origins are not throttled", 40, "healthy", undefined],
   ["healthy origins with long polls are not throttled", 10, "healthy", "polls"],
-  ["small origins keep answering checkouts", 10, "pool", undefined],
+  ["small origins keep serving checkouts", 10, "pool", undefined],
   ["small origins with long polls do so", 5, "pool", "polls"],
   ["small origins with quick files do so", 5, "pool", "files"],
   ["origins that share their cores do so", 5, "cores", undefined],
@@ -37,7 +37,7 @@ test.each([
     "healthy origins with many hosts are not throttled",
     (seed) => isServedWell(withManyHosts(generate(seed, "healthy"))),
   ],
-  ["small origins with many hosts answer checkouts", (seed) => isServedWell(withManyHosts(generate(seed, "pool")))],
+  ["small origins with many hosts serve checkouts", (seed) => isServedWell(withManyHosts(generate(seed, "pool")))],
 ])("%s", async (_, holdsFor) => {
   for (const seed of [1, 2, 3, 4]) expect(await holdsFor(seed), `seed ${seed}`).toBe(true);
 });

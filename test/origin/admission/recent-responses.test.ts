@@ -11,10 +11,10 @@ function addSteady(recent: RecentResponses, interval: number, took: number): Rec
 }
 
 test.each([
-  ["the last second's quick answers", 50, 10, 21],
-  ["slow answers for as long as they took", 50, 3_000, 61],
-  ["twelve answers of a quiet origin", 5_000, 10, 12],
-  ["at most 512 answers of a busy origin", 1, 10, 512],
+  ["the last second's quick responses", 50, 10, 21],
+  ["slow responses for as long as they took", 50, 3_000, 61],
+  ["twelve responses of a quiet origin", 5_000, 10, 12],
+  ["at most 512 responses of a busy origin", 1, 10, 512],
 ])("a shard keeps %s", (_name, interval, took, retained) => {
   expect(addSteady(new RecentResponses(), interval, took).slowerThan(0)).toBe(retained);
 });

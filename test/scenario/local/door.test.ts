@@ -236,7 +236,7 @@ describe("a request", () => {
 
 describe("a response", () => {
   it.each([
-    ["a control character in a field", "HTTP/1.1 200 OK\r\nX-Odd: a\u0001b\r\nContent-Length: 1\r\n\r\nx"],
+    ["a control character in a header", "HTTP/1.1 200 OK\r\nX-Odd: a\u0001b\r\nContent-Length: 1\r\n\r\nx"],
     ["a control character in its reason", "HTTP/1.1 200 O\u0001K\r\nContent-Length: 1\r\n\r\nx"],
     ["two lengths", "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxy"],
     ["no HTTP at all", "SSH-2.0-OpenSSH\r\n\r\n"],

@@ -7,12 +7,12 @@ const lossesIn = (...responses: Record<string, string>[]): readonly HeaderLoss[]
   lostHeaders(responses.map((headers) => ({ get: (name) => headers[name] })));
 
 test.each<[string, Record<string, string>, string | undefined]>([
-  ["is lost if no other field has it", { "cache-tag": "a,b" }, "a"],
-  ["is lost if other fields have only other tags", { "cache-tag": "a,b", "surrogate-key": "a c" }, "b"],
+  ["is lost if no other header has it", { "cache-tag": "a,b" }, "a"],
+  ["is lost if other headers have only other tags", { "cache-tag": "a,b", "surrogate-key": "a c" }, "b"],
   ["is lost if Edge-Cache-Tag has spaces in place of commas", { "cache-tag": "a,b", "edge-cache-tag": "a b" }, "a"],
   ["is lost if Cache-Groups lacks the quotes", { "cache-tag": "a", "cache-groups": "a" }, "a"],
   ["survives in Surrogate-Key", { "cache-tag": "a, b", "surrogate-key": "b a" }, undefined],
-  ["survives in any field", { "cache-tag": "a,b", "edge-cache-tag": "a", "cache-groups": '"b"' }, undefined],
+  ["survives in any header", { "cache-tag": "a,b", "edge-cache-tag": "a", "cache-groups": '"b"' }, undefined],
   ["survives in another case", { "cache-tag": "Shop", "surrogate-key": "sHOP" }, undefined],
   ["is no loss if no purge can name it", { "cache-tag": " , a b" }, undefined],
 ])("a tag in Cache-Tag %s", (_name, headers, example) => {
@@ -22,9 +22,9 @@ test.each<[string, Record<string, string>, string | undefined]>([
 test.each<[string, Record<string, string>, boolean]>([
   ["matters if it stands alone", {}, true],
   ["matters if Cache-Control differs", { "cache-control": "max-age=3600" }, true],
-  ["matters if the next field differs", { "cdn-cache-control": "max-age=9", "cache-control": "no-store" }, true],
-  ["does not matter if the next field says the same", { "cdn-cache-control": "no-store" }, false],
-  ["does not matter beside Meridian's own field", { "meridian-cdn-cache-control": "max-age=9" }, false],
+  ["matters if the next header differs", { "cdn-cache-control": "max-age=9", "cache-control": "no-store" }, true],
+  ["does not matter if the next header says the same", { "cdn-cache-control": "no-store" }, false],
+  ["does not matter beside Meridian's own header", { "meridian-cdn-cache-control": "max-age=9" }, false],
 ])("Cloudflare-CDN-Cache-Control %s", (_name, others, isLost) => {
   const losses = lossesIn({ "cloudflare-cdn-cache-control": "no-store", ...others });
   expect(losses).toEqual(isLost ? [{ kind: "lifetime", example: "no-store" }] : []);

@@ -70,7 +70,7 @@ describe("an invalid body names the field", () => {
     ["a prefix with a query", { prefixes: ["https://a.example/b?c"] }, ["/prefixes/0"]],
     ["a tag with a space", { tags: ["ok", "", "a b"] }, ["/tags/1", "/tags/2"]],
     ["a host with a port", { hosts: ["a.example:80"] }, ["/hosts/0"]],
-    ["faults in several lists", { urls: ["x"], hosts: ["https://a.example"] }, ["/urls/0", "/hosts/0"]],
+    ["errors in several lists", { urls: ["x"], hosts: ["https://a.example"] }, ["/urls/0", "/hosts/0"]],
     ["a misspelt dryRun", { tags: ["a"], dryrun: true }, ["/dryrun"]],
     ["unknown members with odd names", { tags: ["a"], "a/b~c": 1 }, ["/a~1b~0c"]],
     ["a state that is none", { tags: ["a"], wait: "done" }, ["/wait"]],

@@ -249,7 +249,7 @@ describe("the result", () => {
       /scope prefetch/,
     ],
     ["another server", () => ({ status: 200, body: "hello\n" }), /not Meridian's control API/],
-    ["no answer", () => "hang up", /could not be reached/],
+    ["no response", () => "hang up", /could not be reached/],
   ])("explains %s", async (_what, respond, said) => {
     const run = await prefetch(respond, "https://h/a", "--wait");
     expect(run).toMatchObject({ exit: 1, err: expect.stringMatching(said) });

@@ -134,7 +134,7 @@ it("shows the last hour's countries with their regions, also in --json", async (
 
 it.each([
   ["says why visitors get original images", undefined, true],
-  ["asks for no statistics with a limited token", { at: EXAMPLES.traffic.since }, false],
+  ["requests no statistics with a limited token", { at: EXAMPLES.traffic.since }, false],
 ])("%s", async (_, limited, isSaid) => {
   const stats = { ...EXAMPLES.stats, originalImages: [{ reason: "per-day", attempts: 3 }] };
   const bodies = [TOPS, { ...EXAMPLES.traffic, limited }, stats];

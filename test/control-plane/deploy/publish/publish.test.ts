@@ -210,7 +210,7 @@ describe("a first deployment", () => {
     ],
     ["the origin refuses Meridian", { page: ofOrigin(403) }, "with 403.*firewall"],
     ["the origin's 404 is cached", { page: own(404, { "cache-status": "meridian-shard;hit" }) }, "with 404"],
-    ["the origin asks Meridian to return later", { page: ofOrigin(503, { "retry-after": "9" }) }, "with 503"],
+    ["the origin tells Meridian to return later", { page: ofOrigin(503, { "retry-after": "9" }) }, "with 503"],
     ["the page behind a redirect fails", { page: behindRedirect(ofOrigin(400)) }, "with 400"],
     ["two pages redirect to each other", { page: behindRedirect(ofOrigin(302, { location: "/" })) }, "SSL mode"],
     ["no route matches the host", { page: own(404, { "meridian-error": "no-route" }) }, "no route"],

@@ -30,7 +30,7 @@ describe("a secret", () => {
     ["of zeros, as a power cut leaves them", "\0".repeat(44), "damaged"],
     ["with a blank", `${OURS} ${OURS}`, "damaged"],
     ["of two lines", `${OURS}\n${OURS}`, "damaged"],
-    ["with what no field of HTTP carries", `${OURS}é`, "damaged"],
+    ["with what no HTTP header carries", `${OURS}é`, "damaged"],
     ["of more than anybody makes", "a".repeat(513), "damaged"],
   ])("%s is classified", (_, text, kind) => {
     expect(checkSecret(text).kind).toBe(kind);

@@ -40,7 +40,7 @@ describe("a cold file with a strong ETag", () => {
 
 test.each([
   ["a browser's request for a file", "/film.mp4", IMAGE],
-  ["a request without any field", "/page", {}],
+  ["a request without any header", "/page", {}],
 ])("the origin gets %s once, with its country, if the response is private", async (_, path, headers) => {
   const world = new TwoTiers({}, () => ({ status: 302, headers: { "cache-control": "no-store", location: "/there" } }));
   await world.get(path, headers, "GET", { country: "JP" });

@@ -54,7 +54,7 @@ test("another region gets a file without the origin", async () => {
 describe.each<[string, Said]>([
   ["404", NOT_FOUND],
   ["404 without a lifetime", { status: 404 }],
-  ["404 that varies by other fields", { status: 404, headers: { "cache-control": "max-age=600", vary: "Accept" } }],
+  ["404 that varies by other headers", { status: 404, headers: { "cache-control": "max-age=600", vary: "Accept" } }],
   ["a bucket's 403", { status: 403 }],
   ["a redirect", { status: 302, headers: { location: "/" } }],
   ["the start page", { headers: { "content-type": "text/html", "cache-control": FOR_EVER }, body: "<html>" }],

@@ -70,8 +70,8 @@ describe("a request", () => {
 
   test.each([
     ["another URL", "/b", {}],
-    ["a request that insists on a new answer", "/a", { "cache-control": "no-cache" }],
-    ["a field that may select a variant", "/a", { "accept-encoding": "br" }],
+    ["a request that insists on a new response", "/a", { "cache-control": "no-cache" }],
+    ["a header that may select a variant", "/a", { "accept-encoding": "br" }],
   ])("begins a flight of its own for %s", async (_what, path, headers) => {
     const { requestFor, join } = begin();
     join(requestFor("/a"));

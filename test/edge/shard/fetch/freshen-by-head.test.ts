@@ -124,8 +124,8 @@ describe("a HEAD that proves nothing", () => {
 });
 
 test.each([
-  ["of a stored body is told where no field says it", "a body", 200, "6"],
-  ["is not made up for an answer that has none", "", 204, undefined],
+  ["of a stored body is told where no header says it", "a body", 200, "6"],
+  ["is not made up for a response that has none", "", 204, undefined],
 ] as const)("the length %s", async (_, body, status, length) => {
   const world = new ShardWorld();
   void world.send("/a");

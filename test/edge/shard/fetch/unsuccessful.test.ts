@@ -87,7 +87,7 @@ describe("the error of a shared fill", () => {
   test.each([
     ["private", {}, { "cache-control": "private, no-store" }],
     ["sets a cookie", {}, { "set-cookie": "id=1" }],
-    ["no-store, and made from a client's fields", { forward: "all" }, { "cache-control": "no-store" }],
+    ["no-store, and made from a client's headers", { forward: "all" }, { "cache-control": "no-store" }],
   ])("reaches no other request if it is %s", async (_, route, headers) => {
     const { world, fill } = await waitingForFill(route);
     fill.respond(503, headers, "yours");
