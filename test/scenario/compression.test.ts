@@ -292,7 +292,7 @@ describe("responses that must not be encoded", () => {
       { "content-encoding": "gzip", vary: "accept-encoding", etag: '"v1-gzip"' },
     ],
     ["what says no-transform", TEXT, { "cache-control": "max-age=300, no-transform" }],
-    ["what is not kept", TEXT, { "cache-control": "no-store" }],
+    ["what is not stored", TEXT, { "cache-control": "no-store" }],
     ["event streams", TEXT, { "content-type": "text/event-stream" }],
   ];
   const pathOf = (name: string): string => `/alone/${encodeURIComponent(name)}`;

@@ -96,7 +96,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["a whole response fits the platform's row", WHOLE_BYTES + ORIGIN_HEADER_BYTES + 2 * LIMITS.urlCharacters, 2_000_000],
   ["the largest copy fits into a record", EDGE_LIMITS.copyBytes + ENTRY_HEAD_BYTES, STORE_RECORD_BYTES],
   [
-    "an entry has room for an origin's fields, its key and its URL",
+    "an entry has room for an origin's headers, its key and its URL",
     ORIGIN_HEADER_BYTES + 2 * LIMITS.urlCharacters,
     ENTRY_HEAD_BYTES,
   ],
@@ -116,7 +116,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     REQUEST_HEADER_BYTES + LIMITS.urlCharacters,
     DOOR_REQUEST_HEAD_BYTES,
   ],
-  ["the local door accepts the largest fields of an origin", ORIGIN_HEADER_BYTES, LOCAL_LIMITS.doorResponseHeadBytes],
+  ["the local door accepts the largest headers of an origin", ORIGIN_HEADER_BYTES, LOCAL_LIMITS.doorResponseHeadBytes],
   ["the largest settings fit into a version", SETTINGS_BYTES, LIMITS.versionBytes],
   ["the largest version fits into a request to the API", LIMITS.versionBytes, API_SETTINGS_BODY_BYTES],
   ["one token's burst of scopes fits into a purge set", API_SCOPE_BURST, PURGE_RECORDS],

@@ -49,7 +49,7 @@ export interface ShieldPorts {
   /** Whether a shard responds to a probe in time. Never rejects. */
   readonly isAlive: (shardId: ShardId) => Promise<boolean>;
   /** Sends a request to a shield. Never rejects. */
-  readonly request: (to: ShardId, request: UpstreamRequest, probeTimeout: ProbeOptions) => Promise<ShardReply>;
+  readonly request: (to: ShardId, request: UpstreamRequest, probeOptions: ProbeOptions) => Promise<ShardReply>;
   /** Sends purges to a shield, within a bounded time. Never rejects. */
   readonly apply: (to: ShardId, delta: PurgeDelta) => Promise<"applied" | "failed" | "overloaded">;
   /** Fetches from the origin. Never rejects. */

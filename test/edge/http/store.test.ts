@@ -10,21 +10,21 @@ const FRESH = { "cache-control": "max-age=60" };
 
 describe("RFC 9111 section 3: what may be stored at all", () => {
   test.each<[string, string, Parameters<typeof refusalOf>]>([
-    ["stored", "a fresh answer to GET", [FRESH]],
-    ["method", "an answer to POST", [FRESH, { method: "POST" }]],
-    ["method", "an answer to HEAD, which has no body", [FRESH, { method: "HEAD" }]],
-    ["method", "an answer to a method in small letters, which is another method", [FRESH, { method: "get" }]],
+    ["stored", "a fresh response to GET", [FRESH]],
+    ["method", "a response to POST", [FRESH, { method: "POST" }]],
+    ["method", "a response to HEAD, which has no body", [FRESH, { method: "HEAD" }]],
+    ["method", "a response to a method in small letters, which is another method", [FRESH, { method: "get" }]],
     ["status", "an interim response", [FRESH, { status: 103 }]],
     ["status", "a part", [FRESH, { status: 206 }]],
     ["status", "a bare confirmation", [FRESH, { status: 304 }]],
     ["stored", "a fresh redirect", [FRESH, { status: 302 }]],
-    ["stored", "a fresh answer of an unknown status", [FRESH, { status: 299 }]],
+    ["stored", "a fresh response of an unknown status", [FRESH, { status: 299 }]],
     ["stored", "a fresh error", [FRESH, { status: 599 }]],
     ["no-store", "no-store", [{ "cache-control": "no-store" }]],
     ["no-store", "no-store beside a lifetime", [{ "cache-control": "max-age=60, no-store", expires: dateIn(60) }]],
     ["no-store", "no-store on another line", [{ "cache-control": ["max-age=60", "No-Store"] }]],
     ["private", "private", [{ "cache-control": "private, max-age=60" }]],
-    ["private", "private for some fields, taken for all", [{ "cache-control": 'private="set-cookie", max-age=60' }]],
+    ["private", "private for some headers, taken for all", [{ "cache-control": 'private="set-cookie", max-age=60' }]],
     ["private", "private beside public", [{ "cache-control": "public, private, max-age=60" }]],
     [
       "must-understand",

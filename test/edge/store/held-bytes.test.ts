@@ -120,7 +120,7 @@ const KINDS: readonly (readonly [name: string, count: number, put: Put])[] = [
     },
   ],
   [
-    "one tag out of a long field",
+    "one tag out of a long header",
     10_000,
     (store, index) => {
       const url = `${site}/u/${index}`;
@@ -129,7 +129,7 @@ const KINDS: readonly (readonly [name: string, count: number, put: Put])[] = [
     },
   ],
   [
-    "a hundred field lines each",
+    "a hundred header lines each",
     1_000,
     (store, index) => {
       const url = `${site}/f/${index}`;
