@@ -19,6 +19,8 @@
 // - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
 //   cache until its next purge. After a 429 it also gets one whenever `Retry-After` has passed.
 // - After an error or a response that cannot be shared, each encoding of a crowd sends its own request.
+// - A shared response that outlives its lease on the way is requested again (serve/fetch-from-regions.ts). That reaches
+//   the origin if the response is an error, or must be validated each time.
 // - A HEAD or a range that finds nothing stored brings no whole body. So it may cost a request of its own, and so may
 //   each request that has waited for such a range.
 

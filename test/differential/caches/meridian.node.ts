@@ -9,6 +9,7 @@ import { send } from "./client.node.ts";
 import { settingsFromInit } from "./init.node.ts";
 import type { StartCache } from "./try-cache.node.ts";
 
+const USUAL = fileURLToPath(new URL("./late-responses.worker.ts", import.meta.url));
 const LIMITED = fileURLToPath(new URL("./limited.worker.ts", import.meta.url));
 
 const configOf = (originPort: number): ConfigInput => ({
@@ -48,7 +49,7 @@ async function configFor(originPort: number, sites: readonly Site[]): Promise<Co
 
 export const startMeridian: StartCache = async (originPort, sites) => {
   const hasRobots = sites.some(({ robot }) => robot !== undefined);
-  const cdn = await startCdn({ input: await configFor(originPort, sites), ...(hasRobots && { workerEntry: LIMITED }) });
+  const cdn = await startCdn({ input: await configFor(originPort, sites), workerEntry: hasRobots ? LIMITED : USUAL });
   const port = Number(new URL(cdn.cluster.frontDoor).port);
   return {
     send: ({ host }, request) => send(port, request, { host, "meridian-from": request.country ?? "" }),
