@@ -136,6 +136,30 @@ describe("a proxy that forwards everything and also fills", () => {
   });
 });
 
+describe("a cache whose two regions each begin anew after a login form", () => {
+  /** A region forwards its first guest, follows that with a fill, and serves the fill to the other guests. */
+  const regional: Policy = (request, origin, store) => {
+    if (request.method === "POST") store.clear();
+    if (request.method === "POST" || /_shop_key/.test(request.headers.cookie ?? "")) return origin.respond(request);
+    const key = `${request.country === "JP"}`;
+    if (store.has(key)) return serve(request, store.get(key) as Response);
+    const own = origin.respond(request);
+    store.set(key, origin.respond(anonymous(request)));
+    return own;
+  };
+  const site = siteOf(55);
+
+  test("stays within the bounds if the form redirects to the page", async () => {
+    expect([site.input.name, site.targets]).toEqual(["login cookie _shop_key, set by a form", ["/"]]);
+    expect((await runsAt([site], regional)).flatMap(loadProblemsOf)).toEqual([]);
+  });
+
+  test("costs too many requests for a page that the form does not clear", async () => {
+    const problems = (await runsAt([{ ...site, targets: ["/news"] }], regional)).flatMap(loadProblemsOf);
+    expect(problems).toEqual([expect.stringMatching(/^9 guests' visits of \/news .* cost 10 origin requests/)]);
+  });
+});
+
 describe("a proxy that gives everybody the anonymous response", () => {
   test("is excused for a needed header only where no strong tag shows the difference", async () => {
     const scouting: Policy = (request, origin, store) => {

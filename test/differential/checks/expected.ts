@@ -5,12 +5,13 @@
 import { FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
 import type { Request, Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
-import type { Exchange } from "../play.ts";
+import type { Exchange, Run } from "../play.ts";
 import { CUSTOM_HEADERS } from "../sites/preferences.ts";
 import { memoryAt, respond } from "../sites/respond.ts";
 import { withoutCampaign } from "../sites/routes.ts";
 import { serve } from "../sites/serve.ts";
 import type { Site } from "../sites/site.ts";
+import { regionOf } from "../sites/visitors.ts";
 
 /** The headers whose variants are stored without a setting. */
 const NEGOTIATED = ["accept", "accept-language", "origin"];
@@ -50,6 +51,18 @@ export const variantOf = (site: Site, request: Request): string =>
     site.route === "countries" && request.country,
     site.input.name.includes("NEXT_LOCALE") && /\bNEXT_LOCALE=([\w-]+)/.exec(request.headers.cookie ?? "")?.[1],
   ]);
+
+/**
+ * Only visits with the same result can count on each other's scouts and fills. A login form clears the URL to which it
+ * redirects (docs/reference/caching-rules.md, "Invalidation"). The sender's region then bypasses the shield for a moment
+ * (docs/internals/architecture.md, "unshielded"), so each region may have to learn and fill that URL by itself.
+ */
+export function fillGroupOf({ site, exchanges }: Run, { step, visitor, request }: Exchange): string {
+  const clears = (one: Exchange): boolean =>
+    one.request.method === "POST" && rightResponse(site, one).headers.location === urlOf(request);
+  const login = exchanges.findLast((one) => one.step < step && clears(one));
+  return JSON.stringify([variantOf(site, request), login && [login.step, regionOf(visitor)]]);
+}
 
 /** Whether a request is for the whole body. A condition does not count, because a cache may drop it. */
 export const isWhole = ({ method, headers }: Request): boolean => method === "GET" && headers.range === undefined;

@@ -27,6 +27,9 @@ type Client = (typeof CLIENTS)[number];
 /** The first two are in the shield's region. */
 const COUNTRIES = ["DE", "FR", "JP", "JP"];
 
+/** The one of Meridian's two regions that serves a visitor. */
+export const regionOf = ({ country }: Visitor): string => (country === "JP" ? "apac" : "weur");
+
 /** Chromium's list, Safari's, that of a browser without TLS, and one that prefers the newest encoding. */
 const ACCEPTED_ENCODINGS = ["gzip, deflate, br, zstd", "gzip, deflate, br", "gzip, deflate", "zstd, br, gzip"];
 
