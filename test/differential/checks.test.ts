@@ -160,6 +160,34 @@ describe("a cache whose two regions each begin anew after a login form", () => {
   });
 });
 
+describe("a cache whose first fill goes out beside a member's request", () => {
+  /** At this site a guest with br comes first, and then a member with gzip. All guests accept br. */
+  const site = siteOf(61);
+  const fillingFirstIn =
+    (encoding: string): Policy =>
+    (request, origin, store) => {
+      const fillIn = (accepted: string): Response => {
+        const fill = { ...anonymous(request), headers: { "accept-encoding": accepted } };
+        const response = store.get(accepted) ?? origin.respond(fill);
+        store.set(accepted, response);
+        return response;
+      };
+      if (origin.arrivals.length === 0) return origin.respond(request);
+      if (request.headers.authorization === undefined) return serve(request, fillIn("br"));
+      if (store.size === 0) fillIn(encoding);
+      return origin.respond(request);
+    };
+  const problemsWith = async (policy: Policy) => (await runsAt([site], policy)).flatMap(hitProblemsOf);
+
+  test("may send it in that member's encoding, which no guest uses", async () => {
+    expect(await problemsWith(fillingFirstIn("gzip"))).toEqual([]);
+  });
+
+  test("may not send it in a third encoding", async () => {
+    expect(await problemsWith(fillingFirstIn("identity"))).toEqual([expect.stringMatching(/cost 3 .* may cost 2$/)]);
+  });
+});
+
 describe("a proxy that gives everybody the anonymous response", () => {
   test("is excused for a needed header only where no strong tag shows the difference", async () => {
     const scouting: Policy = (request, origin, store) => {
@@ -309,6 +337,19 @@ describe("at an app", () => {
 
   test("a fill after the guest's request costs too much for such a link", async () => {
     expect(await costlyWith(filling(1))).toContain("/confirm");
+  });
+
+  test("a captcha with a tag may cost a second fill only in a crowd, and never a third", async () => {
+    const excessesWith = async (fills: number) =>
+      (await runsAt(APPS, filling(fills))).flatMap((run) => {
+        const steps = run.exchanges
+          .filter(({ request }) => request.target.endsWith("/code.png"))
+          .map(({ step }) => step);
+        if (!loadProblemsOf(run).some((problem) => problem.includes("/code.png"))) return [];
+        return new Set(steps).size === 1 ? "crowd" : "in turn";
+      });
+    expect(new Set(await excessesWith(2))).toEqual(new Set(["in turn"]));
+    expect(new Set(await excessesWith(3))).toEqual(new Set(["in turn", "crowd"]));
   });
 });
 
