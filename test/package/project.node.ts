@@ -36,6 +36,8 @@ const env = {
   XDG_CACHE_HOME: process.env.XDG_CACHE_HOME || join(homedir(), ".cache"),
   npm_config_prefer_offline: "true",
   npm_config_audit: "false",
+  // A cancelled test removes its installation. npx must not then fetch and run another package named `meridian`.
+  npm_config_yes: "false",
   CLOUDFLARE_CF_FETCH_ENABLED: "false",
   WRANGLER_SEND_METRICS: "false",
   NO_COLOR: "1",
