@@ -9,6 +9,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { type Grant, signatureParameters, signedUrlText } from "../../config/runtime/url/signed-url.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
+import { closedPort } from "../fixtures/free-ports.node.ts";
 import { type Platform, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 import { type Listener, listen } from "./fixture/relay.node.ts";
 
@@ -53,8 +54,10 @@ beforeAll(async () => {
   );
   for (const name of ["www.example.com", "origin.example.com", "shop.vercel.app"])
     Object.assign(names, { [name]: secure, [`${name}:80`]: plain });
-  Object.assign(names, { "closed.example.com": secure, "closed.example.com:80": await startServer(80, redirecting) });
-  await listeners.pop()?.stop();
+  Object.assign(names, {
+    "closed.example.com": secure,
+    "closed.example.com:80": `http://127.0.0.1:${await closedPort()}`,
+  });
 });
 afterAll(() => Promise.all(listeners.map((listener) => listener.stop())));
 beforeEach(() => {

@@ -9,13 +9,10 @@ import { afterEach, expect, test } from "vitest";
 import type { Explanation } from "../../config/runtime/explain/explanation.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { LONG_POLL_MILLIS } from "../../edge/shard/fetch/observations.ts";
+import { closedPort } from "../fixtures/free-ports.node.ts";
 import { SITE } from "./fixture/platform.node.ts";
-import { listen } from "./fixture/relay.node.ts";
 import { CACHEABLE, THREE_REGIONS, useSite } from "./fixture/site.node.ts";
 import { regionOf } from "./fixture/wire.ts";
-
-const stopped = await listen(() => undefined);
-await stopped.stop();
 
 const site = useSite(
   {
@@ -30,7 +27,7 @@ const site = useSite(
       { name: "bound", origin: "site", match: { paths: ["/bound/*"] }, residency: ["weur"] },
     ],
   },
-  { farMillis: 20, names: { "stopped.example.com": `http://127.0.0.1:${stopped.port}` } },
+  { farMillis: 20, names: { "stopped.example.com": `http://127.0.0.1:${await closedPort()}` } },
 );
 
 afterEach(async () => expect((await site.platform.calls()).refused).toEqual([]));

@@ -10,6 +10,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
+import { closedPort } from "../fixtures/free-ports.node.ts";
 import { makeScratch, Project } from "../package/project.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 
@@ -51,7 +52,7 @@ async function withRegistry(name: string, program: string) {
     project.run("node", `${CODE}fetch-node.mjs`, "a-node@24.0.0", integrity, join(folder, "node"));
   const findNode = (version: string) =>
     project.run("node --input-type=module -e", `${onNode(version)} console.log(suitableNode() === process.execPath)`);
-  return { project, server, folder, fetchNode, findNode };
+  return { project, folder, fetchNode, findNode };
 }
 
 describe("fetching a Node", () => {
@@ -83,8 +84,8 @@ describe("fetching a Node", () => {
   });
 
   test("says what to do without a network or a writable cache, and Node 24 needs neither", async () => {
-    const { project, server, findNode } = await withRegistry("offline", WORKING);
-    server.close();
+    const { project, findNode } = await withRegistry("offline", WORKING);
+    project.write(".npmrc", `registry=http://127.0.0.1:${await closedPort()}/\nnoproxy=127.0.0.1\n`);
     await expect(findNode("22.0.0")).rejects.toThrow(/ECONNREFUSED.*reach your package registry.*With Node 24/s);
     project.variables = { ...project.variables, XDG_CACHE_HOME: join(project.folder, "package.json") };
     await expect(findNode("22.0.0")).rejects.toThrow("Set XDG_CACHE_HOME");

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { register } from "../../../control-plane/cli/commands/latency.node.ts";
 import { measureNewConnections } from "../../../control-plane/latency/new-connection.node.ts";
 import { EXPIRED_CERTIFICATE, TEST_AUTHORITY, TEST_KEY, VALID_CERTIFICATE } from "../../fixtures/certificates.ts";
+import { closedPort } from "../../fixtures/free-ports.node.ts";
 import { runCommand } from "./run-command.ts";
 
 const authorities = tls.getCACertificates("default");
@@ -36,11 +37,7 @@ it.each<[string, string, number, string, () => Promise<string>]>([
     "unreachable",
     5,
     "nothing listens there. Is Meridian running?",
-    async () => {
-      const port = await listenWithStatus(200);
-      await new Promise((resolve) => servers.pop()?.close(resolve));
-      return `http://127.0.0.1:${port}`;
-    },
+    async () => `http://127.0.0.1:${await closedPort()}`,
   ],
   [
     "every connection is closed",

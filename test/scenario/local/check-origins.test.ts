@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { expect, it } from "vitest";
 import type { Config } from "../../../config/schema/schema.ts";
 import { checkOrigins, recheckOrigins } from "../../../control-plane/local/prepare/check-origins.node.ts";
-import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
+import { closedPort } from "../../fixtures/free-ports.node.ts";
 
 const origins = (urls: Record<string, string>): Config["origins"] =>
   Object.fromEntries(Object.entries(urls).map(([name, url]) => [name, { url }])) as unknown as Config["origins"];
@@ -22,7 +22,7 @@ it("names each origin that is not listening or does not support TLS, and does no
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const closed = await freeFrontDoor();
+  const closed = await closedPort();
   const said = await checkOrigins(
     origins({
       well: `http://127.0.0.1:${port}`,
@@ -42,7 +42,7 @@ it("names each origin that is not listening or does not support TLS, and does no
 });
 
 it("checks again when a client gets a gateway's error, and reports a lost origin once for many of them", async () => {
-  const closed = await freeFrontDoor();
+  const closed = await closedPort();
   const said: string[] = [];
   const noteOutcome = recheckOrigins(origins({ site: `http://127.0.0.1:${closed}` }), (text) => said.push(text));
   for (const status of [200, 404, 500, 502, 502, 504]) noteOutcome({ kind: "responded", status });
