@@ -3,7 +3,10 @@
 
 import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
-/** In a request, the id of a version of the script. In the response, a `DeploymentMatch`. */
+/**
+ * In a request to the edge, the id of a version of the script. In the response, a `DeploymentMatch`. In a request to a
+ * shard, the `deployment` whose rules the shard should adopt.
+ */
 export const DEPLOYMENT_HEADER = "meridian-deployment";
 
 /**

@@ -141,6 +141,13 @@ export class ShardVersions<Parts> {
     await purgeState.restoreVersions(async () => (await this.#stored())?.active);
   }
 
+  /** Gets the hub's versions even under a live lease, and adopts them. False as for `takeOver`. */
+  async adoptLatest(): Promise<boolean> {
+    await this.#context.purgeState.syncNow();
+    await this.#consult({});
+    return this.takeOver();
+  }
+
   async #stored(): Promise<TakenOver | undefined> {
     return (await this.#context.storage.get(TAKEN_OVER)) as TakenOver | undefined;
   }

@@ -93,19 +93,41 @@ interface ServeOptions {
   readonly signal?: AbortSignal;
 }
 
+/** The bindings that differ between deployments. */
+interface Deployment {
+  readonly MERIDIAN_CONFIG: string;
+  readonly VERSION: { readonly id: string };
+}
+
 export class Platform {
   readonly parts: PlatformParts;
   /** How all calls to objects fail. */
   fault: "refused" | "silent" | "overloaded" | undefined;
   /** How many milliseconds longer a call to the object of this name takes, on its way there and on its way back. */
   delays: (name: string) => readonly [number, number] = () => [0, 0];
-  readonly #configuration: string;
+  /** Whether the object of this name still runs the deployment before the latest, because its restart is late. */
+  isBehind: (name: string) => boolean = () => false;
+  /** The latest is first. */
+  readonly #deployments: Deployment[] = [];
   readonly #objects = new Map<string, EmulatedObject>();
   readonly #stores = new Map<string, DataCentreStore>();
 
   constructor(parts: PlatformParts) {
     this.parts = parts;
-    this.#configuration = compiledText(parts.config);
+    this.deploy(parts.config);
+  }
+
+  /** Deploys a configuration. Each object starts in a new isolate at its next event. The caller starts new edges. */
+  deploy(config: object): void {
+    this.#deployments.unshift({
+      MERIDIAN_CONFIG: compiledText(config),
+      VERSION: { id: `${this.#deployments.length}` },
+    });
+  }
+
+  /** The deployment that the object of this name runs. */
+  deploymentOf(name: string): Deployment | undefined {
+    return this.#deployments[this.isBehind(name) ? 1 : 0];
   }
 
   /** The bindings of a Worker or an object in `region`; `waits` is told when a request begins and ends. */
@@ -122,7 +144,7 @@ export class Platform {
       METER: namespace,
       CLUSTER_KEY: "x".repeat(43),
       API_TOKENS: "[]",
-      MERIDIAN_CONFIG: this.#configuration,
+      ...this.#deployments[0],
     };
   }
 
@@ -210,6 +232,11 @@ export class Platform {
     return this.#objects.get(name)?.stored ?? "";
   }
 
+  /** The heads of the responses that the shards of a region have on disk. */
+  diskOf(region: RegionId): string[] {
+    return [...this.#objects].flatMap(([name, { heads }]) => (name.startsWith(`shard:${region}:`) ? heads() : []));
+  }
+
   /** Counts the time that objects were billed for until now. */
   bill(): void {
     for (const object of this.#objects.values()) object.bill();
@@ -256,12 +283,20 @@ export class Platform {
 /** A meter's alarm for deleting its history is a day ahead. */
 const IDLE_MILLIS = 23 * 3_600_000;
 
+/** The isolate of one object. */
+interface Isolate {
+  readonly deployment: Deployment | undefined;
+  readonly create: () => InstanceType<ObjectClass>;
+}
+
 /** One Durable Object with its isolate, its storage and its alarm. */
 class EmulatedObject {
   readonly #kind: keyof typeof CLASSES;
   readonly #platform: Platform;
-  readonly #create: () => InstanceType<ObjectClass>;
+  readonly #name: string;
+  readonly #startIsolate: () => Isolate;
   readonly #storage: EmulatedStorage;
+  #isolate: Isolate;
   #instance: InstanceType<ObjectClass> | undefined;
   /** Handlers, timers and requests that have not ended. */
   #pending = 0;
@@ -275,12 +310,23 @@ class EmulatedObject {
     const { time, chances, start, usage, connections } = platform.parts;
     const connect = connections === undefined ? UNLIMITED : limitedTo(connections);
     const waits = (change: 1 | -1): void => this.#count(change);
-    const script = start({ time, chance: chances.of(name), fetch: platform.fetching(waits, connect), timers: waits });
+    const around = { time, chance: chances.of(name), fetch: platform.fetching(waits, connect), timers: waits };
     this.#storage = new EmulatedStorage(time, usage, { ring: () => this.#ring(), waits });
     const ctx = { id: { name }, storage: this.#storage, waitUntil: (work: Promise<unknown>) => void work };
-    const env = platform.env(region, waits, "object", connect);
-    this.#create = () => new script[CLASSES[this.#kind]](ctx, env);
+    this.#name = name;
+    this.#startIsolate = () => {
+      const [script, deployment] = [start(around), platform.deploymentOf(name)];
+      const env = { ...platform.env(region, waits, "object", connect), ...(platform.isBehind(name) && deployment) };
+      return { deployment, create: () => new script[CLASSES[this.#kind]](ctx, env) };
+    };
+    this.#isolate = this.#startIsolate();
   }
+
+  readonly heads = (): string[] =>
+    this.#storage.sql
+      .exec("SELECT head FROM shelf WHERE id >= 0")
+      .toArray()
+      .map((row) => (row as { readonly head: string }).head);
 
   get stored(): string {
     return this.#storage.asJson;
@@ -321,7 +367,11 @@ class EmulatedObject {
   #awake(): InstanceType<ObjectClass> {
     const { time } = this.#platform.parts;
     if (this.#pending === 1 && time.now - this.#idleSince >= HIBERNATES_AFTER) this.#instance = undefined;
-    this.#instance ??= this.#create();
+    if (this.#isolate.deployment !== this.#platform.deploymentOf(this.#name)) {
+      this.#isolate = this.#startIsolate();
+      this.#instance = undefined;
+    }
+    this.#instance ??= this.#isolate.create();
     return this.#instance;
   }
 

@@ -42,6 +42,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "package/guide",
     "package/first-deployment",
     "package/failed-deployment",
+    "package/residency",
     "package/trial",
     "package/new-trial",
   ],
@@ -166,7 +167,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "sites/postgres",
     "cost/slow-objects",
   ],
-  "edge/version/": scenarios("rollout long-lease"),
+  "edge/version/": [...scenarios("rollout long-lease"), "cost/deployed-residency"],
 
   "origin/": [
     ...scenarios("failover healthy-origin host-names origin-failures own-code"),

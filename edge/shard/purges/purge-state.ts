@@ -180,6 +180,11 @@ export class PurgeState {
     return this.consult(EMPTY_VECTOR, ANY_LEASE);
   }
 
+  /** Calls the hub even under a live lease. Does not wait for a pending lease, and never rejects. */
+  syncNow(): Promise<void> {
+    return this.#renew(undefined);
+  }
+
   /** Like `consult`, but waits for a lease that is pending, at most `syncTimeoutMillis` more. */
   async ensure(vector: Vector, route?: LeaseUse): Promise<LeaseState> {
     const state = await this.consult(vector, route);

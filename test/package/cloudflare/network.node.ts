@@ -140,8 +140,8 @@ export class StandInNetwork {
     for (const { runtime } of new Set(this.#runtimes.values())) await (await runtime).dispose();
   }
 
-  /** The response that a visitor gets. */
-  async visit(request: Request): Promise<Response> {
+  /** The response that a visitor gets. `cf` names the visitor's data centre. */
+  async visit(request: Request, cf?: { readonly colo: string }): Promise<Response> {
     const { hostname, protocol, pathname } = new URL(request.url);
     if (hostname === API_HOST) return this.account.respond(request).finally(() => this.#resolver?.update(this.account));
     const { records, routes, domains, workers } = this.account;
@@ -175,6 +175,7 @@ export class StandInNetwork {
       headers: { ...Object.fromEntries(request.headers), ...visitor, "mf-route-override": worker },
       body,
       redirect: "manual",
+      ...(cf && { cf }),
     } as const;
     const response = await (await this.#runtimeOf(worker)).dispatchFetch(url, init);
     const headers = [...response.headers].filter(
