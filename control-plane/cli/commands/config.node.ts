@@ -17,6 +17,7 @@ import { DEFAULT_CONFIG, invalidFile, type Unusable } from "../../local/prepare/
 import { readSettingsFile, settingsInRun, unapplied } from "../../local/prepare/settings-file.node.ts";
 import type { ApiClient, FailedCall } from "../../operations/client.node.ts";
 import { differences } from "../../operations/config-differences.ts";
+import { findNeededPurge, purgeReason } from "../../operations/protection/needed-purge.node.ts";
 import { findUndeployed, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
 import {
   awaitRollout,
@@ -234,7 +235,7 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
 
 /** Shows a rollout's progress, and how it has ended. */
 async function follow(
-  { client, terminal }: ConfigCall,
+  { client, command, terminal }: ConfigCall,
   first: ConfigState,
   settings?: WrittenSettings,
 ): Promise<CommandResult | FailedCall> {
@@ -252,10 +253,16 @@ async function follow(
   const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
   const outcome = outcomeOf(state, isSame ? state.version : wanted);
   const undeployedProtection = await findUndeployed(client, state.version);
-  if (undeployedProtection === undefined) return outcome;
+  const { api, token } = command.optsWithGlobals<CommonOptions>();
+  const isNew = first.written !== undefined && (isSame || state.version === wanted);
+  const neededPurge = isNew ? await findNeededPurge(client, state, api && client.api) : undefined;
   const cdn = readRun(terminal.folder)?.control === client.api ? "local-run" : "deployment";
-  const notice = undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow);
-  return done({ ...state, undeployedProtection }, [outcome.text, ...notice].join("\n"), outcome.code);
+  const { yellow } = terminal.colours;
+  const lines = [outcome.text];
+  if (neededPurge) lines.push(yellow(purgeReason(neededPurge)), `  ${neededPurge.command}`);
+  if (neededPurge && token !== undefined) lines.push(yellow("Add your --token to that command."));
+  if (undeployedProtection) lines.push(...undeployedLines(undeployedProtection, cdn).map(yellow));
+  return done({ ...state, undeployedProtection, neededPurge }, lines.join("\n"), outcome.code);
 }
 
 /** How a change to the version `wanted` has ended. */

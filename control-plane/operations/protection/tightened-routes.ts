@@ -1,6 +1,7 @@
 // Whether the deployed configuration could let a request through that a version refuses, restricts or sends elsewhere.
-// A data centre that reaches no region may know only the deployed one (docs/reference/operating.md). **Decided: in doubt, a change
-// is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
+// A new isolate begins with the deployed one, and keeps it while it reaches no region (docs/reference/operating.md).
+// **Decided: in doubt, a change is a tightening.** Settings that only decide what is cached never are, because nothing
+// is stored under a replaced version.
 
 import { networkSet } from "../../../config/runtime/geo/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
@@ -29,12 +30,37 @@ export function tightenedRoutes(version: Routing, compiled: Routing): TightenedR
   return [...found.keys()].sort().map((name) => ({ name, settings: [...(found.get(name) ?? [])].sort() }));
 }
 
-/** A route with its actions, and with its origin's address in place of the name. */
-type RouteRules = Route & Actions;
+/** The settings of an origin that send its requests to further servers. */
+const SERVER_LISTS = ["backups", "balance", "replicas", "shadow"] as const;
+type ServerList = (typeof SERVER_LISTS)[number];
+
+/** Whether a tightened setting means that the version has stopped using a server. */
+export const namesServer = (setting: string): boolean => ["origin", ...SERVER_LISTS].includes(setting);
+
+/** A route with its actions, and with the addresses of its servers in place of their names. */
+type RouteRules = Route & Actions & { readonly servers: Readonly<Record<ServerList, readonly string[]>> };
 
 function rulesOf(route: Route, { origins }: Routing): RouteRules {
-  const { url = "", host = "" } = origins[route.origin] ?? {};
-  return { ...route, ...route.actions, origin: `${new URL(url).origin} ${host}` };
+  const addressOf = (name: string): string => {
+    const { url = "", host = "" } = origins[name] ?? {};
+    return `${new URL(url).origin} ${host}`;
+  };
+  const { backups = [], balance, replicas = [], shadow } = origins[route.origin] ?? {};
+  const weights = Object.entries(balance ?? { [route.origin]: 1 });
+  const servers = {
+    backups: backups.map(addressOf),
+    balance: weights.filter(([, weight]) => weight > 0).map(([name]) => addressOf(name)),
+    replicas: replicas.map(addressOf),
+    shadow: shadow !== undefined && shadow.percent > 0 ? [addressOf(shadow.origin)] : [],
+  };
+  return { ...route, ...route.actions, origin: addressOf(route.origin), servers };
+}
+
+/** Whether the version still uses each server of a deployed list, in whichever role. */
+function keepsServers(list: ServerList, applied: RouteRules, deployed: RouteRules): boolean {
+  // Another origin is reported as `origin`, whatever its servers are.
+  if (applied.origin !== deployed.origin) return true;
+  return isSubset(deployed.servers[list], Object.values(applied.servers).flat());
 }
 
 const stricterSettings = (applied: RouteRules, deployed: RouteRules): string[] =>
@@ -57,7 +83,7 @@ const layers = (rules: RouteRules): RouteRules[] =>
 const passwordsOf = (route: Route): string =>
   JSON.stringify(Object.values(layersOf(route)).flatMap(({ password }) => password ?? []));
 
-type Guard = keyof Actions | "origin" | "residency" | "whenCutOff" | "websocket";
+type Guard = keyof Actions | ServerList | "origin" | "residency" | "whenCutOff" | "websocket";
 
 const STRICTNESS: Readonly<Record<Route["whenCutOff"], number>> = { serve: 0, revalidate: 1, refuse: 2 };
 
@@ -79,6 +105,10 @@ const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteR
   // Another path or origin may be there to hide a page, and an origin may grant access by a header.
   rewrite: (applied, deployed) => JSON.stringify(applied.rewrite) === JSON.stringify(deployed.rewrite),
   origin: (applied, deployed) => applied.origin === deployed.origin,
+  backups: (applied, deployed) => keepsServers("backups", applied, deployed),
+  balance: (applied, deployed) => keepsServers("balance", applied, deployed),
+  replicas: (applied, deployed) => keepsServers("replicas", applied, deployed),
+  shadow: (applied, deployed) => keepsServers("shadow", applied, deployed),
   request: ({ request = {} }, { request: deployed = {} }) =>
     isSubset(removedBy(request), removedBy(deployed)) && writtenBy(request).join() === writtenBy(deployed).join(),
   response: ({ response = {} }, { response: deployed = {} }) =>

@@ -7,7 +7,7 @@ import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/runtime
 import { ROUTES } from "../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
 import { checkSettings } from "../written-settings.ts";
-import { type TightenedRoute, tightenedRoutes } from "./tightened-routes.ts";
+import { namesServer, type TightenedRoute, tightenedRoutes } from "./tightened-routes.ts";
 
 /** A version that needs a deployment, or that may need one. */
 export type UndeployedProtection =
@@ -38,17 +38,24 @@ export async function findUndeployed(client: ApiClient, version: VersionId): Pro
 /** The notice: what was found, why it matters, and the step. */
 export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): string[] {
   const base = cdn === "deployment" ? "the deployed configuration" : "the configuration that this run started with";
+  const settings = found.kind === "stricter" ? found.routes.flatMap((route) => route.settings) : [];
+  const dropsServer = settings.some(namesServer);
+  const changes = [
+    ...(settings.every(namesServer) ? [] : [`restricts requests that ${base} may let through`]),
+    ...(dropsServer ? [`drops a server that ${base} still uses`] : []),
+  ];
   const finding =
     found.kind === "stricter"
-      ? `Version ${found.version} restricts requests that ${base} may let through. ${routesText(found.routes)}.`
+      ? `Version ${found.version} ${changes.join(", and ")}. ${routesText(found.routes)}.`
       : `Version ${found.version} could not be compared with ${base}, and may be stricter.`;
-  if (cdn === "local-run")
-    return [finding, "On Cloudflare, that needs npx meridian deploy. Here, restart npx meridian up with these routes."];
-  return [
-    finding,
-    "A data centre that reaches no region may use the deployed rules.",
-    "Check that your file has this version (npx meridian config diff), and deploy it: npx meridian deploy",
-  ];
+  const reason =
+    "Each new instance of the Worker sends its first GETs where the deployed rules say, and may keep those rules in an outage." +
+    (dropsServer ? " So deploy before you turn off that server." : "");
+  const step =
+    cdn === "local-run"
+      ? "On Cloudflare, that needs npx meridian deploy. Here, restart npx meridian up with these routes."
+      : "Check that your file has this version (npx meridian config diff), and deploy it: npx meridian deploy";
+  return [finding, reason, step];
 }
 
 function routesText(routes: readonly TightenedRoute[]): string {

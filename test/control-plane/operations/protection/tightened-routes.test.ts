@@ -23,6 +23,42 @@ function configOf(routes: readonly object[]) {
 const found = (deployed: readonly object[], version: readonly object[]): string[] =>
   tightenedRoutes(configOf(version), configOf(deployed)).map(({ name, settings }) => `${name} ${settings}`);
 
+const SERVERS = {
+  europe: { url: "https://eu.example", place: "weur" },
+  moved: { url: "https://eu2.example", place: "weur" },
+};
+
+/** The settings that are reported if the origin `site` changes from `deployed` to `version`. */
+function foundForServers(deployed: object, version: object): string[] {
+  const [after, before] = [version, deployed].map((site) => {
+    const all = { ...SERVERS, site: { ...origins.site, place: "enam", ...site } };
+    const result = checkSettings({ origins: all, routes: [{ name: "all", origin: "site" }] });
+    if (result.kind === "invalid") throw new Error(JSON.stringify(result.errors));
+    return result.config;
+  });
+  return after && before ? tightenedRoutes(after, before).flatMap(({ settings }) => settings) : [];
+}
+
+test.each([
+  ["replicas", { replicas: ["europe"] }, {}],
+  ["backups", { backups: ["europe"] }, {}],
+  ["balance", { balance: { site: 1, europe: 1 } }, {}],
+  ["balance", { balance: { site: 1, europe: 1 } }, { balance: { site: 1, europe: 0 } }],
+  ["shadow", { shadow: { origin: "europe", percent: 5 } }, {}],
+])("a server that leaves %s needs a deployment, and one that joins does not (%#)", (list, more, fewer) => {
+  expect(foundForServers(more, fewer)).toEqual([list]);
+  expect(foundForServers(fewer, more)).toEqual([]);
+});
+
+test.each([
+  ["a replica at another address", { replicas: ["europe"] }, { replicas: ["moved"] }, ["replicas"]],
+  ["a weight of 0 for the origin itself", {}, { balance: { site: 0, europe: 1 } }, ["balance"]],
+  ["other weights", { balance: { site: 1, europe: 1 } }, { balance: { site: 9, europe: 1 } }, []],
+  ["a replica that becomes a backup", { replicas: ["europe"] }, { backups: ["europe"] }, []],
+])("servers are compared by their addresses: %s", (_, deployed, version, settings) => {
+  expect(foundForServers(deployed, version)).toEqual(settings);
+});
+
 const JWT = { issuer: "https://id.example", audience: "shop", keys: "https://id.example/keys" };
 const RATE = { requests: 10, perSeconds: 10 };
 const away = (from: string, to = "/") => ({ paths: [{ from, to }] });

@@ -14,7 +14,11 @@ beforeEach(() => {
 afterEach(() => api.stop());
 
 const ID = "weur.k3f9x2.18";
-const origins = { shop: { url: "https://b.example" } };
+const origins = {
+  shop: { url: "https://b.example", place: "enam" },
+  replicated: { url: "https://b.example", place: "enam", replicas: ["europe"] },
+  europe: { url: "https://eu.example", place: "weur" },
+};
 const OPEN = { name: "pages", origin: "shop" };
 const CLOSED = { ...OPEN, actions: { access: { deny: { countries: ["XX"] } } } };
 
@@ -40,6 +44,18 @@ describe.each([
 
   test("names the stricter route and the command", async () => {
     expect(await run({ 0: OPEN, [ID]: CLOSED })).toMatch(/Route: pages \(access\)\.\n.*\n.*: npx meridian deploy$/m);
+  });
+
+  test("says where first GETs go, and names no server, after a stricter rule", async () => {
+    const out = await run({ 0: OPEN, [ID]: CLOSED });
+    expect(out).toMatch(/restricts requests.*\n.*first GETs.*outage/);
+    expect(out).not.toMatch(/drops a server|turn off/);
+  });
+
+  test("asks for a deployment before a removed replica is turned off", async () => {
+    const out = await run({ 0: { ...OPEN, origin: "replicated" }, [ID]: OPEN });
+    expect(out).toMatch(/drops a server.*Route: pages \(replicas\)\.\n.*deploy before you turn off/);
+    expect(out).not.toContain("restricts requests");
   });
 
   test("lists the route in --json", async () => {

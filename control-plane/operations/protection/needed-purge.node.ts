@@ -1,0 +1,50 @@
+// Finds the purge that is due after `config apply` or `config rollback`, and words the notice. It reads the versions
+// from the control API. The notice never changes an exit code, and never contains a token.
+
+import { someOf } from "../../../config/runtime/text/wording.ts";
+import { COMPILED } from "../../../config/runtime/version.ts";
+import type { ConfigState } from "../../api/rollout/schemas.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { shellWord } from "../../input/shell-word.ts";
+import type { ApiClient } from "../client.node.ts";
+import { isSaved } from "../rollout.node.ts";
+import { checkSettings } from "../written-settings.ts";
+import { duePurge } from "./corrected-routes.ts";
+
+/** Routes whose personal pages a deployment can bring back, and the command that prevents it. */
+export interface NeededPurge {
+  readonly routes: readonly string[];
+  readonly command: string;
+}
+
+/** Routes that the notice names. A site may have hundreds. */
+const NAMED_ROUTES = 10;
+
+/** Compares the version in use with the one that it has replaced. `api`: the value of `--api`, if the user gave one. */
+export async function findNeededPurge(
+  client: ApiClient,
+  state: ConfigState,
+  api: string | undefined,
+): Promise<NeededPurge | undefined> {
+  const replaces = state.versions.find(({ id }) => id === state.version)?.replaces ?? COMPILED;
+  // A local run applies a saved file without this notice, so that version may have the correction already.
+  const earlier = isSaved({ ...state, version: replaces }) ? COMPILED : replaces;
+  const [applied, replaced, deployed] = await Promise.all(
+    [state.version, earlier, COMPILED].map(async (id) => {
+      const result = await client.call(ROUTES.version, { parameters: { id } });
+      const checked = result.kind === "response" ? checkSettings(result.value) : result;
+      return checked.kind === "valid" ? checked.config : undefined;
+    }),
+  );
+  const due = applied && duePurge(applied, replaced, deployed);
+  if (due === undefined) return undefined;
+  const scopes = due.hosts === undefined ? ["--everything"] : ["--host", ...due.hosts];
+  const words = [...scopes, "--wait", "complete", ...(api === undefined ? [] : ["--api", api])];
+  return { routes: due.routes, command: `npx meridian purge ${words.map(shellWord).join(" ")}` };
+}
+
+/** Why the purge is needed. The command follows on a line of its own. */
+export function purgeReason({ routes }: NeededPurge): string {
+  const named = `${routes.length === 1 ? "The route" : "The routes"} ${someOf(routes.slice(0, NAMED_ROUTES), routes.length)}`;
+  return `${named} may have cached personal pages under storePersonal or storePost. A deployment can bring them back, so purge them first:`;
+}
