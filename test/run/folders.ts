@@ -132,6 +132,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("browser-ttl direct overload own-host one-cdn"),
     ...platform("loop outage scenarios"),
     "cost/fallback",
+    "cost/applied-password",
     "sites/socket-io",
   ],
   "edge/serve/explain/": scenarios("one-cdn local/tools-by-place"),
@@ -148,7 +149,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/shard/encoding/": ["scenario/compression", "cost/ways", ...platform("coders compression")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
-  "edge/shard/disk-cache/": scenarios("restart upgrade evictions"),
+  "edge/shard/disk-cache/": [...scenarios("restart upgrade evictions"), "cost/earlier-rows"],
   "edge/sharing/": [
     ...scenarios("differential one-cdn sharing"),
     "platform/coders",

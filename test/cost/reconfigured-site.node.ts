@@ -1,0 +1,42 @@
+// A site on virtual time whose owner changes its one route, by `config apply` or by a deployment.
+// The origin sends pictures, and the Worker has an Images binding (image-site.node.ts).
+
+import { withSiteActions } from "../../config/schema/site-actions.ts";
+import { compiledText } from "../../config/version/compiled.ts";
+import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../config/version/settings.ts";
+import { ImageSite } from "./image-site.node.ts";
+import type { StartIsolate } from "./isolate.node.ts";
+
+/** The Worker's secrets. */
+export const SECRETS = { PASSWORD: "green-tea", URL_KEY: "key-one" };
+
+type Options = ConstructorParameters<typeof ImageSite>[1];
+
+export class ReconfiguredSite extends ImageSite {
+  /** The route has `images` only if `options.route` says so. */
+  constructor(start: StartIsolate, options: Options = {}) {
+    super(start, { ...options, route: { images: undefined, ...options.route } });
+    const envOf = this.platform.env.bind(this.platform);
+    this.platform.env = (...args) => ({ ...envOf(...args), ...SECRETS });
+  }
+
+  /** `config apply` on the first deployment, as the control API sends it to a hub. */
+  async apply(route: object): Promise<void> {
+    const before = withSiteActions(JSON.parse(compiledText(this.platform.parts.config)).config);
+    const settings = settingsText(this.#configWith(route));
+    const after = withSettings(before, settings).config;
+    const { settled } = await this.until(this.platform.beginLook("hub:enam", "/rollout"));
+    const routes = { kept: unchangedRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
+    const command = { v: 1, by: "test", settings, ...routes, replaces: settled };
+    await this.until(this.platform.command("enam", "/versions", command));
+  }
+
+  /** The objects restart, and keep their disks. The caller sends later visitors to new isolates. */
+  deploy(route: object): void {
+    this.platform.deploy(this.#configWith(route));
+  }
+
+  #configWith(route: object): object {
+    return { ...this.platform.parts.config, routes: [{ name: "all", origin: "site", ...route }] };
+  }
+}
