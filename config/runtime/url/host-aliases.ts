@@ -2,6 +2,7 @@
 // stored once and can be purged under any of its names. The local run uses it for its many ports. Hosts come from
 // clients, and may be `constructor`: only own properties of the configuration count.
 
+import { memoizedFor } from "../memoized.ts";
 import { normalizeUrl, pathStart } from "./normal-url.ts";
 
 type Aliases = Readonly<Record<string, string>>;
@@ -9,11 +10,27 @@ type Aliases = Readonly<Record<string, string>>;
 const siteOf = (aliases: Aliases, host: string): string | undefined =>
   Object.hasOwn(aliases, host) ? aliases[host] : undefined;
 
+const sitesIn = memoizedFor((aliases: Aliases): ReadonlySet<string> => new Set(Object.values(aliases)));
+
+/**
+ * The site of an alias at a port that `aliases` does not list. Routes and passwords ignore ports, so the alias must hold
+ * there too. The port stays, because a page at another port must not pass the site's checks against request forgery.
+ */
+function siteAtPort(aliases: Aliases, host: string): string | undefined {
+  const name = withoutPort(host);
+  const site = siteOf(aliases, name);
+  // A host that an alias leads to is never an alias itself.
+  if (site === undefined || sitesIn(aliases).has(host)) return undefined;
+  const atPort = withoutPort(site) + host.slice(name.length);
+  return siteOf(aliases, atPort) ?? atPort;
+}
+
 /** A normalized URL, absolute or `//host/path`, with its host replaced if the configuration calls it an alias. */
 export function withoutAlias(aliases: Aliases, url: string): string {
   const start = url.indexOf("//") + 2;
   const end = pathStart(url);
-  const site = siteOf(aliases, url.slice(start, end));
+  const host = url.slice(start, end);
+  const site = siteOf(aliases, host) ?? siteAtPort(aliases, host);
   return site === undefined ? url : url.slice(0, start) + site + url.slice(end);
 }
 

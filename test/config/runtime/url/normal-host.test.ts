@@ -53,8 +53,25 @@ describe("aliases", () => {
   test("a URL of both schemes with a scheme's own port is purged under each, as its alias", () => {
     expect(sitesOfUrl(aliases, "//www.h.example:443/a?b")).toEqual([
       "https://h.example/a?b",
-      "http://www.h.example:443/a?b",
+      "http://h.example:443/a?b",
     ]);
+  });
+
+  test.each([
+    ["www.h.example:8443", "h.example:8443"],
+    ["www.h.example:8080", "h.example"],
+    ["h.example:8443", "h.example:8443"],
+    ["localhost:3000", "localhost:3000"],
+    ["constructor:8443", "constructor:8443"],
+  ])("requests and purges for %s apply to %s", (host, site) => {
+    expect(withoutAlias(aliases, `https://${host}/a`)).toBe(`https://${site}/a`);
+    expect(sitesOfUrl(aliases, `//${host}/a`)).toEqual([`//${site}/a`]);
+  });
+
+  test("a listed port wins over an alias without one, on either side", () => {
+    const listed = { "a.example": "b.example:8080", "a.example:1": "c.example", "d.example": "a.example:2" };
+    const sites = [1, 2, 3].map((port) => withoutAlias(listed, `//a.example:${port}/`));
+    expect(sites).toEqual(["//c.example/", "//a.example:2/", "//b.example:3/"]);
   });
 
   test("joined lists of aliases contain no chains", () => {
