@@ -38,11 +38,18 @@ export class PatternIndex<Owner> {
 
   /** The owner of a pattern that matches everything that `pattern` matches. */
   covering(pattern: string): Owner | undefined {
+    return this.allCovering(pattern)[0];
+  }
+
+  /** The owners of all such patterns. */
+  allCovering(pattern: string): Owner[] {
     const wider = [...this.#lengths].flatMap((length) => [
       `${pattern.slice(0, length)}*`,
       `*${pattern.slice(-length)}`,
     ]);
-    return this.#owners.get(wider.find((one) => this.#owners.has(one) && patternCovers(one, pattern)) ?? pattern);
+    return [...wider, pattern]
+      .filter((one) => this.#owners.has(one) && patternCovers(one, pattern))
+      .map((one) => this.#owners.get(one) as Owner);
   }
 }
 

@@ -6,6 +6,7 @@ import { allCovered, methodsCovered } from "./covering.ts";
 import { longLeaseOf } from "./edge-lease.ts";
 import { withFramework } from "./frameworks.ts";
 import { regionsOf } from "./places.ts";
+import { protectionsToKeep } from "./route-order.ts";
 import type { Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
 import { checkActions } from "./validate-actions.ts";
@@ -26,7 +27,7 @@ export function checkRoutes(config: Config, report: Report): void {
     const covering = routeCovering(earlier, route);
     if (covering !== undefined) {
       const detail = `can never be used: the earlier route ${covering.name} matches all its requests; put this one first`;
-      reportRoute(detail, "match");
+      reportRoute(detail + protectionsToKeep(route, earlier), "match");
     }
     if (route.invalidationHosts !== undefined && route.invalidation !== "site") {
       reportRoute('needs invalidation: "site", by which a save purges pages', "invalidationHosts");

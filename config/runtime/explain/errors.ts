@@ -94,7 +94,7 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-not-modified-unasked": [
     502,
     "the origin sent 304 to a request without If-None-Match or If-Modified-Since",
-    'A cache at the origin is a common reason. If your clients expect that 304, give its path a route with `mode: "bypass"`.',
+    'A cache at the origin is a common reason. If your clients expect that 304, put a copy of the route before it, with that path and `mode: "bypass"`.',
   ],
   "origin-part-unasked": [
     502,
@@ -113,7 +113,11 @@ export const ORIGIN_ERRORS: ErrorTexts = {
 
 /** The request itself is refused. */
 export const REQUEST_ERRORS: ErrorTexts = {
-  "no-route": [404, "no route matches the host, path and method", "Add a last route without match."],
+  "no-route": [
+    404,
+    "no route matches the host, path and method",
+    "Add a last route without match, and give it the guards of the other routes.",
+  ],
   "bad-url": [400, "the URL is not valid", CLIENT],
   "bad-host": [
     400,
@@ -190,7 +194,7 @@ export const ACTION_ERRORS: ErrorTexts = {
   "signature-method": [
     403,
     "the signature does not allow this method",
-    "List the method in the route's match.methods.",
+    "Put a copy of the route before it, with the method in match.methods. Give the copy a key of its own, or every signed link allows that method.",
   ],
   "signature-address-unknown": [
     403,

@@ -4,50 +4,112 @@
 //
 // For example, the route `german` matches every path for visitors in Germany. The later route `admin` guards /admin/*
 // with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
+//
+// An open route by endings does the same without `when`: `*.mp3` before /paid/* opens /paid/lesson.mp3. **Decided: other
+// routes without `when` get no warning.** Most are intended, and two guarded routes would each be told to come first.
 
-import { memoizedFor } from "../../runtime/memoized.ts";
+import { memoizedFor, remembered } from "../../runtime/memoized.ts";
 import { normalizePart } from "../../runtime/url/normal-url.ts";
 import type { Actions } from "../action-schema.ts";
-import { allCovered, methodsCovered, patternCovers } from "../covering.ts";
-import { GUARDING } from "../protection.ts";
+import { allCovered, methodsCovered, PatternIndex } from "../covering.ts";
+import { GUARDING, isProtected } from "../protection.ts";
+import {
+  anyOverlap,
+  CLOSING,
+  isSameRule,
+  leavesResidency,
+  lostProtections,
+  overlap,
+  pathsOf,
+  sharesHostAndMethod,
+  sharesRequests,
+} from "../route-order.ts";
 import type { Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { layersOf, type RedirectList, redirectListsOf } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 import { whyUncached } from "./overridden.ts";
 
-/** Reports each such route once, at its condition. */
+type Routes = readonly Route[];
+
+type Rule = keyof Actions | "bypass" | "residency";
+
+/** A later route, and those of its rules that requests avoid. */
+interface Hidden {
+  readonly later: Route;
+  readonly rules: readonly Rule[];
+}
+
+/** Reports each such route once, at its condition or its paths. */
 export function checkHiddenRules({ routes }: Config, report: Report): void {
   for (const [position, route] of routes.entries()) {
-    if (route.match.when === undefined) continue;
-    const hidden = routes.flatMap((later, index) => {
-      // Two conditions may exclude each other. But a browser can meet any other one.
-      const mayMeetBoth = later.match.when === undefined || (matchesByAccept(route) && !matchesByAccept(later));
-      const rules = index > position && mayMeetBoth ? missingRules(route, later) : [];
-      return rules.length > 0 && takesRequestsFrom(route, later, routes.slice(0, index)) ? [{ later, rules }] : [];
-    });
-    const [first] = hidden;
-    if (first === undefined) continue;
-    const skippedRules = hidden.map(
-      ({ later, rules }) => `the ${rules.join(" and ")} of the later route ${later.name}`,
-    );
-    const detail = `requests that meet this condition avoid ${skippedRules.join(", and ")}`;
-    report(`${detail}; ${remedyFor(route, first.later, first.rules)}`, "routes", position, "match", "when");
+    const [check, place] = route.match.when === undefined ? [endingsWarning, "paths"] : [conditionWarning, "when"];
+    const warning = check(route, routes.slice(position + 1), routes);
+    if (warning !== undefined) report(warning, "routes", position, "match", place);
   }
 }
 
-function remedyFor(route: Route, later: Route, rules: readonly string[]): string {
-  const isAdvisedPageRoute = matchesByAccept(route) && route.ttl.pageSeconds !== undefined;
-  if (isAdvisedPageRoute)
-    return "remove this route, and move its ttl.pageSeconds to the route that curl gets for these pages";
-  const actions = rules.filter((rule) => rule !== "bypass" && rule !== "residency");
-  const remedy = !isWithin(route, later)
-    ? `put the route ${later.name} first`
-    : actions.length < rules.length
-      ? "give this route the same settings"
-      : "move that to `actions` beside `routes`, which hold for all routes";
+function conditionWarning(route: Route, following: Routes, routes: Routes): string | undefined {
+  const hidden = following.flatMap((later): Hidden[] => {
+    // Two conditions may exclude each other. But a browser can meet any other one.
+    const mayMeetBoth = later.match.when === undefined || (matchesByAccept(route) && !matchesByAccept(later));
+    const rules = mayMeetBoth ? missingRules(route, later) : [];
+    return rules.length > 0 && takesRequestsFrom(route, pathsOf(route), later, routes) ? [{ later, rules }] : [];
+  });
+  const [first] = hidden;
+  if (first === undefined) return undefined;
+  const detail = `requests that meet this condition avoid ${hidden.map(described).join(", and ")}`;
+  if (matchesByAccept(route) && route.ttl.pageSeconds !== undefined && !isProtected(route))
+    return `${detail}; remove this route, and move its ttl.pageSeconds to the route that curl gets for these pages`;
+  return `${detail}; ${remedyFor(route, first, routes)}${exceptionFor(route, first)}`;
+}
+
+function endingsWarning(route: Route, following: Routes, routes: Routes): string | undefined {
+  const endings = pathsOf(route).filter((path) => /^\*./.test(path));
+  if (endings.length === 0 || isProtected(route)) return undefined;
+  // A move behind the last guarded route also closes the earlier ones.
+  for (const later of following.toReversed()) {
+    if (later.origin !== route.origin || later.match.when !== undefined) continue;
+    const rules = CLOSING.filter((name) => lacksGuard(route, later, name) && !switchesOff(route, name));
+    if (rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes)) continue;
+    const hidden = { later, rules };
+    const mayMove = following.slice(0, following.indexOf(later) + 1).every((other) => mayOvertake(other, route));
+    const remedy = mayMove ? "move this route after it" : remedyFor(route, hidden, routes);
+    return `these files avoid ${described(hidden)}; ${remedy}${exceptionFor(route, hidden)}`;
+  }
+  return undefined;
+}
+
+const described = ({ later, rules }: Hidden): string => `the ${rules.join(" and ")} of the later route ${later.name}`;
+
+const isAction = (rule: Rule): rule is keyof Actions => rule !== "bypass" && rule !== "residency";
+
+/** Whether `route` can stand before `other`, and no request loses a protection. */
+const mayOvertake = (route: Route, other: Route): boolean =>
+  (lostProtections(other, route).length === 0 && (other.mode !== "bypass" || route.mode === "bypass")) ||
+  !sharesRequests(route, other);
+
+/** The simplest change that applies the hidden rules, and replaces no guard. */
+function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): string {
+  const [position, actions] = [routes.indexOf(route), rules.filter(isAction)];
+  if (isWithin(route, later)) {
+    const isNewToSite = actions.every((name) => routes.every((one) => layersOf(one).site[name] === undefined));
+    if (actions.length === rules.length && isNewToSite)
+      return "move that to `actions` beside `routes`, which hold for all routes";
+  } else if (routes.slice(position, routes.indexOf(later)).every((other) => mayOvertake(later, other))) {
+    return `put the route ${later.name} ${position === 0 ? "first" : "directly before this one"}`;
+  }
+  return actions.some((name) => layersOf(route).route[name] !== undefined)
+    ? "give both routes the same settings, as strict as each has them"
+    : "give this route the same settings";
+}
+
+/** How to end the warning for an intended exception. Empty if `false` would also remove an action that the route has. */
+function exceptionFor(route: Route, { rules }: Hidden): string {
+  const actions = rules.filter(isAction);
+  if (actions.length === 0 || actions.some((name) => route.actions?.[name] !== undefined)) return "";
   const switchedOff = inline(Object.fromEntries(actions.map((name) => [name, false])));
-  return actions.length === 0 ? remedy : `${remedy}; if it is intended, write actions: ${switchedOff} on this route`;
+  return `; if it is intended, write actions: ${switchedOff} on this route`;
 }
 
 /** Whether the only condition is on `Accept`, as in the routes that the advice of release 0.15.0 printed. */
@@ -56,25 +118,27 @@ const matchesByAccept = ({ match: { when: { fields: headers = {}, ...others } = 
     .join()
     .toLowerCase() === "accept";
 
-/** The names of the rules that `later` has by itself, and `route` neither has nor switches off. */
-function missingRules(route: Route, later: Route): string[] {
-  const { actions = {}, residency } = route;
-  const laterActions = layersOf(later).route;
+const ownActionsOf = memoizedFor((route: Route): Actions => layersOf(route).route);
+
+/** Whether `later` has this guard by itself, and `route` has none or another. */
+const lacksGuard = (route: Route, later: Route, name: keyof Actions): boolean =>
+  ownActionsOf(later)[name] !== undefined && !isSameRule(route.actions?.[name], later.actions?.[name]);
+
+const switchesOff = (route: Route, name: keyof Actions): boolean => route.actionsFrom?.route[name] === false;
+
+/** The rules that `later` has by itself, and `route` neither has nor switches off. */
+function missingRules(route: Route, later: Route): Rule[] {
   const isException = !matchesByAccept(route) && isWithin(route, later);
-  const lacksGuard = (name: keyof Actions): boolean =>
-    laterActions[name] !== undefined &&
-    !(isException && layersOf(route).route[name] !== undefined) &&
-    inline(actions[name]) !== inline(later.actions?.[name]);
   const missingActions = [
-    ...GUARDING.filter(lacksGuard),
-    ...(lacksRedirect(route, laterActions) ? (["redirect"] as const) : []),
+    ...GUARDING.filter((name) => lacksGuard(route, later, name) && !(isException && ownActionsOf(route)[name])),
+    ...(lacksRedirect(route, ownActionsOf(later)) ? (["redirect"] as const) : []),
   ];
   // Another origin's pages may be cacheable, like those of a static mirror.
   const hasSamePages = matchesByAccept(route) || (!isException && route.origin === later.origin);
   return [
-    ...missingActions.filter((name) => route.actionsFrom?.route[name] !== false),
-    ...(later.mode === "bypass" && hasSamePages && whyUncached(route) === undefined ? ["bypass"] : []),
-    ...(later.residency && !residency?.every((region) => later.residency?.includes(region)) ? ["residency"] : []),
+    ...missingActions.filter((name) => !switchesOff(route, name)),
+    ...(later.mode === "bypass" && hasSamePages && whyUncached(route) === undefined ? (["bypass"] as const) : []),
+    ...(leavesResidency(later, route) ? (["residency"] as const) : []),
   ];
 }
 
@@ -95,8 +159,6 @@ function lacksRedirect(route: Route, { redirect: laterRedirect }: Actions): bool
 
 const redirectedPaths = memoizedFor((list: RedirectList): ReadonlySet<string> => new Set(list.map(({ from }) => from)));
 
-const pathsOf = ({ match }: Route): string[] => match.paths?.map(normalizePart) ?? ["/*"];
-
 /** Whether `wide` matches every request of `narrow`, apart from conditions. */
 const isWithin = (narrow: Route, wide: Route): boolean =>
   wide.match.when === undefined &&
@@ -104,35 +166,28 @@ const isWithin = (narrow: Route, wide: Route): boolean =>
   allCovered(pathsOf(wide), pathsOf(narrow)) &&
   methodsCovered(wide.match.methods, narrow.match.methods);
 
-/** Whether some text matches both patterns. A beginning and an ending always have one. */
-const overlap = (one: string, other: string): boolean =>
-  patternCovers(one, other) ||
-  patternCovers(other, one) ||
-  /^\*.*\*$/.test(one + other) ||
-  /^\*.*\*$/.test(other + one);
+/** Finds the positions of the routes without a condition that match every path of a pattern. */
+const takersIn = memoizedFor((routes: Routes): ((path: string) => readonly number[]) => {
+  const [positions, index] = [new Map<string, number[]>(), new PatternIndex<number[]>()];
+  for (const [position, route] of routes.entries()) {
+    for (const path of route.match.when === undefined ? pathsOf(route) : [])
+      remembered(positions, path, () => []).push(position);
+  }
+  for (const [path, owners] of positions) index.add(path, owners);
+  const ofEveryPath = ["*", "/*"].flatMap((path) => positions.get(path) ?? []);
+  const found = new Map<string, readonly number[]>();
+  return (path) => remembered(found, path, () => [...index.allCovering(path).flat(), ...ofEveryPath]);
+});
 
-const coversAHostOf = (wide: Route, { match: { hosts } }: Route): boolean =>
-  hosts?.some((host) => allCovered(wide.match.hosts, [host])) ?? true;
-
-/** Whether `route` matches a request that would otherwise get past all routes `before`, to `later`. */
-function takesRequestsFrom(route: Route, later: Route, before: readonly Route[]): boolean {
-  const [one, other] = [route.match, later.match];
-  const sharesHost = coversAHostOf(route, later) || coversAHostOf(later, route);
-  const sharesMethod = [...(one.methods ?? ["GET"]), ...(other.methods ?? [])].some((method) =>
-    [one, other].every(({ methods }) => methodsCovered(methods, [method])),
-  );
-  const pathsOfEarlierRoutes = before
-    .filter(
-      ({ match: { when, hosts, methods } }) =>
-        when === undefined &&
-        [one, other].some((match) => allCovered(hosts, match.hosts)) &&
-        [one, other].some((match) => methodsCovered(methods, match.methods)),
-    )
-    .flatMap(pathsOf);
-  const [ownPaths = [], laterPaths = []] = [route, later].map((each) =>
-    pathsOf(each).filter((path) => !allCovered(pathsOfEarlierRoutes, [path])),
-  );
-  return (
-    sharesHost && sharesMethod && ownPaths.some((path) => laterPaths.some((laterPath) => overlap(path, laterPath)))
-  );
+/** Whether `route` matches a request by one of `paths` that would otherwise get past all other routes, to `later`. */
+function takesRequestsFrom(route: Route, paths: readonly string[], later: Route, routes: Routes): boolean {
+  if (!sharesHostAndMethod(route, later)) return false;
+  const [both, end] = [[route.match, later.match], routes.indexOf(later)];
+  const takesFromBoth = (other: Route): boolean =>
+    other !== route &&
+    both.some(({ hosts }) => allCovered(other.match.hosts, hosts)) &&
+    both.some(({ methods }) => methodsCovered(other.match.methods, methods));
+  const isLeft = (path: string): boolean =>
+    !takersIn(routes)(path).some((position) => position < end && takesFromBoth(routes[position] as Route));
+  return anyOverlap(paths.filter(isLeft), pathsOf(later).filter(isLeft));
 }

@@ -6,6 +6,7 @@ import { normalizePart } from "../../runtime/url/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/url/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
 import { allCovered, methodsCovered, PatternIndex, patternCovers } from "../covering.ts";
+import { protectionsToKeep } from "../route-order.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { layersOf } from "../site-actions.ts";
@@ -26,11 +27,13 @@ export function checkReach(config: Config, report: Report): void {
     for (const earlier of config.routes.slice(0, position).filter((one) => takesRequestsOf(one, route))) {
       for (const path of spelt.get(earlier) ?? []) taken.add(path, earlier.name);
     }
+    let remedy: string | undefined;
     for (const [index, path] of (route.match.paths ?? []).entries()) {
       const earlier = taken.covering(normalizePart(path));
       if (earlier === undefined) continue;
       const detail = `${inline(path)} never gets here, because the earlier route ${earlier} matches it`;
-      report(`${detail}; put this route first, or remove the path`, "routes", position, "match", "paths", index);
+      remedy ??= `remove the path, or put this route first${protectionsToKeep(route, config.routes.slice(0, position))}`;
+      report(`${detail}; ${remedy}`, "routes", position, "match", "paths", index);
     }
     checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));
     const { route: own } = layersOf(route);

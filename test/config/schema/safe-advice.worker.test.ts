@@ -1,0 +1,228 @@
+// An owner follows the advice of a warning, an error or the manual. A stranger then sends requests to the edge.
+// The advice is read from its text, so advice that this file cannot follow fails the test.
+
+import { createHmac } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { runInNewContext } from "node:vm";
+import { expect, test } from "vitest";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { errorText } from "../../../config/runtime/explain/errors.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { signatureParameters, signedUrlText } from "../../../config/runtime/url/signed-url.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
+import { actBefore } from "../../../edge/action/before.ts";
+import { actionPorts } from "../../../edge/action/ports.worker.ts";
+import { RateTable } from "../../../edge/action/rate-limit.ts";
+import { actionsFor } from "../../../edge/action/route-actions.ts";
+import { HeadersList } from "../../../edge/http/headers-list.ts";
+import { type Arrival, admit } from "../../../edge/request/admit.ts";
+
+type Actions = Readonly<Record<string, unknown>>;
+type Route = { readonly name: string; readonly match?: object; readonly actions?: Actions; readonly ttl?: object };
+type Site = { readonly routes: readonly Route[]; readonly actions?: Actions; readonly aliases?: object };
+
+const SECRETS = { TEAM: "tea", ADMIN: "coffee", READ: "one", WRITE: "two" };
+const env = { CLUSTER_KEY: "k".repeat(43), ...SECRETS } as unknown as Environment;
+const [TEAM, ADMIN] = [{ password: { secret: "TEAM" } }, { password: { secret: "ADMIN" } }];
+const JWT = { jwt: { issuer: "https://login.test", audience: "shop", keys: "https://login.test/keys" } };
+const SIGNED = { signed: { keys: { READ: "READ" } } };
+const OFFICE = { access: { allow: { addresses: ["192.0.2.0/24"] } } };
+const NOT_NZ = { access: { deny: { countries: ["NZ"] } } };
+const RATE = { rateLimit: { requests: 99, perSeconds: 1 } };
+const BETA = { cookies: { beta: ["1"] } };
+
+const at = (name: string, paths: string[], actions: Actions = {}): Route => ({ name, match: { paths }, actions });
+const beta = (actions: Actions = {}): Route => ({ name: "beta", match: { when: BETA }, actions });
+const ALL: Route = { name: "all" };
+const FILES = at("files", ["*.png"]);
+
+const checked = ({ routes, ...rest }: Site) =>
+  validate({
+    origins: { site: { url: "https://origin.test" } },
+    regions: { weur: {} },
+    routes: routes.map((route) => ({ origin: "site", ...route })),
+    ...rest,
+  });
+
+function complaintsAbout(site: Site): string[] {
+  const result = checked(site);
+  return result.kind === "valid"
+    ? settingWarnings(result.config)
+    : result.errors.map(({ path, detail }) => `${path}: ${detail}`);
+}
+
+/** The status of the edge's own response, or "origin" for a request that passes all guards. */
+async function outcome(site: Site, target: string, method = "GET", headers: Record<string, string> = {}) {
+  const result = checked(site);
+  if (result.kind === "invalid") throw new Error(JSON.stringify(result.errors));
+  const [{ config }, url] = [result, new URL(target, "https://www.test").href];
+  const request = { method, headers: HeadersList.from(Object.entries(headers)), local: false };
+  const admitted = admit({ ...request, url, config, recordOf: () => undefined } as unknown as Arrival);
+  if (admitted.kind === "refused") return admitted.status;
+  const actions = actionsFor(admitted);
+  if (actions === undefined) return "origin";
+  const ports = actionPorts(env, { rates: new RateTable(), tokens: undefined as never }, () => config);
+  const before = await actBefore(actions, { ...request, admitted, requestedUrl: url, now: epochMillis(0) }, ports);
+  if (before.kind === "on") return "origin";
+  return before.kind === "refused" ? before.refusal.status : before.status;
+}
+
+/** The requests that reach the origin without credentials. */
+async function openIn(site: Site): Promise<string[]> {
+  const open: string[] = [];
+  for (const path of ["/", "/admin/", "/admin/keys/", "/hooks/"].flatMap((folder) => [
+    `${folder}a`,
+    `${folder}a.png`,
+  ])) {
+    for (const cookie of ["beta=0", "beta=1"]) {
+      const headers = { cookie, accept: "text/html" };
+      if ((await outcome(site, path, "GET", headers)) === "origin") open.push(`${path} ${cookie}`);
+    }
+  }
+  return open;
+}
+
+/** The site after one piece of advice in a warning or an error. */
+function following(site: Site, complaint: string, advice: string): Site {
+  const { routes } = site;
+  const own = routes[Number(/^routes\[(\d+)/.exec(complaint)?.[1])] as Route;
+  const named = (name?: string): Route => routes.find((route) => route.name === name) as Route;
+  const later = named(/later route (\w+)/.exec(complaint)?.[1]);
+  const without = (route: Route): Route[] => routes.filter((one) => one !== route);
+  const moved = (route: Route, to: number): Site => ({ ...site, routes: without(route).toSpliced(to, 0, route) });
+  const given = (actions: Actions): Route => ({ ...own, actions: { ...own.actions, ...actions } });
+  const changed = (actions: Actions): Site => ({ ...site, routes: routes.with(routes.indexOf(own), given(actions)) });
+  if (/^put the route \w+ first$/.test(advice)) return moved(later, 0);
+  if (/^put the route \w+ directly before this one$/.test(advice)) return moved(later, routes.indexOf(own));
+  if (advice === "move this route after it") return moved(own, routes.indexOf(later));
+  if (advice === "give this route the same settings") return changed(later.actions ?? {});
+  if (advice.startsWith("move that to `actions`")) return { ...site, actions: { ...site.actions, ...later.actions } };
+  if (advice.startsWith("remove this route")) return { ...site, routes: without(own) };
+  const [, switches] = /^if it is intended, write actions: (.*) on this route$/.exec(advice) ?? [];
+  if (switches !== undefined) return changed(runInNewContext(`(${switches})`));
+  expect(advice).toMatch(/put this (one|route) first/);
+  const added = [...advice.matchAll(/the (\w+) of the route (\w+)/g)].map(([, guard = "", name]) => [
+    guard,
+    named(name).actions?.[guard],
+  ]);
+  return { ...site, routes: [given(Object.fromEntries(added)), ...without(own)] };
+}
+
+const admin = (actions: Actions): Route => at("admin", ["/admin/*"], actions);
+const [HOOKS, KEYS] = [at("hooks", ["/hooks/*"], { password: false }), at("keys", ["/admin/keys/*"], TEAM)];
+const PAGES = { name: "pages", match: { when: { fields: { Accept: ["text/html*"] } } }, ttl: { pageSeconds: 60 } };
+
+test.each<[string, Site]>([
+  ["a condition before a guard", { routes: [beta(), admin(ADMIN), ALL] }],
+  ["the same on a closed site", { actions: TEAM, routes: [beta(), admin(ADMIN), ALL] }],
+  ["the same on an office's site", { actions: OFFICE, routes: [beta(), admin(NOT_NZ), ALL] }],
+  [
+    "a condition within a route of an office's site",
+    { actions: OFFICE, routes: [beta(), { ...ALL, actions: NOT_NZ }] },
+  ],
+  ["a guarded condition before a rate limit", { routes: [beta(TEAM), admin(RATE), ALL] }],
+  ["a guarded route for pages before a rate limit", { routes: [{ ...PAGES, actions: TEAM }, admin(RATE), ALL] }],
+  ["a condition after a narrower guard", { routes: [at("keys", ["*.png"], TEAM), beta(), admin(RATE), ALL] }],
+  [
+    "a guard between the two routes",
+    { routes: [beta({ password: false }), at("keys", ["*.png"], TEAM), admin(RATE), ALL] },
+  ],
+  ["endings before guarded folders", { routes: [FILES, KEYS, admin(SIGNED), ALL] }],
+  ["the same on a closed site", { actions: TEAM, routes: [FILES, admin(ADMIN), ALL] }],
+  ["endings before a closed site's open folder", { actions: TEAM, routes: [FILES, HOOKS, admin(ADMIN), ALL] }],
+])("the advice for %s opens nothing", async (_case, site) => {
+  const [complaint = ""] = complaintsAbout(site);
+  const [, ...pieces] = complaint.split("; ");
+  expect(pieces).not.toEqual([]);
+  const before = await openIn(site);
+  for (const advice of pieces) {
+    const after = await openIn(following(site, complaint, advice));
+    const opened = after.filter((request) => !before.includes(request));
+    expect(opened, advice).toEqual([]);
+  }
+});
+
+test("the move of a route by endings closes every guarded folder, and ends the warning", async () => {
+  const site = { routes: [FILES, KEYS, admin(SIGNED), ALL] };
+  const mended = following(site, complaintsAbout(site).join(), "move this route after it");
+  expect((await openIn(site)).join()).toContain("/admin/keys/a.png");
+  expect((await openIn(mended)).join()).not.toContain("/admin/");
+  expect(complaintsAbout(mended)).toEqual([]);
+});
+
+test.each([
+  ["an error", ["/admin/keys/*"]],
+  ["a warning", ["/admin/keys/*", "/other"]],
+])("after %s, a route that a guarded one had hidden has its guard", async (_kind, paths) => {
+  const site = { routes: [admin(ADMIN), at("keys", paths), ALL] };
+  const [complaint = ""] = complaintsAbout(site);
+  expect(await outcome(following(site, complaint, complaint), "/admin/keys/a")).toBe(401);
+  const intended = { routes: [admin(ADMIN), at("keys", paths, { password: false }), ALL] };
+  expect(complaintsAbout(intended).join()).toMatch(/ first$/);
+});
+
+test("two different access rules are not replaced by one of them", () => {
+  const [complaint] = complaintsAbout({ routes: [beta(OFFICE), admin(NOT_NZ), ALL] });
+  expect(complaint).toMatch(/; give both routes the same settings, as strict as each has them$/);
+});
+
+function signed(path: string, key: keyof typeof SECRETS): string {
+  const grant = { host: "www.test", scope: { kind: "url", target: path } as const, expires: 2_000 };
+  const signature = createHmac("sha256", SECRETS[key]).update(signedUrlText(grant)).digest("base64url");
+  return `${path}?${signatureParameters(grant, key, signature)}`;
+}
+
+test("the remedy for signature-method allows signed uploads, but none to strangers or with a download's link", async () => {
+  const advice = errorText("signature-method")?.[2] ?? "";
+  const key = advice.includes("a key of its own") ? "WRITE" : "READ";
+  const paid = at("paid", ["/paid/*"], SIGNED);
+  const uploads = {
+    name: "uploads",
+    match: { ...paid.match, methods: ["PUT"] },
+    actions: { signed: { keys: { [key]: key } } },
+  };
+  const site = { routes: advice.includes("a copy of the route") ? [uploads, paid, ALL] : [uploads, ALL] };
+  expect(await outcome(site, signed("/paid/a", key), "PUT")).toBe("origin");
+  expect(await outcome(site, signed("/paid/a", "READ"))).toBe("origin");
+  expect(await outcome(site, signed("/paid/a", "READ"), "PUT")).toBe(403);
+  for (const method of ["GET", "PUT", "POST", "DELETE", "OPTIONS"])
+    expect(await outcome(site, "/paid/a", method)).toBe(403);
+});
+
+/** The first example in a section of the reference on routes: a route, or one action. */
+function exampleIn(heading: string): Route | Actions {
+  const section = readFileSync("docs/reference/routes.md", "utf8").split(`### ${heading}\n`)[1] ?? "";
+  const code = /^```ts\n(.*?)^```/ms.exec(section)?.[1] ?? "";
+  return JSON.parse(JSON.stringify(runInNewContext(code.startsWith("{") ? `(${code})` : `({${code}})`)));
+}
+
+test.each([JWT, TEAM])("the manual's remedy for preflights passes no OPTIONS around %j", async (guard) => {
+  const example = exampleIn("CORS");
+  const api =
+    "name" in example
+      ? [example as Route, at("api", ["/api/*"], guard)]
+      : [at("api", ["/api/*"], { ...guard, ...example })];
+  const site = { routes: [...api, admin(ADMIN), ALL] };
+  const preflight = { origin: "https://app.example", "access-control-request-method": "POST" };
+  expect(await outcome(site, "/api/a", "OPTIONS")).toBe(401);
+  expect(await outcome(site, "/admin/a", "OPTIONS", preflight)).toBe(401);
+  expect(await outcome(site, "/api/a", "OPTIONS", preflight)).toBe(204);
+});
+
+test("the manual's route for certificates opens only their folder", async () => {
+  const acme = exampleIn("Renewing your server's certificate") as Route;
+  const site = { actions: { ...TEAM, ...NOT_NZ }, routes: [acme, ALL] };
+  expect(await outcome(site, "/.well-known/acme-challenge/token")).toBe("origin");
+  expect(await outcome(site, "/.well-known/acme-challenge/..%2F..%2Fa")).toBe(400);
+  expect(await openIn(site)).toEqual([]);
+});
+
+test.each<[string, Site]>([
+  ["password", { actions: { password: { ...TEAM.password, hosts: ["www.test"] } }, routes: [ALL] }],
+  ["route", { routes: [{ name: "closed", match: { hosts: ["www.test"] }, actions: TEAM }, ALL] }],
+])("a %s for a site's host also closes its alias at another port", async (_case, rest) => {
+  const site = { ...rest, aliases: { "alias.test": "www.test" } };
+  expect(await outcome(site, "https://alias.test:8443/")).toBe(401);
+  expect(await outcome(site, "https://other.test:8443/")).toBe("origin");
+});
