@@ -42,7 +42,7 @@ export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): stri
   const dropsServer = settings.some(namesServer);
   const changes = [
     ...(settings.every(namesServer) ? [] : [`restricts requests that ${base} may let through`]),
-    ...(dropsServer ? [`drops a server that ${base} still uses`] : []),
+    ...(dropsServer ? [`stops using a server of ${base}`] : []),
   ];
   const finding =
     found.kind === "stricter"
