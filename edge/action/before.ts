@@ -290,7 +290,7 @@ async function checkJwt(
   if (token === undefined) {
     const where = rule.cookie === undefined ? "Authorization: Bearer" : `the cookie ${rule.cookie}`;
     const detail = isPreflight(method, headers)
-      ? "A preflight has no token. Give this route actions.cors, or put a route for OPTIONS with actions: { jwt: false } before it."
+      ? "A preflight has no token. Give this route actions.cors."
       : `Send a token in ${where}.`;
     return refuse(401, "token-missing", detail, [...said, challenge()]);
   }

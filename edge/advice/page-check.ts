@@ -51,7 +51,7 @@ export function removalPrice(ttl: Ttl, setting: LifetimeSetting): string {
   if (losesCheck) return " A page at these paths is not searched for a form's token.";
   const removed = setting === "pageSeconds" ? conflictsOfPageSeconds(ttl) : [];
   if (removed.length === 0) return "";
-  return ` The route loses ${removed.join(" and ")}, which would cache pages with a form's token. If JSON, feeds or files need that, give them a route of their own first.`;
+  return ` The route loses ${removed.join(" and ")}, which would cache pages with a form's token. If JSON, feeds or files need that, give them a copy of the route first.`;
 }
 
 /** Whether `pageSeconds` covers another response at the path of a miss that is no page. A route cannot tell them apart. */

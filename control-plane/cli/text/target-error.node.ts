@@ -64,10 +64,7 @@ const mayBeChallenged = (url: URL): string =>
   `   If a browser gets this page, Cloudflare may be challenging programs. ${challengeAdvice(url.href)}.`;
 
 const STATUS_ADVICE: ReadonlyMap<number, string> = new Map([
-  [
-    401,
-    " Probes send no password, so their route needs actions: { password: false } if the site has one. Measure a public page: --path PATH",
-  ],
+  [401, " Probes send no password. Measure a public page: --path PATH"],
   [403, " Measure a public page: --path PATH"],
   [404, " Measure a page that exists: --path PATH"],
   [410, " Measure a page that exists: --path PATH"],
