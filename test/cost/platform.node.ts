@@ -316,7 +316,8 @@ class EmulatedObject {
     this.#name = name;
     this.#startIsolate = () => {
       const [script, deployment] = [start(around), platform.deploymentOf(name)];
-      const env = { ...platform.env(region, waits, "object", connect), ...(platform.isBehind(name) && deployment) };
+      const latest = platform.env(region, waits, "object", connect);
+      const env = platform.isBehind(name) ? { ...latest, ...deployment } : latest;
       return { deployment, create: () => new script[CLASSES[this.#kind]](ctx, env) };
     };
     this.#isolate = this.#startIsolate();
