@@ -180,6 +180,9 @@ export class OwedChanges {
   /** Sets the alarm while anything is owed. The longer no change has come, the less often it probes. */
   #plan(): void {
     const { ports, peers } = this.#parts;
+    // The hub of a removed region cannot log a purge. It keeps what it owes, in case a deployment brings the region back.
+    // mutant: removed-hub-keeps-waking
+    if (peers.joining.isRemoved) return;
     const { prompt, away, changedAt = 0, repeats = [] } = this.#owed;
     const [now, repeatAt] = [ports.now(), nextDueAt(repeats)];
     // A follow-up stays due while the disk is full.

@@ -102,6 +102,8 @@ export interface HubPorts {
    * Has `Hub.alarm` called at `at` or soon after, even if this instance is gone by then. Replaces an earlier alarm.
    */
   setAlarm(at: EpochMillis): void;
+  /** The time of the stored alarm, if one is set. Absent where a hub is never evicted. */
+  getAlarm?(): Promise<EpochMillis | undefined>;
   /** Logs a message for the operator. */
   note(note: HubNote): void;
   /** What the regions' meters have counted; absent where no version is tried. Never rejects. */

@@ -36,11 +36,13 @@ export async function setClock(request: Request, env: Environment): Promise<Resp
   return new Response(null, { status: 204 });
 }
 
-/** The same state, whose alarms are set by the region's clock. */
+/** The same state, whose alarms are set and read by the region's clock. */
 function withOwnClock(ctx: DurableObjectState): DurableObjectState {
   const { storage } = ctx;
   const setAlarm = storage.setAlarm.bind(storage);
   storage.setAlarm = (at, options) => setAlarm(Number(at) - advanceMillis - aheadMillis, options);
+  const getAlarm = storage.getAlarm.bind(storage);
+  storage.getAlarm = (options) => getAlarm(options).then((at) => (at === null ? at : at + advanceMillis + aheadMillis));
   return ctx;
 }
 

@@ -1,6 +1,7 @@
 // The platform's Durable Objects on virtual time, with a meter: an object is billed from an event until its handler,
 // its timers and the requests that it waits for have ended; after ten idle seconds its instance is dropped. Each object
 // has an isolate of its own. Where several share one, they also share leases and pushes of counts, and cost less.
+// An alarm starts an evicted object, also one of a removed region.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
@@ -360,9 +361,17 @@ class EmulatedObject {
     this.#activeSince = time.now;
   }
 
+  /** As in workerd, a constructor sees the alarm that has started it, and cancels the handler by setting a later one. */
   async #ring(): Promise<void> {
     this.#platform.parts.usage.requests.alarm += 1;
-    await this.#during(async () => this.#awake().alarm?.());
+    await this.#during(async () => {
+      const [at, earlier, instance] = [this.#storage.alarmAt, this.#instance, this.#awake()];
+      // No event reaches a new instance while its constructor's reads are pending.
+      if (instance !== earlier) await waited(this.#platform.parts.time, 0);
+      if (this.#storage.alarmAt !== at) return;
+      this.#storage.alarmAt = null;
+      await instance.alarm?.();
+    });
   }
 
   #awake(): InstanceType<ObjectClass> {
@@ -403,6 +412,7 @@ class EmulatedStorage {
   readonly #statements = new Map<string, StatementSync>();
   readonly #values = new Map<string, Buffer>();
   alarmAt: number | null = null;
+  #cancelAlarm = (): void => undefined;
 
   constructor(time: VirtualTime, usage: Usage, object: { readonly ring: () => Promise<void>; readonly waits: Waits }) {
     this.#time = time;
@@ -487,12 +497,10 @@ class EmulatedStorage {
 
   async setAlarm(at: number): Promise<void> {
     this.#usage.rowsWritten += 1;
+    if (this.alarmAt === at) return;
     this.alarmAt = at;
-    this.#time.at(at - START - this.#time.now, () => {
-      if (this.alarmAt !== at) return;
-      this.alarmAt = null;
-      void this.#object.ring();
-    });
+    this.#cancelAlarm();
+    this.#cancelAlarm = this.#time.at(at - START - this.#time.now, () => void this.#object.ring());
   }
 }
 

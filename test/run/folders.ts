@@ -53,6 +53,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/hub/": [
     ...scenarios("hub complete durability idle"),
     "platform/gossip",
+    "cost/quiet-hubs",
     "sim/gossip-scale",
     "sim/idle",
   ],

@@ -1,6 +1,6 @@
 // Simulates how one purge spreads among many hubs: the production decisions (which hubs to notify, the content of a
 // message, which hubs have the purge, when to repair) over links that lose messages. The steps between those decisions,
-// which `hub/peers/peers.ts` has in production, are simplified here, since a thousand whole hubs do not fit into one
+// which `hub/peers/repair-alarm.ts` has in production, are simplified here, since a thousand whole hubs do not fit into one
 // process. Time is counted in rounds of one message each. All randomness comes from the seed.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";

@@ -57,7 +57,12 @@ export class Joining {
 
   /** Whether this hub still has to join. One whose region was removed never does. */
   get isPending(): boolean {
-    return !this.isDone && this.#setup.regions.includes(this.#setup.region);
+    return !this.isDone && !this.isRemoved;
+  }
+
+  /** Whether a deployment has removed this hub's region. */
+  get isRemoved(): boolean {
+    return !this.#setup.regions.includes(this.#setup.region);
   }
 
   /** Until when leases may be valid that hubs granted by the majority of an earlier set of regions. */

@@ -4,7 +4,7 @@
 
 import { isRegionId, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { remembered } from "../../../config/runtime/memoized.ts";
-import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
 import {
@@ -19,7 +19,7 @@ import {
 } from "../../purge/vector.ts";
 import type { AwaitResponse, ExchangeRequest, ExchangeResponse, HeldVectors, RegionSet } from "../../purge/wire.ts";
 import { withEvents } from "../gossip/exchange.ts";
-import { areFew, chooseTargets, repairDelay, sample } from "../gossip/fan-out.ts";
+import { areFew, chooseTargets, sample } from "../gossip/fan-out.ts";
 import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../gossip/peer-vectors.ts";
 import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
@@ -31,6 +31,7 @@ import { LeasePermission } from "./lease-permission.ts";
 import { deltaFor, type ExchangeScope, holdingsFor, isOldCopy, rememberedPeers, vectorToSend } from "./peer-delta.ts";
 import { isOpen, newLink, noteFailure, noteResponse, type PeerLink, pauseLeft } from "./peer-link.ts";
 import { Quorum } from "./quorum.ts";
+import { RepairAlarm } from "./repair-alarm.ts";
 
 /** Messages of one exchange, each way; the next repair sends the rest. */
 const GOSSIP_ROUNDS = 64;
@@ -367,54 +368,3 @@ export async function catchUp({ ledger, peers, condition }: CatchingUp, want: Ve
 
 /** The regions of these hubs. */
 const regionsOf = (hubs: readonly HubId[]): readonly RegionId[] => [...new Set(hubs.map(regionOf))].filter(isRegionId);
-
-// Schedules repairs of hubs that lack events: soon after a new event, then with growing pauses while a hub is behind,
-// and never when all are up to date. The count of attempts is stored, since the hub's memory is lost after seconds of
-// idleness; otherwise each attempt would count as the first.
-
-export class RepairAlarm {
-  readonly #ports: HubPorts;
-  readonly #beatAt: () => EpochMillis | undefined;
-  /** When the alarm will fire; undefined if this instance has set none. */
-  #at: EpochMillis | undefined;
-  /** False if it is set only for other work, which may be due much later. */
-  #isRepairPlanned = false;
-
-  /** `beatAt`: when the heartbeat needs the alarm, which an earlier instance may have set for it. */
-  constructor(ports: HubPorts, beatAt: () => EpochMillis | undefined = () => undefined) {
-    this.#ports = ports;
-    this.#beatAt = beatAt;
-  }
-
-  /** Sets the alarm. `soon`: there are new events, so earlier failures do not delay it. An earlier alarm stays. */
-  set(when: "soon" | "as-before"): void {
-    if (when === "as-before" && this.#isRepairPlanned) return;
-    this.#isRepairPlanned = true;
-    const delay = repairDelay(when === "soon" ? 0 : this.#failures(), this.#ports.random());
-    this.by(addMillis(this.#ports.now(), delay));
-  }
-
-  /** Sets the alarm, unless an earlier one is set. */
-  by(at: EpochMillis): void {
-    if (this.#at !== undefined && this.#at <= at) return;
-    this.#at = epochMillis(Math.min(at, this.#beatAt() ?? at));
-    this.#ports.setAlarm(this.#at);
-  }
-
-  /** The alarm has fired. */
-  fired(): void {
-    this.#at = undefined;
-    this.#isRepairPlanned = false;
-  }
-
-  /** A repair has ended. */
-  repaired(outcome: "some-behind" | "all-reached"): void {
-    const failures = this.#failures();
-    if (outcome === "some-behind") this.#ports.log.remember("repairs", `${failures + 1}`);
-    else if (failures > 0) this.#ports.log.remember("repairs", "0");
-  }
-
-  #failures(): number {
-    return Number(this.#ports.log.remembered("repairs") ?? 0);
-  }
-}

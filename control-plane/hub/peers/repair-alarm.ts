@@ -1,0 +1,79 @@
+// Sets the hub's only alarm. It schedules repairs of hubs that lack events: soon after a new event, then with growing
+// pauses while a hub is behind, and never when all are up to date. The count of attempts is stored, since the hub's
+// memory is lost after seconds of idleness; otherwise each attempt would count as the first.
+//
+// Invariant: an alarm is never replaced by a later one, even if an earlier instance of the hub has set it. A quiet hub
+// is evicted between two alarms, and the platform cancels the handler if the new instance's constructor postpones the
+// alarm (Cloudflare's documents, "Alarms"). A monitor that starts the hub would likewise postpone a repair for ever.
+
+import { addMillis, type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { repairDelay } from "../gossip/fan-out.ts";
+import type { HubPorts } from "../ports.ts";
+
+export class RepairAlarm {
+  readonly #ports: HubPorts;
+  readonly #beatAt: () => EpochMillis | undefined;
+  /** When the alarm will fire at the latest; undefined if this instance knows of none. */
+  #at: EpochMillis | undefined;
+  /** While the stored alarm is being read, `#at` is only noted. */
+  #isReading = false;
+  /** False if it is set only for other work, which may be due much later. */
+  #isRepairPlanned = false;
+
+  /** `beatAt`: when the heartbeat needs the alarm, which an earlier instance may have set for it. */
+  constructor(ports: HubPorts, beatAt: () => EpochMillis | undefined = () => undefined) {
+    this.#ports = ports;
+    this.#beatAt = beatAt;
+    // mutant: start-postpones-the-alarm, with undefined
+    const reading = ports.getAlarm?.();
+    this.#isReading = reading !== undefined;
+    // If the alarm cannot be read, it is safest to set one.
+    void reading?.then(
+      (stored) => this.#keep(stored),
+      () => this.#keep(undefined),
+    );
+  }
+
+  /** Keeps the alarm that an earlier instance has stored, unless this instance needs an earlier one. */
+  #keep(stored: EpochMillis | undefined): void {
+    if (!this.#isReading) return;
+    this.#isReading = false;
+    const wanted = this.#at;
+    if (wanted !== undefined && (stored === undefined || wanted < stored)) this.#ports.setAlarm(wanted);
+    // An overdue alarm is about to fire. If the platform has lost it, it must not hold back the next one.
+    else if (stored !== undefined && stored > this.#ports.now()) this.#at = stored;
+  }
+
+  /** Sets the alarm. `soon`: there are new events, so earlier failures do not delay it. An earlier alarm stays. */
+  set(when: "soon" | "as-before"): void {
+    if (when === "as-before" && this.#isRepairPlanned) return;
+    this.#isRepairPlanned = true;
+    const delay = repairDelay(when === "soon" ? 0 : this.#failures(), this.#ports.random());
+    this.by(addMillis(this.#ports.now(), delay));
+  }
+
+  /** Sets the alarm, unless an earlier one is set. */
+  by(at: EpochMillis): void {
+    if (this.#at !== undefined && this.#at <= at) return;
+    this.#at = epochMillis(Math.min(at, this.#beatAt() ?? at));
+    if (!this.#isReading) this.#ports.setAlarm(this.#at);
+  }
+
+  /** The alarm has fired. */
+  fired(): void {
+    this.#at = undefined;
+    this.#isReading = false;
+    this.#isRepairPlanned = false;
+  }
+
+  /** A repair has ended. */
+  repaired(outcome: "some-behind" | "all-reached"): void {
+    const failures = this.#failures();
+    if (outcome === "some-behind") this.#ports.log.remember("repairs", `${failures + 1}`);
+    else if (failures > 0) this.#ports.log.remember("repairs", "0");
+  }
+
+  #failures(): number {
+    return Number(this.#ports.log.remembered("repairs") ?? 0);
+  }
+}
