@@ -13,8 +13,11 @@ const NO_HEARTBEAT = { whenCutOff: "revalidate" };
 /** A minute between two repairs at most, and the time of their messages. */
 const REPAIRED_WITHIN = MINUTE + 3_000;
 
+/** Asia has had no visitor, so its hub has no heartbeat that would fetch a purge. */
 async function quietSite(route) {
-  const site = await SlowSite.start(start, { route, pageAt: () => ({}) });
+  const site = new SlowSite(start, { route, pageAt: () => ({}) });
+  for (const from of ["IAD", "AMS"]) await site.until(site.visit("/start", { from }));
+  await site.pass(5_000);
   const { platform } = site;
   const { usage, config } = platform.parts;
   return {
