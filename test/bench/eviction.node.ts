@@ -1,7 +1,8 @@
 // `npm run bench -- eviction`: the default eviction beside `eviction: "lru"`, in one shard with the default memory and disk.
 // The same generated requests (test/fixtures/trace-sites.ts) are replayed as they are, with changing URLs, and with a
-// purge of everything at each change. Hits and rows do not depend on the machine. A second table has the processor time
-// of a write that a full disk refuses, in Node's SQLite. Only the default refuses writes.
+// purge of everything at each change. A quiet site has its own requests and disk (quiet-shard.node.ts). Hits and rows do
+// not depend on the machine. A second table has the processor time of a write that a full disk refuses, in Node's SQLite.
+// Only the default refuses writes.
 
 import process from "node:process";
 import { parseArgs } from "node:util";
@@ -23,16 +24,18 @@ import {
 } from "../fixtures/replay-tiers.node.ts";
 import { steadySite, withNewUrls } from "../fixtures/trace-sites.ts";
 import { readOptions, wholeNumber } from "./options.node.ts";
+import { replayQuietSite } from "./quiet-shard.node.ts";
 import { spreadOf } from "./ratios.ts";
 
 const HELP = `Usage: npm run bench -- eviction [options]
 
-  --requests N  of each site (default 100000); URLs change after each fifth of them
-  --shelf MIB   the shard's disk (default 1024)
+  --requests N  of each busy site (default 100000); URLs change after each fifth of them
+  --shelf MIB   the disk of a busy site's shard (default 1024)
   --seed N      of the generated requests (default 1)
   --json        print the numbers as JSON
   --help        show this`;
 
+const POLICIES = ["frequency", "lru"] as const;
 const PERIODS = 5;
 const MEMORY = bytes(40 * MiB);
 /** The rows of the full disk. They are so many that the search for purged rows outlasts the measurement. */
@@ -66,8 +69,8 @@ function compareSites() {
   const changing = { ...withNewUrls(steady, period), name: "changing" };
   const sites: ReplayedTrace[] = [steady, changing, { ...changing, name: "changing, with purges", purgeEvery: period }];
   const shard = { regions: 1, shards: 1, memory: MEMORY, diskCache: bytes(options.shelf * MiB) };
-  return sites.flatMap((site) =>
-    (["frequency", "lru"] as const).map((eviction) => {
+  const busy = sites.flatMap((site) =>
+    POLICIES.map((eviction) => {
       const { origin, originBytes, rows, deletedRows, readRows } = replayTiers(site, { ...shard, eviction });
       return {
         site: site.name,
@@ -79,6 +82,8 @@ function compareSites() {
       };
     }),
   );
+  const quiet = POLICIES.map((eviction) => ({ site: "quiet", eviction, ...replayQuietSite(eviction, options.seed) }));
+  return [...busy, ...quiet];
 }
 
 /** Milliseconds of processor time for each segment that a disk full of pages refuses. No purge matches a page. */
@@ -91,7 +96,7 @@ function timeRefusals(tags: number) {
     const response = { ...entry.response, headers: HeadersList.from([["cache-tag", names.join()]]) };
     rows.write([rowOf({ key: url, url, vary: [], variant: "" }, { ...entry, response }, POLICY)]);
   }
-  const eviction = new Eviction(rows, rows.size, byFrequency(new Frequencies()));
+  const eviction = new Eviction(rows, rows.size, byFrequency(new Frequencies()), NOW);
   const purges = new PurgeSet();
   const round = (): number => {
     const before = process.cpuUsage();

@@ -4,13 +4,16 @@
 //
 // **Decided: age is no reason to evict.** A library that is read in a loop would lose all its hits, and an old popular
 // file would give way to a crawler's downloads.
+//
+// **Decided: each instance begins its samples at a different id.** A quiet shard has a new instance for every visit. If
+// all began at the first id, they would replace the same few rows, and never reach the others.
 
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet, Verdict } from "../../../control-plane/purge/purge-set.ts";
 import type { Entry } from "../../store/entry.ts";
 import { countVictim, type EvictionCounts, noEvictions } from "../../store/eviction-counts.ts";
 import type { EvictionPolicy } from "./eviction-policy.ts";
-import { type DiskCacheRows, entryOf, keyHashOf, parseHead } from "./row.ts";
+import { type DiskCacheRows, entryOf, idsOfUrl, keyHashOf, parseHead } from "./row.ts";
 
 /** The number of rows in a sample, and the most rows that are evicted from one sample. */
 const SAMPLED_ROWS = 64;
@@ -42,19 +45,25 @@ export class Eviction {
   readonly #capacity: Bytes;
   readonly #policy: EvictionPolicy;
   /** The id after the last sample for eviction. */
-  #next = 0;
-  /** The search for purged rows: the id after its last sample, and the purge set's version when this pass began. */
-  #search = { next: 0, version: -1 };
+  #next: number;
+  /**
+   * The search for purged rows: the id after its last sample, and the purge set's version when this pass began. An
+   * instance's first pass has no version, because it skips the rows before its first sample.
+   */
+  #search: { readonly next: number; readonly version: number | undefined };
   /** The last version of the purge set under which all rows were searched. */
-  #searchedVersion = -1;
+  #searchedVersion: number | undefined;
   #deletedRows = 0;
   /** The rows that were evicted or refused since this instance began. */
   readonly counts: EvictionCounts = noEvictions();
 
-  constructor(rows: DiskCacheRows, capacity: Bytes, policy: EvictionPolicy) {
+  /** The hash of `startedAt` chooses the id at which the first samples begin. */
+  constructor(rows: DiskCacheRows, capacity: Bytes, policy: EvictionPolicy, startedAt: EpochMillis) {
     this.#rows = rows;
     this.#capacity = capacity;
     this.#policy = policy;
+    this.#next = idsOfUrl(`${startedAt}`).first;
+    this.#search = { next: this.#next, version: undefined };
   }
 
   /**

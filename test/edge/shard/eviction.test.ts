@@ -54,6 +54,15 @@ class Shard {
     return hits / (times * list.length);
   }
 
+  /** Requests each file twice from a new instance, as on a site whose visitors come 25 seconds apart. */
+  getQuietly(list) {
+    for (const file of list) {
+      this.now += 25_000;
+      this.restart();
+      this.get([file], 2);
+    }
+  }
+
   #isHit({ url, size, objectBytes, headers = {}, ttl = 1_000 * HOUR }) {
     this.now += 1_000;
     const rowKey = { key: url, url, vary: [], variant: "" };
@@ -112,9 +121,10 @@ describe.each(POLICIES)("a full disk under %s", (eviction) => {
   });
 
   test.each([
-    ["live", () => undefined],
-    ["purged", (shard) => shard.purge(EVERYTHING)],
-  ])("of %s rows shrinks to a lowered capacity over several writes", (_, event) => {
+    ["live", () => undefined, 128],
+    // The search for purged rows finishes its sample of 32.
+    ["purged", (shard) => shard.purge(EVERYTHING), 128 + 31],
+  ])("of %s rows shrinks to a lowered capacity over several writes", (_, event, maxDeleted) => {
     const shard = new Shard(8 * MiB, eviction);
     shard.get(files("old", 400, 16 * KiB), 2);
     shard.diskBytes = MiB;
@@ -122,10 +132,22 @@ describe.each(POLICIES)("a full disk under %s", (eviction) => {
     event(shard);
     const added = files("new", 4, 8 * KiB);
     shard.get(added.slice(0, 1));
-    expect(shard.rows.rows.size).toBe(400 - 128);
+    const deleted = 400 - shard.rows.rows.size;
+    expect(deleted).toBeGreaterThanOrEqual(128);
+    expect(deleted).toBeLessThanOrEqual(maxDeleted);
     shard.get(added);
     expect(shard.rows.size).toBeLessThanOrEqual(MiB);
     expect(shard.holds(added.slice(-1))).toBe(1);
+  });
+
+  test("finds purged rows all over the disk, although each write has a new instance", () => {
+    const shard = new Shard(4 * MiB, eviction);
+    const live = files("live", 120, 16 * KiB);
+    shard.get([...live, ...files("sale", 120, 16 * KiB, { headers: { "cache-tag": "sale" } })], 2);
+    shard.purge({ kind: "tag", tag: "sale" });
+    const added = files("new", 80, 16 * KiB);
+    shard.getQuietly(added);
+    expect([shard.holds(live), shard.holds(added)]).toEqual([120, 80]);
   });
 
   test("opens whole after a switch to the other policy", () => {
@@ -174,13 +196,20 @@ describe("the search for purged rows", () => {
     return { shard, heads };
   }
 
-  test("reads each head once after a purge, however many writes are refused", () => {
+  test("reads each head twice at most after the first purge, and once after the next, however many writes are refused", () => {
     const { shard, heads } = fullDisk();
     shard.purge({ kind: "tag", tag: "nothing" });
     shard.get(segments("film", 1));
     expect(heads.read).toBe(32);
     shard.get(segments("films", 40));
-    expect([heads.read, shard.disk.evictions.refused >= 41]).toEqual([shard.rows.rows.size, true]);
+    // An instance begins in the middle of the rows, and then makes one whole pass.
+    const { size } = shard.rows.rows;
+    expect(heads.read).toBeGreaterThanOrEqual(size);
+    expect(heads.read).toBeLessThanOrEqual(2 * size);
+    heads.read = 0;
+    shard.purge({ kind: "tag", tag: "nothing-again" });
+    shard.get(segments("shows", 40));
+    expect([heads.read, shard.disk.evictions.refused >= 81]).toEqual([size, true]);
   });
 
   test("finds a row that a later purge invalidates behind it", () => {
@@ -226,6 +255,15 @@ describe("by default, a full disk keeps", () => {
     shard.get(pages, 2);
     shard.get(segments("download", 24), 2);
     expect(shard.holds(pages)).toBe(pages.length);
+  });
+
+  test("small pages while large files remain anywhere, although each write has a new instance", () => {
+    const shard = new Shard(4 * MiB);
+    const pages = files("page", 200, 4 * KiB);
+    shard.get([...pages, ...files("picture", 40, 80 * KiB)], 2);
+    const added = files("new", 100, 16 * KiB);
+    shard.getQuietly(added);
+    expect([shard.holds(pages), shard.holds(added)]).toEqual([200, 100]);
   });
 
   test("most of a library that is read in a loop, and is a fifth larger than the disk", () => {
