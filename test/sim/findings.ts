@@ -27,6 +27,7 @@ type OfLogs =
   | "base-of-nothing"
   | "knows-what-is-not"
   | "logs-differ"
+  | "not-repaired"
   | "version-returned"
   | "version-lost";
 
@@ -82,8 +83,11 @@ type OfCost =
   | "flights-left-behind"
   | "never-at-rest";
 
+/** A run does not come to its end, or only after needless events. */
+type OfProgress = "too-many-alarms" | "time-stands-still" | "never-ends";
+
 /** The name of a check. */
-export type Check = OfPurges | OfLogs | OfSharing | OfService | OfFallbacks | OfCost | "a-node-threw";
+export type Check = OfPurges | OfLogs | OfSharing | OfService | OfFallbacks | OfCost | OfProgress | "a-node-threw";
 
 /** One broken guarantee: the check, and what happened. */
 export interface Finding {

@@ -12,6 +12,8 @@ export interface SearchOptions {
   /** The family of all seeds. Without it, each seed has its own. */
   readonly family?: Family | undefined;
   readonly mutant?: Hunt | undefined;
+  /** The real time that one seed may take; `SEED_LIMIT_SECONDS` if absent. */
+  readonly limitSeconds?: number;
   readonly progress?: (soFar: Outcome) => void;
 }
 
@@ -20,7 +22,7 @@ const BATCH = 25;
 
 /** Runs `count` seeds from `first`. Rejects if a process crashes. */
 export async function search(first: number, count: number, options: SearchOptions): Promise<Outcome> {
-  const { processes, family, mutant, progress } = options;
+  const { processes, family, mutant, limitSeconds, progress } = options;
   let next = first;
   let soFar: Outcome = { runs: 0, events: 0, requests: 0, purges: 0, edge: {}, failed: undefined };
   const take = (): Batch | undefined => {
@@ -43,7 +45,7 @@ export async function search(first: number, count: number, options: SearchOption
     progress?.(soFar);
   };
   const work = async (): Promise<void> => {
-    const runner = new Runner();
+    const runner = new Runner(limitSeconds);
     for (let batch = take(); batch !== undefined; batch = take()) took(await runner.seeds(batch, mutant));
     runner.close();
   };

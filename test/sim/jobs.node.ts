@@ -37,6 +37,11 @@ export interface Outcome {
   readonly failed: (Finding & { readonly seed: number }) | undefined;
 }
 
+/** Precedes each seed of a batch, so that the runner can name a seed that never ends. */
+export interface SeedBegins {
+  readonly begins: number;
+}
+
 process.on("message", async (job: Job) => {
   if (job.kind === "seeds") process.send?.(await runSeeds(job.batch, job.mutant));
   else process.send?.(await (await simulatorWith(job.mutant?.name)).exploreCase(job.small, job.mutant?.check));
@@ -47,6 +52,7 @@ async function runSeeds({ from, to, family }: Batch, mutant: Hunt | undefined): 
   const { planOf, simulate } = await simulatorWith(mutant?.name);
   const sums = { runs: 0, events: 0, requests: 0, purges: 0, edge: {} };
   for (let seed = from; seed < to; seed++) {
+    await new Promise((sent) => process.send?.({ begins: seed } satisfies SeedBegins, sent));
     const { findings, events, requests, purges, edge } = await simulate(planOf(seed, family));
     sums.runs++;
     sums.events += events;

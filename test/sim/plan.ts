@@ -147,6 +147,10 @@ export type Step = { readonly at: number } & (
     }
   /** The region's hub must use the latest applied version, or else the deployed files. */
   | { readonly kind: "expect-version"; readonly region: RegionId; readonly isApplied: boolean }
+  /** The region's hub must have every accepted purge. Looking does not start it. */
+  | { readonly kind: "expect-purges"; readonly region: RegionId }
+  /** A monitor reads the state of the region's hub. */
+  | { readonly kind: "read-state"; readonly region: RegionId }
   /** The origin refuses connections. */
   | { readonly kind: "origin-fails"; readonly for: number }
   /** One server of an origin with replicas refuses reads. */

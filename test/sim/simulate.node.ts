@@ -2,6 +2,7 @@
 // and stops at the first finding, which it shortens as far as possible and prints. `--seed S` prints one run;
 // `--family F` takes all seeds from one family; `--mutant NAME` removes a safety mechanism (`--mutant list` lists
 // them). `--mutants` tries each mutant as the test does, and records the seeds that catch them.
+// `--limit SECONDS` is the real time after which a seed counts as endless.
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -10,8 +11,9 @@ import { catchMutant, recordedSeeds, recordSeeds } from "./catching-seeds.node.t
 import { FAMILIES, type Family } from "./families.ts";
 import { firstOf } from "./findings.ts";
 import { search } from "./fleet.node.ts";
+import type { Outcome } from "./jobs.node.ts";
 import { MUTANTS, type Mutant } from "./mutants.ts";
-import { Runner } from "./runner.node.ts";
+import { Runner, SEED_LIMIT_SECONDS } from "./runner.node.ts";
 import { shrink, stepTold } from "./shrink.ts";
 
 const { values } = parseArgs({
@@ -20,6 +22,7 @@ const { values } = parseArgs({
     first: { type: "string", default: "1" },
     seed: { type: "string" },
     processes: { type: "string", default: `${availableParallelism()}` },
+    limit: { type: "string", default: `${SEED_LIMIT_SECONDS}` },
     family: { type: "string" },
     mutant: { type: "string" },
     mutants: { type: "boolean", default: false },
@@ -36,13 +39,14 @@ const mutant = MUTANTS.find(({ name }) => name === values.mutant);
 const family = FAMILIES.find((name) => name === values.family) ?? (mutant && (mutant.family ?? "mixed"));
 const first = number(values.first, "first");
 const processes = Math.max(1, number(values.processes, "processes"));
+const limitSeconds = number(values.limit, "limit");
 
 if (values.mutant === "list") for (const { name, breaks } of MUTANTS) console.log(`${name.padEnd(32)} ${breaks}`);
 else if (values.mutants) await tryAll();
 else if (values.mutant !== undefined && mutant === undefined)
   refuse(`No mutant is called ${values.mutant}: see --mutant list.`);
 else if (values.family !== undefined && values.family !== family) refuse(`Families are ${FAMILIES.join(", ")}.`);
-else if (values.seed !== undefined) await print(number(values.seed, "seed"), mutant, family);
+else if (values.seed !== undefined) await printIfItEnds(number(values.seed, "seed"), mutant, family);
 else await searchSeeds(number(values.seeds ?? "10000", "seeds"), mutant, family);
 
 function refuse(why: string): void {
@@ -68,6 +72,7 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
     processes,
     family: from,
     mutant: of,
+    limitSeconds,
     progress,
   });
   const sums = `${runs} runs, ${events} events, ${requests} requests, ${purges} purges, ${seconds().toFixed(1)} s`;
@@ -80,11 +85,27 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
     );
     return;
   }
+  if (failed.check === "never-ends") {
+    nameEndless(failed);
+    return;
+  }
   console.log(`Seed ${failed.seed} breaks a promise (${sums}). Looking for the shortest run that does ...`);
   // The seed may find nothing by itself, if its failure needs what earlier runs left in the process.
   console.log(`${failed.check}: ${failed.detail}`);
   process.exitCode = 1;
   await print(failed.seed, of, from);
+}
+
+/** An endless seed has no trace: running it in this process would hang the command. */
+function nameEndless({ seed, detail }: NonNullable<Outcome["failed"]>): void {
+  console.log(`Seed ${seed} does not end: ${detail}.`);
+  process.exitCode = 1;
+}
+
+async function printIfItEnds(seed: number, of: Mutant | undefined, from: Family | undefined): Promise<void> {
+  const { failed } = await search(seed, 1, { processes: 1, family: from, mutant: of, limitSeconds });
+  if (failed?.check === "never-ends") nameEndless(failed);
+  else await print(seed, of, from);
 }
 
 /** Runs one seed. A failure is reduced to as few steps as possible. */
@@ -116,7 +137,7 @@ async function print(seed: number, of: Mutant | undefined, from: Family | undefi
 }
 
 async function tryAll(): Promise<void> {
-  const runner = new Runner();
+  const runner = new Runner(limitSeconds);
   const before = recordedSeeds();
   const seeds: Record<string, number> = {};
   for (const one of MUTANTS.filter(({ caughtWithin }) => caughtWithin > 0)) {
@@ -124,6 +145,7 @@ async function tryAll(): Promise<void> {
     const what = found === undefined ? `NOT CAUGHT in ${one.caughtWithin} seeds` : `seed ${found.seed}`;
     console.log(`${one.name.padEnd(42)} ${(one.family ?? "mixed").padEnd(20)} ${one.check.padEnd(24)} ${what}`);
     if (found === undefined) process.exitCode = 1;
+    else if (found.check === "never-ends") nameEndless(found);
     else seeds[one.name] = found.seed;
   }
   runner.close();

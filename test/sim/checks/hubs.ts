@@ -8,7 +8,7 @@ import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import type { ControlEvent } from "../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { covers, coversAll, type Dot, formatDot, type Vector } from "../../../control-plane/purge/vector.ts";
+import { covers, coversAll, type Dot, formatDot, parseDot, type Vector } from "../../../control-plane/purge/vector.ts";
 import { MemoryLog } from "../../control-plane/hub/memory-log.ts";
 import type { Findings } from "../findings.ts";
 import type { HubNode } from "../hub-node.ts";
@@ -77,6 +77,12 @@ export class HubChecks {
       if (this.#purges.find(dot) !== undefined && !covers(known, dot)) return `${formatDot(dot)} of ${since}`;
     }
     return undefined;
+  }
+
+  /** A region has been back for long enough to have its purges (docs/reference/consistency.md). */
+  repaired({ log, site }: HubNode): void {
+    const lacked = this.#purges.accepted.find((id) => !covers(log.vector(), parseDot(id) as Dot));
+    if (lacked !== undefined) this.#findings.report("not-repaired", `${site.region} still lacks ${lacked}`);
   }
 
   /** All faults are over, and nothing is pending. */
