@@ -52,10 +52,11 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "control-plane/hub/": [
     ...scenarios("hub complete durability idle"),
-    "platform/gossip",
+    ...platform("gossip evicted-hubs"),
     "cost/quiet-hubs",
     "sim/gossip-scale",
     "sim/idle",
+    "sim/quiet-hubs",
   ],
   "control-plane/hub/rollout/": scenarios("rollout long-lease"),
   "control-plane/init/": [
@@ -112,7 +113,10 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "sites/live-stream",
   ],
   "edge/images/": [...scenarios("images"), ...sites("resized-images"), "cost/images"],
-  "edge/local/": scenarios("advance local/up local/data-centres own-bindings own-habits test-api"),
+  "edge/local/": [
+    ...scenarios("advance local/up local/data-centres own-bindings own-habits test-api"),
+    "platform/local-clock",
+  ],
   "edge/observe/": [...scenarios("traces top-cookies screen-totals"), "cost/current"],
   "edge/own-code/": [
     ...scenarios("own-code own-habits earlier-workers"),

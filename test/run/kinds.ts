@@ -11,7 +11,7 @@ const PATTERNS = {
   /** Scenarios with the deployed timeouts or with real durations. Other processes on the same cores can fail them. */
   timed: [
     "test/scenario/{alerts,complete,conformance,dashboard-live,deploys,durability,local/chaos,long-lease,region-shards,watch-it-work}.test.ts",
-    "test/platform/doctor.test.ts",
+    "test/platform/{doctor,evicted-hubs}.test.ts",
   ],
   /** With the tests that run wrangler's own build, and the relay as a process. */
   scenario: ["test/scenario/**/*.test.ts", "test/tidy/deploy.test.ts", "test/control-plane/relay/relay.test.ts"],
@@ -20,7 +20,7 @@ const PATTERNS = {
   package: ["test/package/*.test.ts"],
   /** Tests that only compute, and for long: the simulator, the script on virtual time, and the largest properties. */
   proof: [
-    "test/sim/{simulate,mutants,exhaustive,gossip-scale,idle}.test.ts",
+    "test/sim/{simulate,mutants,exhaustive,gossip-scale,idle,quiet-hubs,endless-runs}.test.ts",
     "test/cost/{applied-password,changed-keys,conditions,counts,current,deployed-residency,earlier-rows,fallback,frequent-edits,images,late-crowds,mechanisms,overloaded-origin,page-gate,popular-pages,quiet-hubs,quiet-site,replicas,round-trips,slow-objects,slow-requests,strict-ranges,warming,watched-site,ways}.test.ts",
     "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz,manual/promises}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
