@@ -40,7 +40,7 @@ export class RepairAlarm {
     this.#isReading = false;
     const wanted = this.#at;
     if (wanted !== undefined && (stored === undefined || wanted < stored)) this.#ports.setAlarm(wanted);
-    // An overdue alarm is about to fire. If the platform has lost it, it must not hold back the next one.
+    // An overdue alarm is about to fire. It is not noted: if the platform had lost it, no later alarm would be set.
     else if (stored !== undefined && stored > this.#ports.now()) this.#at = stored;
   }
 
