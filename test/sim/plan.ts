@@ -206,6 +206,11 @@ export interface Plan extends OriginPlan {
   readonly sameForAll?: boolean | undefined;
   /** Whether pending timers hold clocks back, as on the platform (held-clock.ts). */
   readonly holdsClocks?: boolean;
+  /**
+   * Whether idle hubs are evicted; in half of the runs if absent. The others stand for hubs that traffic keeps awake.
+   * Both are needed, because a new instance can hide a fault in what the last one remembered.
+   */
+  readonly evictsHubs?: boolean;
   /** Whether shards encode text. Otherwise all their coders are busy. */
   readonly encodes?: boolean;
   /** Forms have a route with residency in this region, so they pass a shard. */

@@ -25,6 +25,7 @@ export function quietRepairs(chance: Chance): Partial<Plan> {
   const [isDeployed, isMonitored] = [chance.is(0.5), chance.is(0.5)];
   return {
     regions: REGIONS.map((region) => regionOf(region, 1, chance)),
+    evictsHubs: true,
     lasts: repairedAt + 1,
     steps: inOrder([
       ...[FAR, NEAR].flatMap((region): Step[] => [
@@ -50,6 +51,7 @@ export function removedHubs(chance: Chance): Partial<Plan> {
   return {
     regions: REGIONS.map((region) => regionOf(region, 1, chance)),
     objects: ["article"],
+    evictsHubs: true,
     lasts: removedAt + 30_000,
     steps: inOrder([
       ...REGIONS.map((region) => requestAt(3_000, region)),
