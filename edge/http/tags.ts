@@ -2,7 +2,7 @@
 // than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/http/tag-headers.ts reads
 // the tags from the headers.
 
-import { tagsIn } from "../../config/runtime/http/tag-headers.ts";
+import { TAG_HEADERS, tagsIn } from "../../config/runtime/http/tag-headers.ts";
 import type { HeadersList } from "./headers-list.ts";
 import { OWN_TARGETED_HEADER } from "./targeted.ts";
 
@@ -17,6 +17,21 @@ export const tagsOf = (headers: HeadersList): string[] => tagsIn(headers).slice(
 
 /** Whether a response has more tags than the limit, and so must not be stored. */
 export const hasTooManyTags = (headers: HeadersList): boolean => tagsIn(headers).length > MAX_TAGS;
+
+/**
+ * Whether `name` is a header with tags, in which a 304 has no tag that the stored response lacks. The stored list then
+ * stays, because an origin that renders nothing for a 304 may know only some of the page's tags.
+ * **Decided: two lists are never joined.** Tags that change with each release would pile up until they pass `MAX_TAGS`.
+ */
+export function addsNoTag(name: string, stored: HeadersList, update: HeadersList): boolean {
+  const split = TAG_HEADERS.get(name);
+  if (split === undefined) return false;
+  // Purges ignore case, but `Cache-Group-Invalidation` does not.
+  const spell = (tag: string): string => (name === "cache-groups" ? tag : tag.trim().toLowerCase());
+  const tagsOfHeader = (headers: HeadersList): string[] => split(headers.get(name) ?? "").map(spell);
+  const known = new Set(["", ...tagsOfHeader(stored)]);
+  return tagsOfHeader(update).every((tag) => known.has(tag));
+}
 
 /**
  * Moves the tags in a route's `tagHeader` to `Edge-Cache-Tag`. Every tier reads that header without knowing the route,

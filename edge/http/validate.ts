@@ -12,6 +12,7 @@ import { HeadersList } from "./headers-list.ts";
 import { parseHttpDate } from "./http-date.ts";
 import { isNoncePolicy } from "./nonce.ts";
 import type { Policy, StoredResponse } from "./stored-response.ts";
+import { addsNoTag } from "./tags.ts";
 
 type Validated = Pick<StoredResponse, "status" | "headers">;
 
@@ -159,8 +160,8 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
 
 /**
  * The stored response's headers after a 304 that applies to it (RFC 9111 section 3.2). Each header of the update
- * replaces all lines with its name, except the tag and the headers that describe the bytes. Age and Date come from the
- * update or are removed: the old ones would falsify the response's age.
+ * replaces all lines with its name, except the ETag, the headers that describe the bytes, and a list of tags that adds
+ * no tag. Age and Date come from the update or are removed: the old ones would falsify the response's age.
  */
 export function mergeNotModified(
   stored: Pick<StoredResponse, "headers">,
@@ -170,7 +171,10 @@ export function mergeNotModified(
   const replaced = new Set(["age", "date", DROPPED_AT_HEADER]);
   for (const at of update.headers.all(DROPPED_AT_HEADER)) incoming.set(DROPPED_AT_HEADER, at);
   const stays = (name: string): boolean =>
-    name === "etag" || isOfBytes(stored.headers, name) || isOfBytes(incoming, name);
+    name === "etag" ||
+    isOfBytes(stored.headers, name) ||
+    isOfBytes(incoming, name) ||
+    addsNoTag(name, stored.headers, incoming);
   if (update.headers.has(HOOK_HEADERS.original)) {
     // The hook has run again. If it no longer adds a lifetime, because the page is now private, the old one must go.
     for (const name of stored.headers.get(HOOK_HEADERS.added)?.split(" ") ?? [])

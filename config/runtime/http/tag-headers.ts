@@ -6,19 +6,25 @@ import { LIMITS } from "../../limits.ts";
 import type { ReadableHeaders } from "./sign-of-cache.ts";
 import { listOf } from "./structured.ts";
 
+/** The headers that list tags, each with the function that splits its value. */
+export const TAG_HEADERS: ReadonlyMap<string, (value: string) => string[]> = new Map([
+  ["cache-tag", (value: string) => value.split(",")],
+  ["edge-cache-tag", (value: string) => value.split(",")],
+  // Several lines were joined with commas, which no key contains.
+  ["surrogate-key", (value: string) => value.split(/[ ,]/)],
+  ["cache-groups", groupsIn],
+]);
+
 /** All tags of a response as they are written, without duplicates, in the order of their headers. */
 export function tagsIn(headers: ReadableHeaders): string[] {
-  const found = [
-    ...(headers.get("cache-tag")?.split(",") ?? []),
-    ...(headers.get("edge-cache-tag")?.split(",") ?? []),
-    // Several lines were joined with commas, which no key contains.
-    ...(headers.get("surrogate-key")?.split(/[ ,]/) ?? []),
-    ...groupsIn(headers.get("cache-groups")),
-  ];
   const tags = new Set<string>();
-  for (const text of found) {
-    const tag = text.trim();
-    if (isTag(tag)) tags.add(tag);
+  for (const [name, split] of TAG_HEADERS) {
+    const value = headers.get(name);
+    if (value === undefined) continue;
+    for (const text of split(value)) {
+      const tag = text.trim();
+      if (isTag(tag)) tags.add(tag);
+    }
   }
   return [...tags];
 }

@@ -172,6 +172,32 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
   });
 
   test.each([
+    ["surrogate-key", "site product-7", "site"],
+    ["surrogate-key", "site product-7", ""],
+    ["surrogate-key", "site product-7", "SITE"],
+    ["cache-tag", "site,product-7,tea", "tea, site"],
+    ["edge-cache-tag", "site, product-7", "site,"],
+    ["cache-groups", '"site", "product 7"', '"site";a=1'],
+  ])("it keeps %s: %s if it has only %j", (name, stored, update) => {
+    expect(merged({ [name]: stored }, { [name]: update })).toEqual({ [name]: stored });
+  });
+
+  test.each([
+    ["surrogate-key", "site release-1", "site release-2"],
+    ["cache-tag", "product-70", "product-7"],
+    ["cache-groups", '"a b"', '"a"'],
+    ["cache-groups", '"site"', '"Site"'],
+  ])("it replaces %s: %s by %s, which has a new tag", (name, stored, update) => {
+    expect(merged({ [name]: stored }, { [name]: update })).toEqual({ [name]: update });
+  });
+
+  test("a new tag in one header takes none from another header", () => {
+    const stored = { "surrogate-key": "site product-7", "cache-tag": "release-1" };
+    const update = { "surrogate-key": "site", "cache-tag": "release-2" };
+    expect(merged(stored, update)).toEqual({ ...stored, "cache-tag": "release-2" });
+  });
+
+  test.each([
     "content-encoding",
     "content-length",
     "content-md5",
