@@ -229,8 +229,12 @@ export class Negotiation {
     const buffer = new BodyBuffer("whole", this.#ports.hold);
     const reader = buffer.read();
     land({ ...shared, buffer });
-    void pump(this.#ports.after, body.open(), buffer, body.length);
+    const arrived = pump(this.#ports.after, body.open(), buffer, body.length);
     const coded = this.#inEncoding(wanted, { ...result, body: { ...body, open: () => reader } });
+    // Joining must not last until the body has been read. A download of segments may leave it unread for a minute, and
+    // new requests would get the old file even after a purge's settle time.
+    const hasEncoder = result.encodable && coded.headers.has("content-encoding");
+    if (!hasEncoder) void arrived.then(endSoon);
     // An encoder ends some tasks after its input. Until then nothing is stored, so requests must still find this body.
     const encoded = watched(sourceOf(coded.body), () => {
       endSoon();

@@ -232,6 +232,26 @@ describe("one plain object in several encodings", () => {
     expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
   });
 
+  test("cannot be joined once its body has arrived whole, although nobody has read it", async () => {
+    const world = new World();
+    const fills = [];
+    world.upstream = (request) => {
+      const result = world.negotiation.fetch(request, routeOf(world.config, request.context.route));
+      fills.push(result);
+      // Like a download of segments, the shard leaves the body unread.
+      return new Promise(() => undefined);
+    };
+    void world.get("identity");
+    const pipe = (await world.only()).stream(200, PAGE);
+    pipe.write(TEXT);
+    pipe.end();
+    await world.settle();
+    await world.pass(1);
+    void world.get("gzip");
+    await world.settle();
+    expect([fills.length, world.requests.length]).toEqual([2, 1]);
+  });
+
   test("costs the origin one request although a form changes another URL meanwhile", async () => {
     const world = new World();
     const first = world.get("br, gzip");
