@@ -24,6 +24,10 @@ interface ServerOptions {
   readonly isLenient?: boolean;
   /** Its 416 has no `Content-Range`. */
   readonly hidesLength?: boolean;
+  /** Its `Content-Range` repeats the requested end, even beyond the file. */
+  readonly isSloppy?: boolean;
+  /** Its response to a range that it does not know. By default a 500. */
+  readonly failure?: object;
 }
 
 /** A site with one file. Its server knows only `bytes=FIRST-` and `bytes=FIRST-LAST`, and sends 500 for other ranges. */
@@ -79,7 +83,7 @@ class FileSite {
   }
 
   #respond(request: Headers): ReturnType<SiteOptions["pageAt"]> {
-    const { size, isLenient, hidesLength } = this.#options;
+    const { size, isLenient, hidesLength, isSloppy, failure } = this.#options;
     const etag = `"${this.version}"`;
     const range = (request.get("if-range") ?? etag) === etag ? request.get("range")?.slice("bytes=".length) : undefined;
     const headers = { "content-type": "video/mp4", "accept-ranges": "bytes", etag };
@@ -88,12 +92,12 @@ class FileSite {
     if (request.get("if-none-match") === etag) return { takes: TAKES, status: 304, headers };
     if (range === undefined) return { takes: TAKES, body: this.file, headers };
     const [, from, to] = /^(\d+)-(\d*)$/.exec(range) ?? [];
-    if (from === undefined) return { ...error, status: 500 };
+    if (from === undefined) return { ...error, status: 500, ...failure };
     const [first, last] = [Number(from), to ? Number(to) : size - 1];
     if (first >= size || (last >= size && !isLenient))
       return { ...error, status: 416, headers: hidesLength ? {} : { "content-range": `bytes */${size}` } };
     const body = this.file.slice(first, last + 1);
-    const part = { "content-range": `bytes ${first}-${first + body.length - 1}/${size}` };
+    const part = { "content-range": `bytes ${first}-${isSloppy ? last : first + body.length - 1}/${size}` };
     return { takes: TAKES, status: 206, body, headers: { ...headers, ...part } };
   }
 }
@@ -171,6 +175,19 @@ describe.each([
     const files = await FileSite.start(from, { size: SOUND, route });
     expect(await files.play("-500")).toMatchObject({ status: 500 });
     expect(await files.play()).toMatchObject({ status: 200 });
+  });
+
+  test.each([
+    ["a 500", {}, {}],
+    ["a 500 whose status has a TTL", {}, { ttl: { byStatus: { 500: 10 } } }],
+    ["a 400 with max-age", { status: 400, cacheControl: "max-age=3600" }, {}],
+  ])("after an unusable 206, %s for one visitor's range is neither shared nor stored", async (_, failure, route) => {
+    const server = { size: SOUND, isLenient: true, isSloppy: true, failure };
+    const files = await FileSite.start(from, { ...server, route: { ...SAME_FOR_ALL, ...route } });
+    const others = [1, 2, 3].map(() => files.request("0-999", { after: 50 }));
+    const visits = await files.site.until(Promise.all([files.request("-500"), ...others]));
+    visits.push(await files.play("0-999"));
+    expect(visits.map(({ status }) => status)).toEqual([failure.status ?? 500, 206, 206, 206, 206]);
   });
 
   test("a range beyond the end with an outdated If-Range gets the whole file", async () => {

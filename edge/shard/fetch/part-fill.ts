@@ -154,11 +154,13 @@ function refusesOwnRange(
 }
 
 /**
- * Whether a response is an error for one client's own fill, which sent that client's range. The error must not be
- * stored for other clients.
+ * Whether a response is an error that one client's range may have caused, so that no other client may get it. That is
+ * so in a client's own fill, and in a shared fill that is repeated with a client's range.
+ * **Decided: the error of any other shared fill is shared.** Otherwise a failing origin would get a request from each
+ * client that waits.
  */
-export const mayBeErrorOfRange = ({ part, flight }: Fetch, { status }: UpstreamResponse): boolean =>
-  status >= 400 && part?.kind === "verbatim" && !flight.shared;
+export const mayBeErrorOfRange = ({ part, flight, followsPart }: Fetch, { status }: UpstreamResponse): boolean =>
+  status >= 400 && part?.kind === "verbatim" && (!flight.shared || followsPart === true);
 
 /** Whether the stored file stays, although its revalidation has brought a 206 (`UNCONFIRMED_MILLIS`). */
 const leavesStored = ({ now }: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean =>

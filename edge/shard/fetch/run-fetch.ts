@@ -132,9 +132,10 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
   const bornAt = bornAtOfResponse(response);
   if (fetch.part !== undefined && (response.status === 206 || response.status === 416)) {
     return concludePart(ports, { ...fetch, part: fetch.part }, { ...fetched, bornAt }).then((result) =>
-      result.kind === "again" ? runFetch(ports, { ...fetch, part: result.part }) : result,
+      result.kind === "again" ? runFetch(ports, { ...fetch, part: result.part, followsPart: true }) : result,
     );
   }
+  const isOfRange = mayBeErrorOfRange(fetch, response);
   const decision = decideStore(
     { method: request.method, url: fetch.url, headers: request.headers, personal: fetch.personal },
     { status: response.status, headers: response.headers, bornAt, receivedAt: response.responseAt },
@@ -143,13 +144,13 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
   if (decision.kind === "refuse" || response.meta?.personal === true || request.method !== "GET") {
     const reason = decision.kind === "refuse" ? decision.reason : request.method === "GET" ? "personal" : "method";
     const isShareable = decision.kind === "refuse" && decision.shareable && response.meta?.personal !== true;
-    return passOn(ports, fetch, fetched, { reason, isShareable });
+    return passOn(ports, fetch, fetched, { reason, isShareable: isShareable && !isOfRange });
   }
   // mutant: error-stored-instead
   if (wouldReplaceByError(ports, fetch, response.status) || isOneClientsError(ports, fetch, response)) {
-    return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal });
+    return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal && !isOfRange });
   }
-  if (wouldEvictFile(ports, fetch, response) || mayBeErrorOfRange(fetch, response))
+  if (wouldEvictFile(ports, fetch, response) || isOfRange)
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
   return keep(ports, fetch, fetched, {
     status: response.status,
