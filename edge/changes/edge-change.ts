@@ -67,7 +67,7 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   const { url, config, route, hasPassword } = serving.admitted;
   const { method, headers: request } = serving;
   if (extentOf(method, route) === undefined) return undefined;
-  const purge = announcedPurge(method, url, upstreamResponse);
+  const purge = announcedPurge(method, url, upstreamResponse, config.aliases);
   const { status, headers: response } = upstreamResponse;
   const completed = { method, url, route, request, hasPassword, status, response, at: edge.now() };
   const purging = purgingRouteOf(completed, serving.admitted);
@@ -133,8 +133,7 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   const { admitted, method, headers } = serving;
   const { meta, status } = response;
   // mutant: passed-changes-unreported, with undefined
-  const change =
-    extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config.routes, headers);
+  const change = extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config, headers);
   const stored = { url: keyOfAdmitted(admitted, headers).url, regions: meta?.keptIn ?? [] };
   // If the route says `everywhere`, the tier that contacted the origin has seen to that.
   const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));

@@ -32,10 +32,10 @@ export function changeOf(
   method: string,
   url: string,
   response: Pick<UpstreamResponse, "status" | "headers">,
-  routes: readonly Route[],
+  { routes, aliases }: Pick<Config, "routes" | "aliases">,
   request: HeadersList = new HeadersList(),
 ): Change | undefined {
-  const changed = invalidatedUrls(method, response.status, url, response.headers);
+  const changed = invalidatedUrls(method, response.status, url, response.headers, aliases);
   if (changed.length > 0) {
     const referrer = normalizeUrl(request.get("referer") ?? "");
     const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;

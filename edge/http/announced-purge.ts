@@ -3,6 +3,7 @@
 // Invariant: only a successful unsafe request announces a purge, and only for its own site. A cached response can
 // therefore never cause one, and one site cannot remove another's entries.
 
+import { type Aliases, withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { HeadersList } from "./headers-list.ts";
@@ -22,13 +23,14 @@ export function announcedPurge(
   method: string,
   url: string,
   { status, headers }: { readonly status: number; readonly headers: Pick<HeadersList, "get"> },
+  aliases: Aliases = {},
 ): AnnouncedPurge | undefined {
   const value = headers.get("x-cache-invalidate");
   if (value === undefined || !isChange(method, status)) return undefined;
   const site = `${new URL(url).origin}/`;
   // A path may contain commas.
   const members = value.split(/,\s+|,(?=\/|https?:|$)/);
-  const named = [...new Set(members.flatMap((member) => urlOnSite(member.trim(), site) ?? []))];
+  const named = [...new Set(members.flatMap((member) => urlOnSite(member.trim(), site, aliases) ?? []))];
   if (named.length === 0) return undefined;
   if (named.length > ANNOUNCED_PATHS) return { urls: [], prefixes: [site] };
   return {
@@ -37,12 +39,14 @@ export function announcedPurge(
   };
 }
 
-function urlOnSite(member: string, site: string): string | undefined {
+/** The URL that a member of the list names; undefined unless that is on the site or one of its aliases. */
+function urlOnSite(member: string, site: string, aliases: Aliases): string | undefined {
   if (!/^(?:\/|https?:\/\/)/i.test(member) || !URL.canParse(member, site)) return undefined;
   const named = new URL(member, site);
   named.hash = "";
   const normal = normalizeUrl(named.href);
-  return normal.kind === "url" && normal.url.startsWith(site) ? purgeSpelling(normal.url) : undefined;
+  const url = normal.kind === "url" ? withoutAlias(aliases, normal.url) : undefined;
+  return url?.startsWith(site) ? purgeSpelling(url) : undefined;
 }
 
 /** The longest prefix that covers a pattern. Prefixes consist of whole segments. */

@@ -3,6 +3,7 @@
 // so that one site cannot remove another's entries.
 
 import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
+import { type Aliases, withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import type { HeadersList } from "./headers-list.ts";
 
 /** Groups that one response may invalidate: each is searched for in every entry. */
@@ -23,10 +24,16 @@ export const isIdempotent = (method: string): boolean => IDEMPOTENT.has(method);
 
 /**
  * The URLs whose stored responses a response invalidates. For a successful unsafe method these are the target and the
- * same-origin URLs in `Location` and `Content-Location`. Absolute, without fragments and duplicates; none if the
- * request failed.
+ * same-origin URLs in `Location` and `Content-Location`, where an alias counts as its site. Absolute, without fragments
+ * and duplicates; none if the request failed.
  */
-export function invalidatedUrls(method: string, status: number, url: string, response: HeadersList): string[] {
+export function invalidatedUrls(
+  method: string,
+  status: number,
+  url: string,
+  response: HeadersList,
+  aliases: Aliases = {},
+): string[] {
   if (!isChange(method, status)) return [];
   const urls = new Set<string>([url]);
   for (const name of ["location", "content-location"]) {
@@ -34,7 +41,8 @@ export function invalidatedUrls(method: string, status: number, url: string, res
     if (reference === undefined || !URL.canParse(reference, url)) continue;
     const named = new URL(reference, url);
     named.hash = "";
-    if (named.origin === new URL(url).origin) urls.add(named.href);
+    const onSite = withoutAlias(aliases, named.href);
+    if (URL.parse(onSite)?.origin === new URL(url).origin) urls.add(onSite);
   }
   return [...urls];
 }

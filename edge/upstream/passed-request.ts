@@ -2,14 +2,14 @@
 // one. What the request changed is invalidated before its response is released (RFC 9111 section 4.4), so that a client
 // that writes and then reads never gets the old response.
 
-import type { Route } from "../../config/schema/schema.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import { type ChangeExtent, changeOf, extentOf } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import type { TierRequest, Upstream, UpstreamFailure, UpstreamRequest, UpstreamResponse } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 
 export interface PassPorts {
-  readonly routes: readonly Route[];
+  readonly config: Pick<Config, "routes" | "aliases">;
   readonly upstream: Upstream;
   /** Applies a change. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects. */
   readonly invalidate: (
@@ -30,12 +30,12 @@ export interface Passed {
 export async function pass(
   request: UpstreamRequest,
   route: Route,
-  { routes, upstream, invalidate }: PassPorts,
+  { config, upstream, invalidate }: PassPorts,
 ): Promise<Passed | UpstreamFailure> {
   const result = await upstream(request);
   if (result.kind === "failure") return result;
   const extent = extentOf(request.method, route);
-  const change = extent && changeOf(request.method, request.context.url, result, routes, request.headers);
+  const change = extent && changeOf(request.method, request.context.url, result, config, request.headers);
   const failed = change && (await invalidate(change, extent, result));
   const { reason, detail } = bypassReason(request, route);
   const { status, origin, whyPrimary } = result;

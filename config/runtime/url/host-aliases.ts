@@ -5,7 +5,8 @@
 import { memoizedFor } from "../memoized.ts";
 import { normalizeUrl, pathStart } from "./normal-url.ts";
 
-type Aliases = Readonly<Record<string, string>>;
+/** The site of each alias, as in the setting `aliases`. */
+export type Aliases = Readonly<Record<string, string>>;
 
 const siteOf = (aliases: Aliases, host: string): string | undefined =>
   Object.hasOwn(aliases, host) ? aliases[host] : undefined;

@@ -221,8 +221,8 @@ describe("everywhere", () => {
 const SITE = "https://site.test";
 const routes = [routeSchema.parse({ name: "pages", origin: "site" })];
 const changedBy = (target: string, status = 200, request = new HeadersList()): string[] | undefined =>
-  changeOf("POST", SITE + target, { status, headers: new HeadersList() }, routes, request)?.urls.map((url) =>
-    url.slice(SITE.length),
+  changeOf("POST", SITE + target, { status, headers: new HeadersList() }, { routes, aliases: {} }, request)?.urls.map(
+    (url) => url.slice(SITE.length),
   );
 
 /** Whether a POST invalidates what is stored for another URL. */
@@ -304,7 +304,7 @@ test.each([
     method,
     `${SITE}/a`,
     { status, headers: new HeadersList() },
-    [routeSchema.parse(ROUTE)],
+    { routes: [routeSchema.parse(ROUTE)], aliases: {} },
     request,
   );
   expect(change?.urls.map((url) => url.slice(SITE.length))).toEqual(expected);

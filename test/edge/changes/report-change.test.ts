@@ -71,12 +71,7 @@ class Edge {
   async post(path: string, headers: Record<string, string> = {}, extent: ChangeExtent = "region") {
     const serving = this.#serving(path);
     const { url, config } = serving.admitted;
-    const change = changeOf(
-      "POST",
-      url,
-      { status: 303, headers: HeadersList.from(Object.entries(headers)) },
-      config.routes,
-    );
+    const change = changeOf("POST", url, { status: 303, headers: HeadersList.from(Object.entries(headers)) }, config);
     if (change === undefined) throw new Error("nothing has changed");
     return this.#ended(
       await invalidate(

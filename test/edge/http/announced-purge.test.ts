@@ -6,10 +6,12 @@ import { headersOf } from "./exchange.ts";
 
 const SITE = "https://blog.example";
 
+const ALIASES = { "www.blog.example": "blog.example", "www.other.example": "other.example" };
+
 /** The paths of the purge. A prefix ends in an asterisk. */
 function purged(value: string, method = "PUT", status = 200): string[] | undefined {
   const headers = headersOf({ "x-cache-invalidate": value });
-  const purge = announcedPurge(method, `${SITE}/ghost/api/admin/posts/1/`, { status, headers });
+  const purge = announcedPurge(method, `${SITE}/ghost/api/admin/posts/1/`, { status, headers }, ALIASES);
   return purge && [...purge.urls, ...purge.prefixes.map((prefix) => `${prefix}*`)].map((url) => url.replace(SITE, ""));
 }
 
@@ -23,6 +25,8 @@ test.each([
   ["/tag/n*/rss/", ["/tag/*"]],
   ["/search?*", ["/search*"]],
   [`${SITE}/café#top`, ["/caf%C3%A9"]],
+  ["https://www.blog.example/a, https://www.blog.example/tag/*", ["/a", "/tag/*"]],
+  ["/a, https://www.other.example/*, http://www.blog.example/b, https://www.blog.example:8443/c", ["/a"]],
 ])("%s purges %j", (value, paths) => {
   expect(purged(value)).toEqual(paths);
 });

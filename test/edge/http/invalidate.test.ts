@@ -39,6 +39,22 @@ describe("RFC 9111 section 4.4: what a change invalidates", () => {
   ])("it also ends %s", (_name, response, expected) => {
     expect(invalidatedUrls("POST", 201, URL_, headersOf(response))).toEqual([URL_, ...expected]);
   });
+
+  test.each([
+    ["https://www.shop.example/c?d#top", ["https://shop.example/c?d"]],
+    ["//WWW.shop.example:443/c", ["https://shop.example/c"]],
+    ["https://www.other.example/c", []],
+    ["http://www.shop.example/c", []],
+    ["https://www.shop.example:8443/c", []],
+    ["mailto:ann@www.shop.example", []],
+  ])("with aliases, %s also ends %j", (reference, expected) => {
+    const aliases = { "www.shop.example": "shop.example", "www.other.example": "other.example" };
+    for (const name of ["location", "content-location"])
+      expect(invalidatedUrls("POST", 303, URL_, headersOf({ [name]: reference }), aliases)).toEqual([
+        URL_,
+        ...expected,
+      ]);
+  });
 });
 
 describe("RFC 9875: which groups a change invalidates", () => {

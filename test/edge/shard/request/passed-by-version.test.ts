@@ -44,8 +44,8 @@ function history(...all: readonly NonNullable<ConfigInput["routes"]>[]): Config[
   return configs;
 }
 
-const changed = ({ routes }: Config, path: string): readonly string[] | undefined =>
-  changeOf("PUT", `https://shop.example${path}`, { status: 200, headers: new HeadersList() }, routes)?.urls;
+const changed = (config: Config, path: string): readonly string[] | undefined =>
+  changeOf("PUT", `https://shop.example${path}`, { status: 200, headers: new HeadersList() }, config)?.urls;
 
 test("a change is reported if any version since the deployment may have stored the response, although the present one bypasses the cache", () => {
   const [, cachesAll, bypasses, again] = history([PAGES], [LIVE, ACCOUNT, PAGES], [ACCOUNT, LIVE, PAGES]) as [
