@@ -36,13 +36,14 @@ export function invalidatedUrls(
 ): string[] {
   if (!isChange(method, status)) return [];
   const urls = new Set<string>([url]);
+  const { origin } = new URL(url);
   for (const name of ["location", "content-location"]) {
     const reference = response.get(name);
     if (reference === undefined || !URL.canParse(reference, url)) continue;
     const named = new URL(reference, url);
     named.hash = "";
     const onSite = withoutAlias(aliases, named.href);
-    if (URL.parse(onSite)?.origin === new URL(url).origin) urls.add(onSite);
+    if (named.origin === origin || onSite.startsWith(`${origin}/`)) urls.add(onSite);
   }
   return [...urls];
 }
