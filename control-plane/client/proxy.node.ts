@@ -1,6 +1,6 @@
 // Chooses the proxy for calls to the control API, from HTTPS_PROXY and NO_PROXY. A local run never has one: a proxy
 // cannot reach it, and must not see its admin token. Only a local run is on loopback or speaks plain HTTP.
-// It uses no package, because the standalone relay and the GitHub Action have none.
+// It also rewrites the variables for wrangler. It uses no package, because the standalone relay and the GitHub Action have none.
 
 import http from "node:http";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
@@ -20,9 +20,10 @@ function isExempt(url: URL, entry: string): boolean {
 /** Whether undici accepts this address. It throws if it cannot decode the credentials. */
 function isUsable(address: string): boolean {
   try {
-    const { protocol, username, password } = new URL(address);
+    const { protocol, username, password, pathname, search, hash } = new URL(address);
     decodeURIComponent(`${username}:${password}`);
-    return /^(?:https?|socks5?):$/.test(protocol);
+    // After an unescaped `/`, `?` or `#` in a password, its beginning would be printed as the proxy's port.
+    return /^(?:https?|socks5?):$/.test(protocol) && !`${pathname}${search}${hash}`.includes("@");
   } catch {
     return false;
   }
@@ -34,21 +35,44 @@ export function proxyFor(api: string, env: NodeJS.ProcessEnv = process.env): URL
   const exemptions = (env.no_proxy || env.NO_PROXY)?.match(/[^,\s]+/g) ?? [];
   if (url.protocol !== "https:" || isLoopback(url.hostname)) return undefined;
   if (exemptions.some((entry) => isExempt(url, entry))) return undefined;
-  // An empty lower-case variable overrides its upper-case form.
-  const variable = "https_proxy" in env ? "https_proxy" : "HTTPS_PROXY";
+  const address = addressIn(effectiveName("https_proxy", env), env);
+  return address === "" ? undefined : new URL(address);
+}
+
+/** Rewrites the proxies' variables as URLs, the only form that wrangler and undici accept. Throws an `InvalidProxyError`. */
+export function normalizeProxyVariables(env: NodeJS.ProcessEnv = process.env): void {
+  for (const name of ["https_proxy", "http_proxy"]) {
+    const variable = effectiveName(name, env);
+    if (env[variable]) env[variable] = addressIn(variable, env);
+  }
+}
+
+/** A lower-case variable overrides its upper-case form, even if it is empty. */
+const effectiveName = (name: string, env: NodeJS.ProcessEnv): string => (name in env ? name : name.toUpperCase());
+
+/** The proxy's URL in a variable, or "" for none. */
+function addressIn(variable: string, env: NodeJS.ProcessEnv): string {
   const value = env[variable]?.trim();
-  if (!value) return undefined;
+  if (!value) return "";
   // curl accepts a proxy without a scheme, so many machines have one. Its socks5h is undici's socks5.
   const address = value.includes("://") ? value.replace(/^socks5h:/i, "socks5:") : `http://${value}`;
-  if (isUsable(address)) return new URL(address);
+  if (isUsable(address)) return address;
   throw new InvalidProxyError(`${variable} must be a proxy's URL, such as http://proxy.example.com:3128`);
 }
 
-/** Sends this process's `fetch` through the proxy for `api`. Before 24.14, Node cannot do that, and connects directly. */
-export function proxyGlobalFetch(api: string): void {
+/**
+ * Sends this process's `fetch` through the proxy for `api`, and returns that proxy's host, which has no password.
+ * Before 24.14, Node cannot do that, and connects directly.
+ */
+export function proxyGlobalFetch(api: string): string | undefined {
   const { setGlobalProxyFromEnv } = http as { setGlobalProxyFromEnv?: (env: NodeJS.ProcessEnv) => unknown };
-  if (setGlobalProxyFromEnv === undefined) return;
-  const proxy = proxyFor(api)?.href;
+  if (setGlobalProxyFromEnv === undefined) return undefined;
+  const proxy = proxyFor(api);
   // Without `http_proxy`, Node reads the process's own HTTP_PROXY, and throws if that is no URL.
-  if (proxy !== undefined) setGlobalProxyFromEnv({ http_proxy: proxy, https_proxy: proxy });
+  if (proxy !== undefined) setGlobalProxyFromEnv({ http_proxy: proxy.href, https_proxy: proxy.href });
+  return proxy?.host;
 }
+
+/** Names the proxy through which `api` is called, and the way around it. `proxy` is its host. */
+export const describeProxy = (api: string, proxy: string): string =>
+  `Calls use the proxy ${proxy}, from HTTPS_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY`;

@@ -5,10 +5,10 @@ import { parseArgs } from "node:util";
 import { printable } from "../../config/runtime/text/printable.ts";
 import { isTokenText, serviceTokenError } from "../client/cloudflare-access.ts";
 import { proxyGlobalFetch } from "../client/proxy.node.ts";
-import type { ApiEndpoint } from "../client/transport.web.ts";
 import { lineOf } from "./log.ts";
 import { DEFAULT_LISTEN, defaultState, RELAY_HELP, readListen, readSite } from "./options.node.ts";
 import { type RelayOptions, startRelay } from "./relay.node.ts";
+import type { RelayEndpoint } from "./sender.node.ts";
 
 const USAGE = `Usage: meridian-relay [options]
 
@@ -32,7 +32,7 @@ const OPTIONS = {
   help: { type: "boolean", short: "h" },
 } as const;
 
-function endpointOf(api = process.env.MERIDIAN_API ?? "", token = process.env.MERIDIAN_TOKEN ?? ""): ApiEndpoint {
+function endpointOf(api = process.env.MERIDIAN_API ?? "", token = process.env.MERIDIAN_TOKEN ?? ""): RelayEndpoint {
   if (!/^https?:\/\//i.test(api) || !URL.canParse(api)) {
     throw new Error("give the control API's URL in MERIDIAN_API or --api");
   }
@@ -43,7 +43,7 @@ function endpointOf(api = process.env.MERIDIAN_API ?? "", token = process.env.ME
   if (token.trim() === "" ? !access.clientId : !isTokenText(token.trim())) {
     throw new Error("give a token with the scope purge in MERIDIAN_TOKEN or --token");
   }
-  return { api: new URL(api).origin, token, access };
+  return { api: new URL(api).origin, token, access, proxy: proxyGlobalFetch(api) };
 }
 
 /** Undefined if the user asks for help. Throws for a usage error. */
@@ -63,7 +63,6 @@ function readOptions(): RelayOptions | undefined {
 try {
   process.exitCode = 2;
   const options = readOptions();
-  if (options !== undefined) proxyGlobalFetch(options.endpoint.api);
   process.exitCode = 1;
   if (options === undefined) console.log(USAGE);
   else {

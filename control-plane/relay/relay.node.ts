@@ -9,14 +9,14 @@ import { parseJson } from "../../config/runtime/parse-json.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
-import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
+import { callApi } from "../client/transport.web.ts";
 import { Backlog } from "./backlog.ts";
 import { type Health, isHealthCheck } from "./health.ts";
 import { ageOfJournal, Journal, readJournal } from "./journal.node.ts";
 import { type ListenAddress, listen, type Received, type RelayResponse } from "./listener.node.ts";
 import { quoted, type RelayEvent, type RelayLog, summaryOf } from "./log.ts";
 import { type Purge, translate } from "./purge-forms.ts";
-import { Sender, silenceOf } from "./sender.node.ts";
+import { type RelayEndpoint, Sender, silenceOf, withProxy } from "./sender.node.ts";
 import { onSites, type Sites, wholeCache, widened } from "./sites.ts";
 import { probeOf, type TokenVerdict, unchecked, verdictOf } from "./token-check.ts";
 
@@ -29,7 +29,7 @@ const REQUEST_LINES = { burst: 100, perSecond: 1 };
 
 export interface RelayOptions {
   readonly listen: ListenAddress;
-  readonly endpoint: ApiEndpoint;
+  readonly endpoint: RelayEndpoint;
   /** The hosts that visitors use, if they were given. */
   readonly sites: readonly string[];
   /** The local run's host, if `endpoint` is its API. */
@@ -71,7 +71,7 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   const verdict = await checkToken(options);
   if (verdict.kind === "refused") {
     listener.close();
-    throw new Error(`${verdict.text}. Any unsent purges stay in ${file}`);
+    throw new Error(`${withProxy(verdict.text, options.endpoint)}. Any unsent purges stay in ${file}`);
   }
   let relay: Relay;
   try {
@@ -86,7 +86,8 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   }
   const hosts = options.sites.join(", ") || "the host that each request names";
   const also = options.sites.length === 0 && options.frontDoor !== undefined ? ` and on ${options.frontDoor}` : "";
-  const text = `The relay is ready at http://${hostAndPort(address)}. It purges URLs on ${hosts}${also}, through ${options.endpoint.api}. ${relay.unsent} unsent in ${file}`;
+  const way = withProxy(`It purges URLs on ${hosts}${also}, through ${options.endpoint.api}`, options.endpoint);
+  const text = `The relay is ready at http://${hostAndPort(address)}. ${way}. ${relay.unsent} unsent in ${file}`;
   log({ kind: "listening", text, address: hostAndPort(address) });
   // Scripts read the address from the first line.
   if (verdict.kind !== "accepted") log({ kind: "warning", text: verdict.text });
@@ -102,7 +103,7 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
 async function checkToken({ endpoint, sites, checkMillis = CHECK_MILLIS }: RelayOptions): Promise<TokenVerdict> {
   const distinct = [...new Set(sites)];
   const result = await callApi(endpoint, { path: "/v1/purges", body: probeOf(distinct), timeoutMillis: checkMillis });
-  if (result.kind === "unreachable") return unchecked(silenceOf(endpoint.api, result.cause));
+  if (result.kind === "unreachable") return unchecked(silenceOf(endpoint, result.cause));
   return verdictOf(distinct, result.kind === "response" ? { ...result, json: parseJson(result.text) } : result);
 }
 

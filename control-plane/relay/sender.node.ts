@@ -8,6 +8,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import { API_SCOPE_BURST, API_SCOPES_PER_SECOND } from "../api/access/purge-quota.ts";
 import { CLIENT_LIMITS } from "../client/limits.ts";
 import type { PurgeRequest } from "../client/messages.ts";
+import { describeProxy } from "../client/proxy.node.ts";
 import { pauseAfter } from "../client/retry.ts";
 import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
 import { SCOPE_FIELDS, textOf } from "../purge/scope.ts";
@@ -21,7 +22,7 @@ const GATHER_MILLIS = 100;
 const RATE = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
 
 export interface SenderPorts {
-  readonly endpoint: ApiEndpoint;
+  readonly endpoint: RelayEndpoint;
   readonly backlog: Backlog;
   readonly log: RelayLog;
   /** Called after purges have left the backlog. */
@@ -103,7 +104,7 @@ export class Sender {
 
   async #call(batch: Batch, body: PurgeRequest): Promise<{ outcome: Outcome; retryAfterMillis?: number }> {
     const { endpoint, signal } = this.#ports;
-    const { api, fetch: request = fetch } = endpoint;
+    const { fetch: request = fetch } = endpoint;
     // `AbortSignal.any` would leave an entry in the long-lived signal for each call.
     const call = new AbortController();
     const abort = (event: Event): void => call.abort((event.target as AbortSignal).reason);
@@ -121,7 +122,7 @@ export class Sender {
       case "refused":
         return { outcome: outcomeOf(batch, result), retryAfterMillis: result.retryAfterMillis };
       case "unreachable":
-        return { outcome: { kind: "unavailable", detail: silenceOf(api, result.cause) } };
+        return { outcome: { kind: "unavailable", detail: silenceOf(endpoint, result.cause) } };
     }
   }
 }
@@ -135,9 +136,19 @@ function bodyOf(batch: Batch): PurgeRequest {
   return { ...scopes, soft: severity === "soft", reason: "meridian relay" };
 }
 
+/** The control API, with the host of the proxy through which it is called. */
+export interface RelayEndpoint extends ApiEndpoint {
+  readonly proxy?: string | undefined;
+}
+
+/** `text`, followed by sentences that name the proxy, if there is one. */
+export const withProxy = (text: string, { api, proxy }: RelayEndpoint): string =>
+  proxy === undefined ? text : `${text.replace(/\.$/, "")}. ${describeProxy(api, proxy)}`;
+
 /** Says why an API has not responded. */
-export function silenceOf(api: string, cause: unknown): string {
+export function silenceOf(endpoint: RelayEndpoint, cause: unknown): string {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
   const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  return `no answer from ${api}: ${error instanceof Error ? error.message || error.name : String(error)}`;
+  const reason = error instanceof Error ? error.message || error.name : String(error);
+  return withProxy(`no answer from ${endpoint.api}: ${reason}`, endpoint);
 }

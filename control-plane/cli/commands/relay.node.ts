@@ -2,6 +2,7 @@
 // the API, the token and the site's address are those of the run.
 
 import type { Command } from "commander";
+import { proxyFor } from "../../client/proxy.node.ts";
 import { localSite } from "../../local/installation.node.ts";
 import { lineOf } from "../../relay/log.ts";
 import { DEFAULT_LISTEN, defaultState, RELAY_HELP, readListen, readSite } from "../../relay/options.node.ts";
@@ -45,7 +46,7 @@ async function relay(options: Options, command: Command, terminal: Terminal): Pr
     const frontDoor = localSite(client.api, terminal.folder);
     const running = await startRelay({
       ...addresses,
-      endpoint,
+      endpoint: { ...endpoint, proxy: proxyFor(client.api)?.host },
       frontDoor: frontDoor && new URL(frontDoor).host,
       state: options.state ?? defaultState(terminal.environment),
       log: (event) => terminal.out(lineOf(event, new Date().toISOString(), options.json ? "json" : "text")),

@@ -10,7 +10,7 @@ import { batchesOf, fieldsOf, withoutForeignHosts } from "../../lists/batches.ts
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
-import { proxyGlobalFetch } from "../proxy.node.ts";
+import { describeProxy, proxyGlobalFetch } from "../proxy.node.ts";
 import { NOTHING_TO_REFILL, refillCountError, refillErrors, refillNotes } from "../refill-result.ts";
 import { readInput } from "./read-input.node.ts";
 
@@ -49,7 +49,6 @@ async function deploy(): Promise<void> {
   const names = { clientId: "access-client-id", clientSecret: "access-client-secret" };
   const access = { clientId: input(names.clientId), clientSecret: input(names.clientSecret), names };
   const client = new MeridianClient({ api: input("api"), token: input("token"), access });
-  if (URL.canParse(input("api"))) proxyGlobalFetch(input("api"));
   const scopes = [
     ...listed("urls", readInput),
     ...listed("prefixes", (text) => readInput(text, { usual: "prefix" })),
@@ -123,9 +122,21 @@ async function purge(client: MeridianClient, what: PurgeRequest): Promise<Receip
   return receipt;
 }
 
+/** Uses the environment's proxy, and returns the sentences that name it. Undefined for a direct connection. */
+function useProxy(api: string): string | undefined {
+  const proxy = URL.canParse(api) ? proxyGlobalFetch(api) : undefined;
+  return proxy && `${describeProxy(api, proxy)}.`;
+}
+
+let proxyNote: string | undefined;
 try {
+  proxyNote = useProxy(input("api"));
+  if (proxyNote !== undefined) console.log(proxyNote);
   await deploy();
 } catch (error) {
-  annotate("error", error instanceof Error ? error.message : String(error));
+  const message = error instanceof Error ? error.message : String(error);
+  // A run's summary shows only the annotation.
+  const mayBeProxy = proxyNote !== undefined && error instanceof MeridianError && error.code === "unreachable";
+  annotate("error", mayBeProxy ? `${message}\n${proxyNote}` : message);
   process.exitCode = 1;
 }

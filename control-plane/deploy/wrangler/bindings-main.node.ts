@@ -4,15 +4,10 @@
 
 import { join } from "node:path";
 import { getRegistryPath } from "@cloudflare/workers-utils";
-import {
-  type Unstable_Config,
-  unstable_convertConfigBindingsToStartWorkerBindings,
-  unstable_getDurableObjectClassNameToUseSQLiteMap,
-  unstable_getMiniflareWorkerOptions,
-  unstable_getVarsForDev,
-} from "wrangler";
+import type { Unstable_Config } from "wrangler";
 import type { DeclaredBindings, Emulated } from "../../local/own-code/given-bindings.ts";
 import { hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
+import { wrangler } from "./library.node.ts";
 import { InvalidSettings, readSettings } from "./read-settings.node.ts";
 import { dotenvFiles } from "./wrangler-variables.node.ts";
 
@@ -22,7 +17,7 @@ function read(file = "", folder = ""): DeclaredBindings {
   const { vars = {}, secrets, compatibility_flags: flags = [] } = settings;
   const required = [...(secrets?.required ?? [])];
   const readWith = (list?: { required: string[] }) =>
-    unstable_getVarsForDev(
+    wrangler.unstable_getVarsForDev(
       join(folder, "wrangler.toml"),
       hasOnlyOwnSecrets(folder) ? dotenvFiles() : undefined,
       vars as Record<string, string>,
@@ -33,7 +28,7 @@ function read(file = "", folder = ""): DeclaredBindings {
   // `wrangler dev` drops secrets that `secrets.required` lacks. A deployment needs no such list, so the local run keeps them.
   const found = Object.entries({ ...readWith(), ...(secrets && readWith({ required })) });
   const bindings = Object.entries<{ type: string }>(
-    unstable_convertConfigBindingsToStartWorkerBindings(settings as object) ?? {},
+    wrangler.unstable_convertConfigBindingsToStartWorkerBindings(settings as object) ?? {},
   );
   return {
     variables: Object.fromEntries(found.map(([name, { value }]) => [name, value])),
@@ -64,7 +59,7 @@ const EMULATED = [
 function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
   // A mistake in one of these would reject all bindings.
   const without = { hyperdrive: [], workflows: [], containers: undefined, assets: undefined, site: undefined };
-  const { workerOptions } = unstable_getMiniflareWorkerOptions({ ...settings, ...without });
+  const { workerOptions } = wrangler.unstable_getMiniflareWorkerOptions({ ...settings, ...without });
   return {
     name: settings.name ?? "worker",
     folder: join(folder, ".wrangler", "state", "v3"),
@@ -74,7 +69,7 @@ function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
       ...(settings.images?.binding !== undefined && { images: { [settings.images.binding]: {} } }),
     },
     classes: Object.fromEntries(
-      unstable_getDurableObjectClassNameToUseSQLiteMap(settings.migrations, settings.exports),
+      wrangler.unstable_getDurableObjectClassNameToUseSQLiteMap(settings.migrations, settings.exports),
     ),
   };
 }

@@ -3,15 +3,12 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import {
-  type Unstable_Config,
-  unstable_convertConfigBindingsToStartWorkerBindings,
-  unstable_readConfig,
-} from "wrangler";
+import type { Unstable_Config } from "wrangler";
 import { type BuildSettings, fileOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { wrangler } from "./library.node.ts";
 import { selectionFor } from "./wrangler-variables.node.ts";
 
 /**
@@ -54,7 +51,7 @@ export function readSettings(environment: string | undefined, config: string = w
   if (misread !== undefined) throw new Error(misread);
   // An empty name is the main environment, whatever CLOUDFLARE_ENV says.
   const read = (env: string | undefined) => ({
-    ...unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),
+    ...wrangler.unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),
     environment: env,
   });
   const own = withPlaceOfError(config, () => read(environment));
@@ -69,7 +66,7 @@ export function readSettings(environment: string | undefined, config: string = w
         return [];
       }
     });
-  const bound = Object.keys({ ...own.vars, ...unstable_convertConfigBindingsToStartWorkerBindings(own) });
+  const bound = Object.keys({ ...own.vars, ...wrangler.unstable_convertConfigBindingsToStartWorkerBindings(own) });
   return {
     ...own,
     others,

@@ -4,10 +4,10 @@
 
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { unstable_getVarsForDev } from "wrangler";
 import { devSecrets, hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
 import { shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import { wrangler } from "./library.node.ts";
 import { selectedSettings } from "./read-settings.node.ts";
 import { dotenvFiles, readDotenv } from "./wrangler-variables.node.ts";
 
@@ -26,7 +26,7 @@ export async function secretsForDev(option: string | undefined, say: (text: stri
   }
   const list = secrets && { required: [...(secrets.required ?? [])] };
   const lacking = () =>
-    own.filter(([name]) => !(name in unstable_getVarsForDev(file, undefined, {}, environment, true, list)));
+    own.filter(([name]) => !(name in wrangler.unstable_getVarsForDev(file, undefined, {}, environment, true, list)));
   // This also tells the build that it need not write them.
   process.env.MERIDIAN_DEV_SECRETS = "given";
   for (const [name, value] of lacking()) process.env[name] ??= value;

@@ -5,8 +5,8 @@
 // No message contains a value, except the environment's name.
 
 import { join } from "node:path";
-import { unstable_getVarsForDev } from "wrangler";
 import { PROJECT } from "../../package/locations.node.ts";
+import { wrangler } from "./library.node.ts";
 
 /** The variables that select the login, the account, the API and the Worker, and the place of wrangler's records. */
 const SELECTING = [
@@ -49,7 +49,7 @@ export function readDotenv(folder: string, files: readonly string[], names?: rea
   process.env = { ...own, CLOUDFLARE_LOAD_DEV_VARS_FROM_DOT_ENV: "true", CLOUDFLARE_INCLUDE_PROCESS_ENV: "false" };
   try {
     const only = names && { required: [...names] };
-    const found = unstable_getVarsForDev(join(folder, "wrangler.toml"), [...files], {}, undefined, true, only);
+    const found = wrangler.unstable_getVarsForDev(join(folder, "wrangler.toml"), [...files], {}, undefined, true, only);
     return Object.fromEntries(Object.entries(found).map(([name, { value }]) => [name, `${value}`]));
   } finally {
     process.env = own;

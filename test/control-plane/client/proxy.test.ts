@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { proxyFor } from "../../../control-plane/client/proxy.node.ts";
+import { normalizeProxyVariables, proxyFor } from "../../../control-plane/client/proxy.node.ts";
 import { ZONE_CERTIFICATE, ZONE_KEY } from "../../package/cloudflare/certificate.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 
@@ -59,8 +59,8 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Runs a script with only these variables, and returns its output and exit code. */
-const run = ([script, ...words]: readonly string[], variables: NodeJS.ProcessEnv): Promise<string> =>
+/** Runs a script with only these variables, and returns its output and exit code. It is stopped once it prints `last`. */
+const run = ([script, ...words]: readonly string[], variables: NodeJS.ProcessEnv, last?: RegExp): Promise<string> =>
   new Promise((resolve) => {
     const env = { MERIDIAN_TOKEN: "mrd_a", NODE_EXTRA_CA_CERTS: join(folder, "ca.pem"), HOME: folder, ...variables };
     const child = execFile(
@@ -69,6 +69,7 @@ const run = ([script, ...words]: readonly string[], variables: NodeJS.ProcessEnv
       { cwd: folder, env },
       (error, out, err) => resolve(`${out}${err}exit ${error?.code ?? 0}`),
     );
+    child.stdout?.on("data", (text) => last?.test(text) && child.kill());
     onTestFinished(() => void child.kill());
   });
 const PURGE = ["cli/meridian.mjs", "purge", "--tag", "a"];
@@ -93,6 +94,7 @@ test.each(programs)("%s calls loopback directly, whatever NO_PROXY says", async 
   const output = await run(words, variables);
   expect(received, output).toEqual(["Bearer mrd_a"]);
   expect(requests).toEqual([]);
+  expect(output).not.toContain("the proxy");
 });
 
 test("a refusal names the proxy, but not its password", async () => {
@@ -102,14 +104,73 @@ test("a refusal names the proxy, but not its password", async () => {
   expect(output).not.toMatch(/secret|exit 0/);
 });
 
+const RELAY = programs[1][1].slice(1);
+const proxyUsers = [
+  ...programs.slice(1),
+  ["the command line's relay", ["cli/meridian.mjs", "relay", ...RELAY]],
+] as const;
+
+test.each(proxyUsers)("%s names the proxy that it uses, but not its password", async (_, words) => {
+  const output = await run(words, { ...at(`https://${HOST}`), HTTPS_PROXY: `ann:secret@${address}` });
+  expect(output).toContain(`the proxy ${address}, from HTTPS_PROXY. To connect directly, add ${HOST} to NO_PROXY`);
+  expect(output).not.toContain("secret");
+});
+
+test("the Action's error names a proxy that refuses it", async () => {
+  isRefusing = true;
+  const output = await run(programs[2][1], { ...at(`https://${HOST}`), HTTPS_PROXY: address });
+  expect(output).toMatch(new RegExp(`^::error::.*the proxy ${address}`, "m"));
+});
+
+test("the relay's first line and its warning name a proxy that refuses it", async () => {
+  isRefusing = true;
+  const output = await run(programs[1][1], { ...at(`https://${HOST}`), HTTPS_PROXY: address }, /warning: /);
+  expect(output).toMatch(
+    new RegExp(`^\\S+ listening: .*the proxy ${address}.*\\n\\S+ warning: .*the proxy ${address}`),
+  );
+});
+
+test.each([
+  [
+    { HTTPS_PROXY: "a:1", HTTP_PROXY: "ann:pw@b:2" },
+    { HTTPS_PROXY: "http://a:1", HTTP_PROXY: "http://ann:pw@b:2" },
+  ],
+  [
+    { https_proxy: "socks5h://a:1", HTTPS_PROXY: "un used" },
+    { https_proxy: "socks5://a:1", HTTPS_PROXY: "un used" },
+  ],
+  [{ HTTPS_PROXY: " " }, { HTTPS_PROXY: "" }],
+  [{}, {}],
+])("wrangler gets %j as %j", (given, expected) => {
+  const variables = { ...given };
+  normalizeProxyVariables(variables);
+  expect(variables).toStrictEqual(expected);
+});
+
+test.each([
+  ["loads", ["deploy/wrangler/read-settings.node.ts"]],
+  ["starts", ["cli/meridian.mjs", "wrangler", "--", "--version"]],
+])(
+  "a program that %s wrangler accepts a proxy without a scheme, and names a variable that cannot work",
+  async (_, words) => {
+    expect(await run(words, { HTTPS_PROXY: address, http_proxy: address })).toMatch(/exit 0$/);
+    expect(await run(words, { HTTP_PROXY: "socks4://a:1" })).toMatch(/HTTP_PROXY must be a proxy's URL.*exit 1$/s);
+  },
+);
+
 test("a proxy that is no URL is a usage error", async () => {
   const output = await run(PURGE, { ...at(`https://${HOST}`), HTTPS_PROXY: "http://a b" });
   expect(output).toMatch(/HTTPS_PROXY must be a proxy's URL.*exit 2/s);
 });
 
-test("a proxy whose password cannot be decoded is refused by its variable's name", () => {
-  expect(() => proxyFor("https://b.test", { HTTPS_PROXY: "http://ann:100%@proxy" })).toThrow(/^HTTPS_PROXY must be/);
-});
+test.each(["100%", "12#3", "12/3"])(
+  "a proxy with the unescaped password %s is refused by its variable's name",
+  (password) => {
+    expect(() => proxyFor("https://b.test", { HTTPS_PROXY: `http://ann:${password}@proxy` })).toThrow(
+      /^HTTPS_PROXY must be/,
+    );
+  },
+);
 
 test.each([
   ["https://a.b.test", { NO_PROXY: "c.test, b.test" }, undefined],
