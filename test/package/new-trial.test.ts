@@ -21,12 +21,12 @@ const meridian = async (words, before = "") =>
 const deploy = () => meridian("deploy --trial --yes", `NODE_OPTIONS="$NODE_OPTIONS ${FAST_CLOCK}"`);
 
 /** Until the test ends, Cloudflare itself responds for the hosts that match. */
-function respondFor(hosts, status, headers = {}) {
+function respondFor(hosts, status, headers = {}, body = "") {
   const { visit } = StandInNetwork.prototype;
   const spy = vi.spyOn(network, "visit");
   spy.mockImplementation(async (request) =>
     new URL(request.url).hostname.endsWith(hosts)
-      ? new Response("", { status, headers })
+      ? new Response(body, { status, headers })
       : visit.call(network, request),
   );
   onTestFinished(() => spy.mockRestore());
@@ -56,6 +56,13 @@ test("a trial waits for its certificate, its Worker and its objects, and says so
     /Waiting .*certificate is not ready.*instead of the Worker.*Objects do not answer.* is a hit .*exit 0/,
   );
   expect(output).not.toMatch(ZONE_ADVICE);
+});
+
+test("the token and the way to remove a trial precede the wait, which names Cloudflare's error", async () => {
+  respondFor(SITE, 500, {}, "error code: 1101");
+  expect(await deploy()).toMatch(
+    /MERIDIAN_TOKEN=.*undeploy --trial Checking the trial.*Waiting .*error 1101.*did not pass.*error 1101.*exit 1/,
+  );
 });
 
 test("after a timeout, the printed command fails until the trial works, and then passes", async () => {

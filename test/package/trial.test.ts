@@ -75,7 +75,7 @@ test("own code refuses a trial, also in a project without wrangler.toml", async 
 test("an account without a workers.dev name gets one, and the shop with a hit", async () => {
   const before = files();
   const { shown, code } = await atTerminal(project, `${MERIDIAN} deploy --trial`, "yes", "y", "team", "y");
-  expect(shown).toMatch(/ is a hit [\s\S]*The dashboard:[\s\S]*To purge:.*\nTo measure:.*\nTo check:.*\nTo remove:/);
+  expect(shown).toMatch(/The dashboard:[\s\S]*To purge:.*\nTo measure:.*\nTo check:.*\nTo remove:[\s\S]* is a hit /);
   expect(shown).not.toContain("warning:");
   expect([code, files(), workers()]).toEqual([0, before, [SHOP, `${SHOP}-control`]]);
   followExports(shown);
@@ -250,7 +250,7 @@ test("another Worker is bound only after a yes, also in a temporary account", as
     "yes",
     "yes",
   );
-  expect(shown).toMatch(/experimental[\s\S]*Terms of Service[\s\S]* is a hit [\s\S]*beyond the hour: +https:/);
+  expect(shown).toMatch(/experimental[\s\S]*Terms of Service[\s\S]*beyond the hour: +https:[\s\S]* is a hit /);
   expect([code, account.temporaryAccounts, await textOf(SITE)]).toEqual([0, 1, "App"]);
   expect(await meridian("undeploy --temporary --yes", LOGGED_OUT)).toContain("exit 0");
   expect(workers()).toEqual(["app"]);

@@ -29,19 +29,29 @@ export const limitOfError = (cause: unknown): ObjectLimit | undefined =>
 export const mayBeLimit = (status: number, headers: Readonly<Record<string, unknown>> | undefined): boolean =>
   (status === 429 || status === 503) && headers?.["meridian-request-id"] === undefined;
 
-/** The error's number in plain text, in JSON and in the two kinds of page. */
-const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]*>|>\s*Error )(1027|1102)\b/;
+/** Whether a response may be any error page of Cloudflare's own. */
+export const mayBeErrorPage = (status: number, headers: Readonly<Record<string, unknown>> | undefined): boolean =>
+  status >= 400 && headers?.["meridian-request-id"] === undefined;
 
-/** The limit that a response reports. */
-export function limitOfResponse(response: {
+/** The error's number in plain text, in JSON and in the two kinds of page. */
+const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]*>|>\s*Error )(1\d{3})\b/;
+
+interface ReadResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, unknown>>;
   readonly body?: string;
-}): PlanLimit | undefined {
+}
+
+/** The number in Cloudflare's own error page, such as 1101. */
+export const errorNumberOf = ({ status, headers, body = "" }: ReadResponse): string | undefined =>
+  mayBeErrorPage(status, headers) ? ERROR_NUMBER.exec(body)?.[1] : undefined;
+
+/** The limit that a response reports. */
+export function limitOfResponse(response: ReadResponse): PlanLimit | undefined {
   if (!mayBeLimit(response.status, response.headers)) return undefined;
-  const number = ERROR_NUMBER.exec(response.body ?? "")?.[1];
-  if (number === undefined) return undefined;
-  return number === "1027" ? "worker-requests" : "processor-time";
+  const number = errorNumberOf(response);
+  if (number === "1027") return "worker-requests";
+  return number === "1102" ? "processor-time" : undefined;
 }
 
 /** Whether a limit lasts until the day ends, so that a retry is pointless. */

@@ -1,6 +1,10 @@
 // Checks a trial that was just uploaded, and reports the result. trial-readiness.ts decides how long to wait.
 // A timeout never advises another deployment: that deletes the Workers, so Cloudflare would begin to spread them again.
 
+import { mayBeErrorPage } from "../../../config/runtime/platform/plan-limits.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { routeOf } from "../../../edge/advice/evidence.ts";
+import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 import { arrivalPorts, hostVisitor } from "./arrival.node.ts";
 import type { Output } from "./check-hosts.node.ts";
 import { awaitTrial } from "./trial-readiness.ts";
@@ -9,14 +13,16 @@ import { awaitTrial } from "./trial-readiness.ts";
 export async function checkTrialHosts(
   hosts: Readonly<Record<"site" | "control", string>>,
   version: string,
+  config: Config,
   output: Output,
 ): Promise<string[]> {
-  const [{ fetchHost, now, pause }, visit] = [arrivalPorts(), hostVisitor()];
+  const [{ fetchHost, now, pause }, visit] = [arrivalPorts(undefined, mayBeErrorPage), hostVisitor()];
   if (fetchHost === undefined || visit === undefined)
     return ["Cloudflare's API is on this machine, so no host was asked."];
   const [site, control] = [`https://${hosts.site}`, `https://${hosts.control}`];
   output.err("Checking the trial. Cloudflare may need five minutes to spread a new Worker.");
-  const result = await awaitTrial({ site, control, version }, { fetchHost, visit, now, pause, progress: output.err });
+  const trial = { site, control, version, originOf: (page: string) => originOf(config, page) };
+  const result = await awaitTrial(trial, { fetchHost, visit, now, pause, progress: output.err });
   switch (result.kind) {
     case "ready":
       for (const url of [site, control]) output.out(`${url} reaches this deployment.`);
@@ -27,8 +33,14 @@ export async function checkTrialHosts(
     case "timeout":
       return [
         `${result.cause}.`,
-        "Five minutes have passed, but Cloudflare may need longer. Deploying again would restart the wait.",
+        "Five minutes have passed. Deploying again would restart the wait.",
         "To check again, set the two variables above, and run:  npx meridian doctor",
       ];
   }
+}
+
+/** The URL of a page's origin. The example shop has none: it is a part of the trial. */
+function originOf({ routes, origins }: Config, page: string): string | undefined {
+  const origin = origins[routeOf(routes, page)?.origin ?? ""];
+  return origin === undefined || isExampleOrigin(origin) ? undefined : origin.url;
 }

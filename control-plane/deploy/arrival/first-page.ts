@@ -20,6 +20,7 @@ export type FetchHost = (url: string, headers: Readonly<Record<string, string>>)
 
 /** Where the redirects of a first page end. */
 export interface FirstPage {
+  readonly url: string;
   readonly response: HostResponse;
   /** Whether they return to a URL without having set a cookie. */
   readonly isLoop: boolean;
@@ -35,13 +36,13 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
   for (let url = href + query; ; ) {
     requested.add(url);
     const response = await fetchHost(url, {});
-    if ("error" in response) return { response, isLoop: false, isMeridians: false };
+    if ("error" in response) return { url, response, isLoop: false, isMeridians: false };
     const { status, headers } = response;
     isMeridians &&= isFromMeridian(response);
     hasCookie ||= headers["set-cookie"] !== undefined;
     const next = (status >= 300 && status < 400 && headers.location && resolved(headers.location, url)?.href) || "";
     if (!next.startsWith(href) || requested.has(next) || requested.size > REDIRECTS)
-      return { response, isLoop: requested.has(next) && !hasCookie, isMeridians };
+      return { url, response, isLoop: requested.has(next) && !hasCookie, isMeridians };
     url = next;
   }
 }

@@ -4,27 +4,39 @@
 // A trial has no visitors who would wait, and no zone whose settings could help. arrival.ts checks production.
 
 import { DEPLOYMENT_HEADER, type DeploymentMatch } from "../../../config/deployment/deployment-check.ts";
-import { explainLimit, isDaily, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
+import { errorNumberOf, explainLimit, isDaily, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { isChallenge, WORKERS_DEV_CHALLENGE_ADVICE } from "../../client/cloudflare-challenge.ts";
+import type { ConnectionError } from "../../site/connection-errors.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { isAccessLogin, limitIn } from "./arrival.ts";
 import { type HitPorts, reportHit } from "./first-hit.ts";
-import { type FetchHost, firstPage, type HostResponse, whyBroken, whyDoubtful } from "./first-page.ts";
+import { type FetchHost, type FirstPage, firstPage, type HostResponse, whyBroken, whyDoubtful } from "./first-page.ts";
 
 /** How long a trial gets to start working. Cloudflare's own starter, create-cloudflare, waits as long. */
 const TIMEOUT_MILLIS = 300_000;
 /** Rounds in a row that must have the same result. A right response shows only that one machine has the Worker. */
 const STEADY_ROUNDS = 3;
 const PAUSE_MILLIS = 2_000 as Millis;
-/** The least time between two lines of progress. */
+/** The least time before a line of progress repeats a cause. A new cause is printed at once. */
 const PROGRESS_MILLIS = 20_000;
+
+const SPREADING_ADVICE = "Cloudflare may need longer";
+const LOG_ADVICE = "The log of the site's Worker may say why. It is under Workers & Pages at dash.cloudflare.com";
+/** For Cloudflare's errors by their numbers. */
+const ERROR_ADVICE: Readonly<Record<string, string>> = {
+  1101: `The Worker has thrown an exception. ${LOG_ADVICE}`,
+  1103: "The account has reached its spending limit for Workers. Raise that limit",
+  1104: SPREADING_ADVICE,
+};
 
 /** The trial that is checked. `site` and `control` are URLs without a path. */
 export interface ExpectedTrial {
   readonly site: string;
   readonly control: string;
   readonly version: string;
+  /** The URL of a page's origin, if that is outside the trial. */
+  readonly originOf?: (page: string) => string | undefined;
 }
 
 /** Requests, time, and the user's terminal. */
@@ -34,7 +46,7 @@ export interface TrialPorts extends HitPorts {
   readonly progress: (line: string) => void;
 }
 
-/** `hit` has the lines that report a hit, or why there is none. A `cause` starts with its URL. */
+/** `hit` has the lines that report a hit, or why there is none. A `cause` starts with its URL, and may end with advice. */
 export type TrialReadiness =
   | { readonly kind: "ready"; readonly hit: readonly string[] }
   | { readonly kind: "broken" | "timeout"; readonly cause: string };
@@ -43,20 +55,27 @@ export type TrialReadiness =
 interface Finding {
   readonly kind: "pending" | "broken";
   readonly cause: string;
+  /** Absent if Cloudflare is probably still spreading the Worker. */
+  readonly advice?: string | undefined;
 }
 
 /** Checks a trial in rounds. It starts no new attempt after `TIMEOUT_MILLIS`, but completes a steady one. */
 export async function awaitTrial(trial: ExpectedTrial, ports: TrialPorts): Promise<TrialReadiness> {
   const startedAt = ports.now();
+  const reported = new Set<string>();
   for (let reportedAt = Number.NEGATIVE_INFINITY; ; await ports.pause(PAUSE_MILLIS)) {
     const result = (await steadyFinding(trial, ports)) ?? (await seekSteadyHit(trial.site, ports));
     if (result.kind === "ready") return result;
     if (result.kind === "broken") return { kind: "broken", cause: result.cause };
     const elapsed = ports.now() - startedAt;
-    if (elapsed >= TIMEOUT_MILLIS) return { kind: "timeout", cause: result.cause };
-    if (elapsed - reportedAt < PROGRESS_MILLIS) continue;
+    const { cause, advice } = result;
+    if (elapsed >= TIMEOUT_MILLIS) return { kind: "timeout", cause: `${cause}. ${advice ?? SPREADING_ADVICE}` };
+    const isNew = !reported.has(cause);
+    if (!isNew && elapsed - reportedAt < PROGRESS_MILLIS) continue;
     reportedAt = elapsed;
-    ports.progress(`Waiting (${Math.round(elapsed / 1000)} of ${TIMEOUT_MILLIS / 1000} s) for ${result.cause}.`);
+    reported.add(cause);
+    const text = isNew && advice !== undefined ? `${cause}. ${advice}` : cause;
+    ports.progress(`Waiting (${Math.round(elapsed / 1000)} of ${TIMEOUT_MILLIS / 1000} s) for ${text}.`);
   }
 }
 
@@ -68,14 +87,14 @@ async function steadyFinding(trial: ExpectedTrial, ports: TrialPorts): Promise<F
     await ports.pause(PAUSE_MILLIS);
     const next = await checkOnce(trial, ports.fetchHost);
     const differing = next?.cause === first?.cause ? undefined : (next ?? first);
-    if (differing !== undefined) return { kind: "pending", cause: differing.cause };
+    if (differing !== undefined) return { ...differing, kind: "pending" };
   }
   return first;
 }
 
 /** One round: queries both hosts for their version, and then requests the site's first page. */
 async function checkOnce(
-  { site, control, version }: ExpectedTrial,
+  { site, control, version, originOf }: ExpectedTrial,
   fetchHost: FetchHost,
 ): Promise<Finding | undefined> {
   for (const url of [site, control]) {
@@ -85,9 +104,23 @@ async function checkOnce(
     if (match !== "same") return findingIn(url, response, match);
   }
   const page = await firstPage(site, "", fetchHost);
-  if (!page.isMeridians) return findingIn(site, page.response);
+  return findingInPage(site, page, originOf?.(page.url));
+}
+
+/** What is wrong with the first page, after both hosts have confirmed their version. */
+function findingInPage(site: string, page: FirstPage, origin: string | undefined): Finding | undefined {
+  const { url, response } = page;
+  if ("error" in response && response.code === "UND_ERR_HEADERS_TIMEOUT") {
+    // Some origins take a minute to wake, so the wait goes on.
+    const cause = `${url}: the Worker runs, but this page does not arrive in time`;
+    if (origin === undefined) return { kind: "pending", cause, advice: LOG_ADVICE };
+    const advice = "Check that the origin is up, and that no firewall drops requests from Workers";
+    return { kind: "pending", cause: `${cause} from the origin ${origin}`, advice };
+  }
+  if (!page.isMeridians) return findingIn(site, response);
   const cause = whyBroken(page, undefined) ?? whyDoubtful(page, undefined);
-  return cause === undefined ? undefined : { kind: "broken", cause: `${site}: ${cause}` };
+  if (cause === undefined) return undefined;
+  return { kind: "broken", cause: `${url}: ${cause}${origin === undefined ? "" : `. The page's origin is ${origin}`}` };
 }
 
 /** Reports a hit, unless Cloudflare has responded to one of the requests in the trial's place. */
@@ -104,24 +137,39 @@ async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (
     return response;
   };
   const hit = await reportHit(`${site}/`, { visit, pause: ports.pause });
-  return finding === undefined ? { kind: "ready", hit } : { kind: "pending", cause: finding.cause };
+  return finding === undefined ? { kind: "ready", hit } : { ...finding, kind: "pending" };
 }
 
 /** Explains a response that is not that of the working trial. */
 function findingIn(url: string, response: HostResponse, match?: DeploymentMatch): Finding {
-  const pending = (cause: string): Finding => ({ kind: "pending", cause: `${url}: ${cause}` });
+  const pending = (cause: string, advice?: string): Finding => ({ kind: "pending", cause: `${url}: ${cause}`, advice });
   const broken = (cause: string): Finding => ({ kind: "broken", cause: `${url}: ${cause}` });
   if ("error" in response) {
     const { kind, clause } = response.error;
     const lacksCertificate = kind === "tls" || response.code === "ERR_TLS_CERT_ALTNAME_INVALID";
-    return pending(lacksCertificate ? `its certificate is not ready (${response.code})` : clause);
+    if (lacksCertificate) return pending(`its certificate is not ready (${response.code})`);
+    return pending(clause, connectionAdvice(response.code, response.error));
   }
   const limit = limitIn(response);
-  if (limit !== undefined) return (isDaily(limit) ? broken : pending)(explainLimit(limit));
+  if (limit !== undefined)
+    return isDaily(limit) ? broken(explainLimit(limit)) : pending(explainLimit(limit), LOG_ADVICE);
   if (isChallenge((name) => response.headers[name]))
     return broken(`Cloudflare answers with a challenge, which only a browser passes. ${WORKERS_DEV_CHALLENGE_ADVICE}`);
   if (isAccessLogin(response.headers.location)) return broken("Cloudflare Access asks for a login");
   if (match === "regions-silent") return pending("the Worker runs, but its Durable Objects do not answer");
   if (match !== undefined || isFromMeridian(response)) return pending("another version of the Worker still answers");
-  return pending(`Cloudflare answers with ${response.status} instead of the Worker`);
+  const cause = `Cloudflare responds with ${response.status} instead of the Worker`;
+  const number = errorNumberOf(response);
+  if (number === undefined) return pending(cause);
+  return pending(
+    `${cause} (error ${number})`,
+    ERROR_ADVICE[number] ?? "Cloudflare's documentation explains that number",
+  );
+}
+
+function connectionAdvice(code: string, { advice }: ConnectionError): string {
+  // RFC 2308 lets a resolver remember that a name is missing.
+  if (code === "ENOTFOUND")
+    return "A resolver may remember a new name as missing for half an hour, so try another network";
+  return advice?.replace(/\.$/, "") ?? "If that lasts, check this machine's network, and HTTPS_PROXY if it is set";
 }

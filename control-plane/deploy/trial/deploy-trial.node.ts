@@ -83,9 +83,11 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
       removal,
     ]);
 
-  const problems = await checkTrialHosts(uploaded.hosts, uploaded.version, dialogue);
   const claim = "claimUrl" in account ? [`To keep it beyond the hour:  ${account.claimUrl}`] : [];
-  for (const line of [...describeNextSteps(uploaded.hosts, uploaded.adminToken), removal, ...claim]) dialogue.out(line);
+  // These lines precede the check, because the user may interrupt its wait.
+  for (const line of [...describeNextSteps(uploaded.hosts, uploaded.adminToken), removal, ...claim, ""])
+    dialogue.out(line);
+  const problems = await checkTrialHosts(uploaded.hosts, uploaded.version, config, dialogue);
   return problems.length === 0 ? "done" : stop(["", "The trial is public, but did not pass its check:", ...problems]);
 }
 

@@ -5,6 +5,7 @@ import { awaitTrial } from "../../../../control-plane/deploy/arrival/trial-readi
 import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
 
 const [SITE, CONTROL] = ["https://a-trial.team.workers.dev", "https://a-trial-control.team.workers.dev"];
+const ORIGIN = "https://www.example.com";
 const OWN = { "meridian-request-id": "1" };
 const respond = (status, headers = {}, body = "") => ({ status, headers, body, setCookies: [], isWhole: true });
 const fail = (code) => ({ code, ...connectionError(code, ""), error: connectionError(code, "") });
@@ -24,7 +25,7 @@ async function check(instead) {
       kind === "version" ? { "meridian-deployment": "same" } : { ...OWN, "cache-status": "meridian-edge;hit" },
     );
   const result = await awaitTrial(
-    { site: SITE, control: CONTROL, version: "1" },
+    { site: SITE, control: CONTROL, version: "1", originOf: (page) => (page === `${SITE}/en/` ? ORIGIN : undefined) },
     {
       fetchHost: (url, headers) => send(url, "meridian-deployment" in headers ? "version" : "page"),
       visit: ({ href }) => send(href, "hit"),
@@ -64,7 +65,9 @@ test.each(SYMPTOMS)("a trial passes after almost five minutes of %s", async (_, 
   expect(seconds).toBeGreaterThanOrEqual(295);
   expect(lines[0]).toMatch(cause);
   expect(lines.length).toBeGreaterThan(10);
-  expect(lines.length).toBeLessThanOrEqual(15);
+  // A line every 20 seconds, and one for each further cause.
+  const causes = new Set(lines.map((line) => line.replace(/^.*? for /, "").split(/\.(?: |$)/)[0]));
+  expect(lines.length).toBeLessThanOrEqual(15 + causes.size - 1);
 });
 
 test.each(SYMPTOMS)("a trial fails after five minutes of %s, and names no zone", async (_, symptom, cause) => {
@@ -99,4 +102,55 @@ test("a page that is no hit passes, also if Cloudflare itself serves one of its 
     kind !== "hit" ? undefined : url.includes("/cdn-cgi/") ? respond(200) : page,
   );
   expect(result).toEqual({ kind: "ready", hit: expect.arrayContaining([expect.stringContaining("gave no hit")]) });
+});
+
+const LATE = fail("UND_ERR_HEADERS_TIMEOUT");
+const cloudflareError = (number) => respond(500, {}, `error code: ${number}`);
+/** The first page redirects to one of the origin, which gets this response. */
+const atOrigin =
+  (response) =>
+  ({ url, kind }) => {
+    if (kind !== "page") return undefined;
+    return url.endsWith("/en/") ? response : respond(302, { ...OWN, location: "/en/" });
+  };
+
+test.each([
+  [
+    "a silent origin",
+    atOrigin(LATE),
+    `${SITE}/en/: the Worker runs, but this page does not arrive in time from the origin ${ORIGIN}. Check`,
+  ],
+  ["a silent page without an origin", ({ kind }) => (kind === "page" ? LATE : undefined), "in time. The log"],
+  ["a silent network", () => LATE, "check this machine's network"],
+  ["a missing name", () => fail("ENOTFOUND"), "A resolver may remember"],
+  ["an exception", () => cloudflareError(1101), "(error 1101). The Worker has thrown an exception. The log"],
+  ["a spending limit", () => cloudflareError(1103), "(error 1103). The account has reached its spending limit"],
+  ["an unknown error", () => cloudflareError(1019), "(error 1019). Cloudflare's documentation"],
+])(
+  "%s is named at once and after five minutes, and Cloudflare's spreading is not blamed",
+  async (_, symptom, words) => {
+    const { result, lines } = await check(symptom);
+    expect(lines[0]).toContain(words);
+    expect(result).toEqual({ kind: "timeout", cause: expect.stringContaining(words) });
+    expect(result.cause).not.toContain("may need longer");
+  },
+);
+
+test("Cloudflare may need longer after five minutes of error 1104", async () => {
+  expect((await check(() => NO_SCRIPT)).result.cause).toMatch(/\(error 1104\)\. Cloudflare may need longer$/);
+});
+
+test("a new error's number does not wait for the next line of progress", async () => {
+  const { lines } = await check(({ seconds }) => [NO_ROUTE, cloudflareError(1101)][seconds / 2]);
+  expect(lines).toEqual([expect.stringMatching(/\(0 of.*404/), expect.stringMatching(/\(2 of.*error 1101/)]);
+});
+
+test("a trial passes if its origin wakes after a minute", async () => {
+  const { result } = await check((request) => (request.seconds < 60 ? atOrigin(LATE)(request) : undefined));
+  expect(result).toEqual(HIT);
+});
+
+test("an origin's own error page is reported with its page and origin, not as Cloudflare's error", async () => {
+  const { result } = await check(atOrigin(respond(500, OWN, "error code: 1101")));
+  expect(result.cause).toBe(`${SITE}/en/: its first page answers with 500. The page's origin is ${ORIGIN}`);
 });
