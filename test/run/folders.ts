@@ -57,6 +57,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "sim/gossip-scale",
     "sim/idle",
     "sim/quiet-hubs",
+    "sim/endless-runs",
   ],
   "control-plane/hub/rollout/": scenarios("rollout long-lease"),
   "control-plane/init/": [
