@@ -63,9 +63,25 @@ export const secretNameInAnyCase = z
 /** A header name as the configuration writes it. */
 export const headerName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
-/** A client's country. */
-const countryCode = z
+/** Codes that are in common use, but not in ISO 3166. The European Union writes EL, and Cloudflare T1. */
+const MISTAKEN_CODES: ReadonlyMap<string, string> = new Map([
+  ["UK", 'the code of the United Kingdom is "GB"'],
+  ["EL", 'the code of Greece is "GR"'],
+  ["T1", 'Tor counts as "XX", an unknown country'],
+]);
+
+function whyMistaken(text: string): string | undefined {
+  const code = text.replace(/^country:/, "").toUpperCase();
+  return MISTAKEN_CODES.has(code) ? `must not be ${code}: ${MISTAKEN_CODES.get(code)}` : undefined;
+}
+
+/** A text that names a country. A commonly mistaken code is refused with the right one, before any other check. */
+export const countryText = z
   .string()
+  .refine((text) => whyMistaken(text) === undefined, { error: ({ input }) => whyMistaken(String(input)), abort: true });
+
+/** A client's country. */
+const countryCode = countryText
   .regex(/^[A-Z]{2}$/, { message: "a country in two capital letters", abort: true })
   .refine(
     (code) => code === "XX" || countryPlace(code) !== undefined,
