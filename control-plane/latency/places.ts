@@ -3,7 +3,7 @@
 
 import { parseMeridianFrom } from "../../config/runtime/geo/meridian-from.ts";
 import { type Coordinates, isRegionId, type RegionId } from "../../config/runtime/geo/regions.ts";
-import { cityHint, countryNamed } from "../input/place-names.ts";
+import { cityHint, countryHint, countryName, countryNamed, countryOfCity, pointOfCity } from "../input/place-names.ts";
 import { quoted } from "../lists/scopes.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 
@@ -49,7 +49,7 @@ export type PlaceList =
   | { readonly kind: "places"; readonly places: readonly ProbePlace[] }
   | { readonly kind: "invalid"; readonly detail: string };
 
-const PART = /[+-]?\d+(?:\.\d+)?,[+-]?\d+(?:\.\d+)?|[^,;\s]+/g;
+const PART = /[+-]?\d+(?:\.\d+)?\s*,\s*[+-]?\d+(?:\.\d+)?|[^,;\s]+/g;
 
 /** Words of the longest name of a country: South Georgia and South Sandwich Islands. */
 const NAME_WORDS = 6;
@@ -78,23 +78,32 @@ function* partsOf(text: string): Iterable<string> {
   for (let at = 0; at < words.length; ) {
     const start = words[at]?.index;
     const spans = words.slice(at, at + NAME_WORDS).map((last) => text.slice(start, last.index + last[0].length));
-    const more = spans.findLastIndex((span, index) => index === 0 || (countryNamed(span) ?? cityHint(span)));
+    const more = spans.findLastIndex((span, index) => index === 0 || (countryNamed(span) ?? countryOfCity(span)));
     yield spans[more] ?? "";
     at += more + 1;
   }
 }
 
-/** Why a text is no place, and what to give instead. `forms` are those that the option takes. */
-export function whyNoPlace(
-  text: string,
-  forms = "a country (JP, Japan), an IP address, or latitude,longitude",
-): string {
-  const country = isRegionId(text) ? PLACE_OF_REGION[text].from?.slice(-2) : undefined;
-  if (country !== undefined) return `${quoted(text)} is a region: give a country that it serves, such as ${country}`;
+/**
+ * Why a text is no place, and what to give instead. An option that takes only countries passes `countryForms`, which
+ * says how to write one. Its hints then name no point.
+ */
+export function whyNoPlace(text: string, countryForms?: string): string {
+  if (isRegionId(text)) return `${quoted(text)} is a region: ${regionHint(text, countryForms)}`;
   // A point is refused only for its range, as when latitude and longitude are swapped.
   const from = parseMeridianFrom(text);
   if (from.kind === "invalid" && /^l(?:at|ong)itude /.test(from.detail)) return `${quoted(text)}: ${from.detail}`;
-  return `${quoted(text)} is not a known place: ${cityHint(text) ?? `give ${forms}`}`;
+  const hint = countryForms === undefined ? cityHint(text) : countryHint(text);
+  const forms = countryForms ?? "a country (JP, Japan), an IP address, or latitude,longitude";
+  return `${quoted(text)} is not a known place: ${hint ?? `give ${forms}`}`;
+}
+
+/** What to give instead of a region, as a clause: its default city's country, unless another region serves that. */
+function regionHint(region: RegionId, countryForms: string | undefined): string {
+  const { name } = PLACE_OF_REGION[region];
+  const point = pointOfCity(name);
+  if (point === undefined) return `give a country that it serves, such as ${countryOfCity(name)}`;
+  return `give ${countryForms ?? `a point that it serves, such as ${point} (${name})`}`;
 }
 
 /** One client's place as a value of `Meridian-From`; undefined if the text is none. `XX` is an unknown country. */
@@ -108,17 +117,17 @@ export function clientPlace(text: string): string | undefined {
 
 function parsePlace(text: string): ProbePlace | undefined {
   const country = countryNamed(text);
-  if (country !== undefined) return { from: country, name: COUNTRY_NAMES.of(country) ?? country };
+  if (country !== undefined) return { from: country, name: countryName(country) };
   const from = parseMeridianFrom(text);
   switch (from.kind) {
     case "address":
       return { from: from.address, name: from.address };
-    case "coordinates":
-      return { from: text, name: text, place: from.coordinates };
+    case "coordinates": {
+      const point = text.replace(/\s*,\s*/, ",");
+      return { from: point, name: point, place: from.coordinates };
+    }
     case "country":
     case "invalid":
       return undefined;
   }
 }
-
-const COUNTRY_NAMES = new Intl.DisplayNames(["en"], { type: "region" });

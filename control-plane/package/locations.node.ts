@@ -46,13 +46,16 @@ export const IS_CLONE: boolean = !IS_COMPILED && installedAt === undefined;
  */
 export const COMPILE_CACHE: string | undefined = IS_CLONE ? packageFile("node_modules/.cache/meridian") : undefined;
 
-function isProject(folder: string): boolean {
-  if (configurationIn(folder) !== undefined) return true;
+/** The packages that a folder's `package.json` depends on, also for development. */
+export function dependenciesOf(folder: string): readonly string[] {
   const file = join(folder, "package.json");
-  if (!existsSync(file)) return false;
+  if (!existsSync(file)) return [];
   const manifest = parseJson(readTextLeniently(file)) as Record<string, object | undefined> | undefined;
-  return "meridian" in { ...manifest?.dependencies, ...manifest?.devDependencies };
+  return Object.keys({ ...manifest?.dependencies, ...manifest?.devDependencies });
 }
+
+const isProject = (folder: string): boolean =>
+  configurationIn(folder) !== undefined || dependenciesOf(folder).includes("meridian");
 
 const folder = IS_CLONE ? PACKAGE : (upwardFrom(process.cwd()).find(isProject) ?? process.cwd());
 

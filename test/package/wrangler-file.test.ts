@@ -4,7 +4,7 @@ import { readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { unstable_readConfig } from "wrangler";
-import { addWranglerFile, wranglerFile } from "../../control-plane/package/wrangler-file.node.ts";
+import { addWranglerFile, notesOnOwnFolder, wranglerFile } from "../../control-plane/package/wrangler-file.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { makeScratch, Project } from "./project.node.ts";
 
@@ -30,17 +30,62 @@ test("its build command needs neither npx nor a particular shell", () => {
   expect(commandIn("workspace")).toBe("meridian build");
 });
 
-test.each(["wrangler.toml", "wrangler.json", "../wrangler.jsonc", ".dev.vars"])(
+test.each(["wrangler.toml", "wrangler.json", "../wrangler.jsonc", ".dev.vars", "cloudflare.config.ts"])(
   "it keeps away from a site's %s",
   (own) => {
-    const project = new Project(join(scratch, encodeURIComponent(own), "site"));
+    const project = new Project(join(scratch, `with ${encodeURIComponent(own)}`, "site"));
     project.write(own, "the site's");
     const file = join(project.folder, "meridian-cdn/wrangler.toml");
     expect([addWranglerFile(project.folder), addWranglerFile(project.folder)]).toEqual([file, undefined]);
     expect(project.read(own)).toBe("the site's");
     expect(readFileSync(file, "utf8")).toContain('main = "../.meridian/');
+    expect(notesOnOwnFolder(file, project.folder)[0]).toContain(`because the project has ${own}.`);
   },
 );
+
+/** Writes the `package.json` of the project `name`, and returns its folder. */
+function withManifest(name: string, manifest: unknown): string {
+  const project = new Project(join(scratch, "manifests", encodeURIComponent(name)));
+  project.write("package.json", JSON.stringify(manifest));
+  return project.folder;
+}
+
+test.each([
+  ["devDependencies", "@cloudflare/vite-plugin"],
+  ["devDependencies", "@sveltejs/adapter-cloudflare"],
+  ["devDependencies", "wrangler"],
+  ["devDependencies", "cf"],
+  ["dependencies", "@astrojs/cloudflare"],
+  ["dependencies", "@opennextjs/cloudflare"],
+])("it keeps away from a site whose %s have %s, and the notes say why", (list, tool) => {
+  const folder = withManifest(tool, { [list]: { [tool]: "*" } });
+  const file = join(folder, "meridian-cdn/wrangler.toml");
+  expect(addWranglerFile(folder)).toBe(file);
+  expect(notesOnOwnFolder(file, folder)).toEqual([
+    expect.stringContaining(`because package.json depends on ${tool}.`),
+    expect.stringContaining("reads meridian-cdn/.env"),
+  ]);
+});
+
+test.each([
+  ["a script", { scripts: { wrangler: "meridian wrangler" } }],
+  ["an override", { overrides: { wrangler: "4" } }],
+  ["Cloudflare's types", { devDependencies: { "@cloudflare/workers-types": "*" } }],
+  ["no object", null],
+])("it is in the project's folder if package.json has %s", (name, manifest) => {
+  const folder = withManifest(name, manifest);
+  const file = join(folder, "wrangler.toml");
+  expect([addWranglerFile(folder), notesOnOwnFolder(file, folder)]).toEqual([file, []]);
+});
+
+test.each([
+  ["gains", {}, { wrangler: "*" }],
+  ["loses", { wrangler: "*" }, {}],
+])("it stays where it is when the project %s a tool", (name, before, after) => {
+  const file = addWranglerFile(withManifest(name, { devDependencies: before }));
+  const folder = withManifest(name, { devDependencies: after });
+  expect([wranglerFile(folder), addWranglerFile(folder)]).toEqual([file, undefined]);
+});
 
 test.each([
   ["www.example.com", "meridian-www-example-com"],

@@ -1,12 +1,13 @@
 // Lists of places as users type them, and that each default place is a client of the region it stands for.
 
 import { describe, expect, it } from "vitest";
-import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
+import { countryCodes, countryPlace } from "../../../config/runtime/geo/country-places.ts";
 import { greatCircle } from "../../../config/runtime/geo/distance.ts";
 import { parseMeridianFrom } from "../../../config/runtime/geo/meridian-from.ts";
 import { REGION_IDS, REGIONS } from "../../../config/runtime/geo/regions.ts";
+import { regionNearest } from "../../../control-plane/init/place.ts";
 import { LATENCY_LIMITS } from "../../../control-plane/latency/limits.ts";
-import { clientPlace, PLACE_OF_REGION, parsePlaces } from "../../../control-plane/latency/places.ts";
+import { clientPlace, PLACE_OF_REGION, parsePlaces, whyNoPlace } from "../../../control-plane/latency/places.ts";
 
 describe("a list of places", () => {
   it.each([
@@ -14,6 +15,9 @@ describe("a list of places", () => {
     ["35.68,139.69", ["35.68,139.69"]],
     ["JP,35.68,139.69,DE;-33.87,151.21", ["JP", "35.68,139.69", "DE", "-33.87,151.21"]],
     ["203.0.113.7,JP,2001:db8::1", ["203.0.113.7", "JP", "2001:db8::1"]],
+    ["47.61, -122.33", ["47.61,-122.33"]],
+    ["47.61 , -122.33, 47.61,-122.33", ["47.61,-122.33"]],
+    ["Japan, 52.52, 13.40, 203.0.113.7, 35.68, 139.69", ["JP", "52.52,13.40", "203.0.113.7", "35.68,139.69"]],
     ["JP,JP", ["JP"]],
     ["Germany,UK,usa,de", ["DE", "GB", "US"]],
     ["New Zealand Japan,south korea;Papua New Guinea", ["NZ", "JP", "KR", "PG"]],
@@ -68,6 +72,40 @@ describe("a list of places", () => {
     const points = (count: number) => Array.from({ length: count }, (_, index) => `${index},0`).join(";");
     expect(parsePlaces(points(LATENCY_LIMITS.latencyPlaces)).kind).toBe("places");
     expect(parsePlaces(points(LATENCY_LIMITS.latencyPlaces + 1)).kind).toBe("invalid");
+  });
+});
+
+describe("a hint", () => {
+  /** The region of a visitor at the place that the hint for `text` names. */
+  function regionAfter(text: string): string | undefined {
+    const list = parsePlaces(/(\S+)(?: \(.*\))?$/.exec(whyNoPlace(text))?.[1] ?? "");
+    const [first] = list.kind === "places" ? list.places : [];
+    const point = first?.place ?? countryPlace(first?.from ?? "")?.coordinates;
+    return point && regionNearest(point, REGION_IDS);
+  }
+
+  it.each(REGION_IDS)("for %s, its own city or its default place leads to that region", (id) => {
+    const texts = [id, REGIONS[id].city, PLACE_OF_REGION[id].name];
+    expect(texts.map(regionAfter)).toEqual([id, id, id]);
+  });
+
+  it.each([
+    ["san francisco", "wnam"],
+    ["Vancouver", "wnam"],
+    ["Honolulu", "wnam"],
+    ["Chicago", "enam"],
+    ["Cancún", "enam"],
+    ["Vladivostok", "apac-ne"],
+    ["Kolkata", "apac-se"],
+    ["Milan", "weur"],
+  ])("for %s leads to %s", (city, region) => expect(regionAfter(city)).toBe(region));
+
+  it.each([
+    ["wnam", /give a country$/],
+    ["weur", /such as GB$/],
+    ["Seattle", /its country: US$/],
+  ])("for %s names no point if the option takes only countries", (text, hint) => {
+    expect(whyNoPlace(text, "a country")).toMatch(hint);
   });
 });
 
