@@ -87,7 +87,8 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   if (host !== undefined && !(/^[\w.-]+(:\d+)?$/.test(host) && URL.canParse(`http://${host}`)))
     usage(`--host takes a host such as shop.example, not "${host}"`);
   if (host !== undefined && options.probes !== undefined) usage("--probes takes its host from --url, not from --host");
-  const named = options.places === undefined ? undefined : parsePlaces(options.places);
+  const countryForms = options.probes === undefined ? undefined : "a country's code or name, such as DE or Germany";
+  const named = options.places === undefined ? undefined : parsePlaces(options.places, countryForms);
   if (named?.kind === "invalid") return usage(named.detail);
   if (options.failIf !== undefined && options.compare === undefined) {
     usage("--fail-if compares with an earlier run: name its file with --compare FILE");

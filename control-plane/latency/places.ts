@@ -57,13 +57,13 @@ const NAME_WORDS = 6;
 /**
  * Reads `JP,New Zealand,203.0.113.7,35.68,139.69`: countries (ISO 3166-1 codes or names), IP addresses, and pairs of
  * latitude and longitude, separated by commas, semicolons or spaces. Two plain numbers in a row are one pair.
- * Repetitions are dropped.
+ * Repetitions are dropped. `countryForms` is as for `whyNoPlace`.
  */
-export function parsePlaces(text: string): PlaceList {
+export function parsePlaces(text: string, countryForms?: string): PlaceList {
   const places = new Map<string, ProbePlace>();
   for (const part of partsOf(text)) {
     const place = parsePlace(part);
-    if (!place) return { kind: "invalid", detail: whyNoPlace(part) };
+    if (!place) return { kind: "invalid", detail: whyNoPlace(part, countryForms) };
     places.set(place.from ?? "", place);
   }
   if (places.size === 0) return { kind: "invalid", detail: "give at least one place, for example JP,DE,BR" };

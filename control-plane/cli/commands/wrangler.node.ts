@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { readWords, runWrangler } from "../../deploy/wrangler/wrangler.node.ts";
 import { shown } from "../../package/locations.node.ts";
-import { addWranglerFile } from "../../package/wrangler-file.node.ts";
+import { addWranglerFile, notesOnOwnFolder } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 
@@ -24,7 +24,8 @@ Examples:
     )
     .action(async (words: readonly string[]) => {
       const written = addWranglerFile();
-      if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
+      if (written !== undefined)
+        for (const line of [`Wrote ${shown(written)}.`, ...notesOnOwnFolder(written)]) terminal.err(line);
       const applySecrets = await watchSecretsFor(words);
       const { code } = await runWrangler([...words, ...(await optionsForDev(words, terminal))], "show");
       if (code === 0) for (const line of (await applySecrets?.()) ?? []) terminal.err(line);
