@@ -3,7 +3,7 @@
 
 import type { ScrapedName } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { HubState, ReceiptPage } from "../hub/commands.ts";
+import type { HubState, Receipt, ReceiptPage } from "../hub/commands.ts";
 
 /**
  * Purges accepted within this time count for the metric of the slowest completion: several scrapes show each of them.
@@ -22,12 +22,17 @@ export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
   }),
 });
 
+/**
+ * How long a purge took to become complete; 0 if it is not. `completeAt` may be as late as the first read of the receipt,
+ * which is often this scrape. A purge that all regions have applied was complete from then on.
+ */
+const timeToComplete = ({ acceptedAt, appliedAt, completeAt }: Receipt): number =>
+  completeAt === undefined ? 0 : Math.min(completeAt, appliedAt ?? completeAt) - acceptedAt;
+
 /** Those of the latest purges, according to one hub. */
 export function purgeMetrics({ purges }: ReceiptPage, now: EpochMillis): ScrapedMetrics {
   const unapplied = purges.filter(({ state }) => state === "accepted" || state === "partial");
-  const slowest = purges
-    .filter(({ acceptedAt }) => now - acceptedAt < COMPLETION_MILLIS)
-    .map(({ acceptedAt, completeAt }) => (completeAt === undefined ? 0 : completeAt - acceptedAt));
+  const slowest = purges.filter(({ acceptedAt }) => now - acceptedAt < COMPLETION_MILLIS).map(timeToComplete);
   return {
     meridian_purges_unapplied: unapplied.length,
     meridian_purge_unapplied_oldest_seconds: Math.max(0, ...unapplied.map(({ acceptedAt }) => now - acceptedAt)) / 1000,

@@ -429,7 +429,7 @@ export const METRICS = {
   meridian_purge_completion_slowest_seconds: {
     kind: "gauge",
     labels: [],
-    help: "Longest time from acceptance to completion, of the purges accepted in the last five minutes; 0 if there is none.",
+    help: "Longest time from acceptance to completion, of the purges accepted in the last five minutes; 0 if there is none. While a region is lost, it is an upper bound.",
     atScrape: true,
   },
 } as const satisfies Record<string, Metric>;

@@ -1,13 +1,16 @@
 // When purges were applied in this hub's region: once no isolate can release responses that ignore them
 // (lease-holders.ts), and no edge under a long lease (long-leases.ts). Then they are complete here. The log keeps the
 // instants. The end of long leases is logged in advance, because the hub may be evicted by then.
+// A purge that waits for a short lease to expire has a timer. Otherwise it would get the time of its next reader.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { between, type EpochMillis, epochMillis, type Millis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
+import { LEASES_EXPIRE_AFTER } from "../leases/lease-times.ts";
 import type { LongLeases } from "../leases/long-leases.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
+import type { Timer } from "../ports.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
 
 /** The parts of the hub that `AppliedPurges` uses. */
@@ -16,6 +19,7 @@ export interface AppliedPurgesContext {
   readonly holders: LeaseHolders;
   readonly longLeases: Pick<LongLeases, "until">;
   now(): EpochMillis;
+  timer(duration: Millis): Timer;
   /** When events were last dropped from the log. */
   droppedAt(): EpochMillis | undefined;
   /** A purge is now applied. */
@@ -29,7 +33,9 @@ export class AppliedPurges {
   /** When recent purges were applied: a cache of the log. */
   readonly #appliedAt = new Map<string, EpochMillis>();
   /** When purges may become applied without a message, as of the last `mark`. */
-  #nextChangeAt = 0;
+  #nextChangeAt = epochMillis(0);
+  /** The timer for the next `mark`, while purges are pending. */
+  #nextMark: { readonly at: EpochMillis; readonly timer: Timer } | undefined;
   /** When a purge was last applied after the log had dropped it. */
   #appliedLateAt: EpochMillis | undefined;
 
@@ -45,6 +51,25 @@ export class AppliedPurges {
 
   /** Marks the pending purges that are applied now. */
   mark(): void {
+    this.#markApplied();
+    this.#planMark();
+  }
+
+  #planMark(): void {
+    const at = this.#nextChangeAt;
+    const delay = between(this.#context.now(), at);
+    // No lease lasts longer, unless the clock was set back. The timer would then keep the hub billed for that long.
+    const isNeeded = this.#pending.size > 0 && delay <= LEASES_EXPIRE_AFTER;
+    if (isNeeded && this.#nextMark !== undefined && this.#nextMark.at <= at) return;
+    this.#nextMark?.timer.cancel();
+    this.#nextMark = isNeeded ? { at, timer: this.#context.timer(delay) } : undefined;
+    void this.#nextMark?.timer.done.then(() => {
+      this.#nextMark = undefined;
+      this.mark();
+    });
+  }
+
+  #markApplied(): void {
     const { holders, log, longLeases } = this.#context;
     const now = this.#context.now();
     // mutant: new-purges-by-a-restart

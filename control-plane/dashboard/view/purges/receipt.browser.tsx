@@ -87,7 +87,6 @@ function details(purge: Purge): JSX.Element {
   const kind = purge.soft ? "Soft: marks responses stale" : "Hard: removes responses";
   const entries = {
     Accepted: `${formatDate(acceptedAt)}, ${formatClock(acceptedAt)}`,
-    "Complete after": completeAt && formatMillis(Math.max(0, instantOf(completeAt) - acceptedAt)),
     "Complete by": completeAt === undefined && completeBy && formatClock(instantOf(completeBy)),
     "Requested by": purge.by,
     Kind: purge.keepImmutable ? `${kind}, except immutable files` : kind,

@@ -21,6 +21,22 @@ async function weurOf(network: Network, dot: Dot) {
   return receiptOf(await network.finish(pending)).regions.find(({ region }) => region === "weur");
 }
 
+test.each([
+  ["a silent shard", false],
+  ["the leases from before a restart", true],
+])("a purge that waits for %s is dated by the lease's end, and not by a late reader", async (_, restarts) => {
+  const network = await withSilentShard();
+  if (restarts) {
+    network.kill("weur");
+    network.start("weur");
+  }
+  const { acceptedAt, ...receipt } = receiptOf(await network.purge("enam"));
+  await network.run(30_000);
+  const appliedAfter = ((await weurOf(network, dotOf(receipt)))?.appliedAt ?? 0) - acceptedAt;
+  expect(appliedAfter).toBeGreaterThan(LEASES_EXPIRE_AFTER - 500);
+  expect(appliedAfter).toBeLessThan(LEASES_EXPIRE_AFTER + 500);
+});
+
 describe("after a restart of its hub, a purge", () => {
   test("from before it is not applied while a shard may have an earlier lease", async () => {
     const network = await withSilentShard();

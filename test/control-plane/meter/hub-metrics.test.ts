@@ -1,0 +1,14 @@
+// The metric of the slowest purge, from receipts that a scrape is the first to read.
+
+import { expect, test } from "vitest";
+import { purgeMetrics } from "../../../control-plane/meter/hub-metrics.ts";
+
+test.each([
+  ["the time until all regions had applied it, if it is read late", { appliedAt: 1_300, completeAt: 56_500 }, 0.3],
+  ["the time until it was complete, if a region is lost", { completeAt: 64_000 }, 63],
+  ["no time, if a region's clock is behind", { appliedAt: 400, completeAt: 56_500 }, 0],
+  ["no time, while it is not complete", { appliedAt: 1_300 }, 0],
+])("the slowest purge has %s", (_, times, seconds) => {
+  const metrics = purgeMetrics({ purges: [{ state: "complete", acceptedAt: 1_000, ...times }] }, 70_000);
+  expect(metrics.meridian_purge_completion_slowest_seconds).toBe(seconds);
+});
