@@ -3,10 +3,19 @@
 // TTLs. Shards may share their memory, so a region's fill is that of its fullest shard, and never a sum.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { sharesOf } from "../../../config/runtime/platform/memory-budget.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 import type { Evictions, RegionCaches, ShardCache } from "./caches-schema.ts";
 
 /** No policy prefers expired victims, so a few fresh ones among them do not show a lack of room. */
 const MIN_FRESH_SHARE = 0.1;
+/** From this fill on, screens list a cache even if it has evicted nothing. */
+const NEARLY_FULL = 0.9;
+/**
+ * The least room that the largest `memoryMiB` must add to be advised. The default is 2.5 MiB short of it, and lends up
+ * to 9 MiB of its capacity to other uses, which a larger setting would lend too.
+ */
+const MIN_MEMORY_GAIN = 12 * MiB;
 
 /** One kind of cache in one region, with its recent evictions. */
 export interface CacheRow extends Evictions {
@@ -57,15 +66,39 @@ export function costsFetches({ region, cache, verdict }: CacheRow, rows: readonl
   return cache === "disk" || !rows.some((row) => row.region === region && row.cache === "disk");
 }
 
+/** The caches that a screen lists. */
+export interface NotableCaches {
+  /** Those that evict or are nearly full. Those that are too small come first. */
+  readonly rows: readonly CacheRow[];
+  /** A sentence about the rest, if there are any. */
+  readonly rest: string | undefined;
+}
+
+export function notableCaches(all: readonly CacheRow[]): NotableCaches {
+  const rows = all
+    .filter(({ verdict, fill }) => verdict !== "large enough" || (fill?.ratio ?? 0) >= NEARLY_FULL)
+    .sort((a, b) => Number(b.verdict === "too small") - Number(a.verdict === "too small"));
+  const others = all.length - rows.length;
+  if (others === 0) return { rows, rest: undefined };
+  const subject = others === 1 ? "cache is" : `${others} caches are`;
+  return { rows, rest: `The ${rows.length > 0 ? "other " : ""}${subject} large enough.` };
+}
+
+/** Whether a larger `memoryMiB` is worth it. All regions have one setting, and the largest capacity has lent least. */
+function canMemoryGrow(rows: readonly CacheRow[]): boolean {
+  const capacities = rows.flatMap(({ cache, fill }) => (cache === "memory" && fill ? fill.capacityBytes : []));
+  return capacities.length > 0 && sharesOf(LIMITS.memoryMiB.max).entries - Math.max(...capacities) >= MIN_MEMORY_GAIN;
+}
+
 /** What to change. Settings stand in backticks. */
 export interface CacheAdvice {
   readonly text: string;
   readonly isWarning: boolean;
 }
 
-/** One piece of advice for each kind of shortage, with the regions that have it. */
+/** One piece of advice for each kind of shortage, with the regions that have it. `rows` are all caches. */
 export function cacheAdvice(rows: readonly CacheRow[]): readonly CacheAdvice[] {
-  const raiseMemory = `\`memoryMiB\` (at most ${LIMITS.memoryMiB.max})`;
+  const orMemory = canMemoryGrow(rows) ? `, or raise \`memoryMiB\` to ${LIMITS.memoryMiB.max}` : "";
   const advice = (matches: (row: CacheRow) => boolean, isWarning: boolean, text: (where: string) => string) => {
     const regions = new Set(rows.filter(matches).map(({ region }) => region));
     return regions.size === 0 ? [] : [{ text: text([...regions].join(", ")), isWarning }];
@@ -81,17 +114,17 @@ export function cacheAdvice(rows: readonly CacheRow[]): readonly CacheAdvice[] {
     ...advice(
       (row) => isSmall(row, "memory") && costsFetches(row, rows),
       true,
-      (where) => `Memory is too small in ${where}. Raise ${raiseMemory}, or add a disk cache with \`shelfMiB\`.`,
+      (where) => `Memory is too small in ${where}. Add a disk cache with \`shelfMiB\`${orMemory}.`,
     ),
     ...advice(
       (row) => isSmall(row, "memory") && !costsFetches(row, rows),
       false,
-      (where) => `Memory is too small in ${where}, but the disk is behind it. To keep more, raise ${raiseMemory}.`,
+      (where) => `Memory is too small in ${where}, but the disk is behind it.`,
     ),
     ...advice(
       (row) => isSmall(row, "edge"),
       false,
-      (where) => `Edges have no room for all copies from ${where}. Their size is fixed, and shards answer the rest.`,
+      (where) => `Edges have no room for all copies from ${where}. Their size is fixed, and shards serve the rest.`,
     ),
     ...advice(
       (row) => row.cache !== "edge" && row.verdict === "TTLs end first",

@@ -8,7 +8,7 @@ export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
   region: "cached in the visitor's region",
   shield: "cached near the origin",
   coalesced: "shared another request's fetch",
-  origin: "answered by the origin",
+  origin: "fetched while the visitor waited",
   blocked: "refused by a rule or a limit",
   redirected: "a rule's redirect or CORS preflight",
   failed: "got Meridian's own error",
@@ -17,6 +17,17 @@ export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
 
 /** The endings on the way to the origin. Screens show them even if no request has ended there. */
 export const WAY_TO_ORIGIN: ReadonlySet<Ending> = new Set(["edge", "region", "shield", "coalesced", "origin"]);
+
+/** How many requests were spared the origin, and yet are no hits. */
+export const cachedMisses = ({ edge, region, shield, coalesced }: Endings, hits: number): number =>
+  Math.max(0, edge + region + shield + coalesced - hits);
+
+/** Why the parts before `origin` add up to more than the hit ratio. */
+export function cachedMissesText(count: number, format: (count: number) => string): string {
+  const source = "from the shield, another shard or a partly cached file";
+  if (count === 1) return `The hit ratio counts 1 response ${source} as a miss.`;
+  return `The hit ratio counts ${count > 0 ? `${format(count)} ` : ""}responses ${source} as misses.`;
+}
 
 /** The requests with one ending, and their share of all requests, from 0 to 1. */
 export interface EndingPart {

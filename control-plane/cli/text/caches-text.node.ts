@@ -1,16 +1,25 @@
 // The part of `status` that shows how full the caches are, what they evict, and which setting would help.
 
 import { bytes } from "../../../config/runtime/units.ts";
-import { type CacheRow, cacheAdvice, costsFetches } from "../../api/observe/cache-sizes.ts";
+import { type CacheRow, cacheAdvice, costsFetches, notableCaches } from "../../api/observe/cache-sizes.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatBytes, formatCount, formatShare } from "./measures.ts";
 import { drawTable, optional, right } from "./table.node.ts";
 
-/** The table and its advice; no lines without rows. Edges have no fill, so they are listed only if they evict. */
-export function cacheLines(all: readonly CacheRow[], terminal: Terminal): readonly string[] {
-  const rows = all.filter(({ cache, verdict }) => cache !== "edge" || verdict !== "large enough");
-  if (rows.length === 0) return [];
-  const { yellow } = terminal.colours;
+/** Which caches the table lists. */
+export type ListedCaches = "notable" | "all";
+
+/** The table, a line for the caches that it leaves out, and the advice. No lines without caches. */
+export function cacheLines(all: readonly CacheRow[], listed: ListedCaches, terminal: Terminal): readonly string[] {
+  if (all.length === 0) return [];
+  const { rows, rest } = listed === "all" ? { rows: all, rest: undefined } : notableCaches(all);
+  const restLines = rest === undefined ? [] : [`${rest} To list all: npx meridian status --verbose`];
+  if (rows.length === 0) return ["", ...restLines];
+  const { bold, yellow } = terminal.colours;
+  const verdictText = (row: CacheRow): string => {
+    if (row.verdict !== "too small") return row.verdict;
+    return bold(costsFetches(row, all) ? yellow(row.verdict) : row.verdict);
+  };
   const table = drawTable(
     [
       "CACHE",
@@ -26,10 +35,11 @@ export function cacheLines(all: readonly CacheRow[], terminal: Terminal): readon
       row.fill ? formatShare(row.fill.ratio) : "-",
       row.fill ? formatBytes(bytes(row.fill.capacityBytes)) : "-",
       ...[row.evictedFresh, row.evictedExpired, row.refused].map((count) => formatCount(count)),
-      costsFetches(row, rows) ? yellow(row.verdict) : row.verdict,
+      verdictText(row),
     ]),
     terminal,
   );
-  const advice = cacheAdvice(rows).map(({ text, isWarning }) => (isWarning ? yellow(text) : text));
-  return ["", "The fullest shard of each region, and evictions in the last 15 minutes:", table, ...advice];
+  const advice = cacheAdvice(all).map(({ text, isWarning }) => (isWarning ? yellow(text) : text));
+  const title = "The fullest shard of each region, and evictions in the last 10 to 15 minutes:";
+  return ["", title, table, ...advice, ...restLines];
 }

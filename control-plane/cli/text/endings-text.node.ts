@@ -2,8 +2,9 @@
 
 import type { z } from "zod";
 import type { Endings } from "../../../config/runtime/metrics/endings.ts";
+import { excludedIn } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { ENDING_TEXTS, partsOf } from "../../api/observe/ending-parts.ts";
+import { cachedMisses, cachedMissesText, ENDING_TEXTS, partsOf } from "../../api/observe/ending-parts.ts";
 import type { statsSchema } from "../../api/schemas.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatCount, formatShare } from "./measures.ts";
@@ -20,7 +21,15 @@ export function endingLines({ total }: Stats, terminal: Terminal): readonly stri
     formatShare(share),
     ENDING_TEXTS[ending],
   ]);
-  return ["", drawTable(["ENDED AT", right("REQUESTS"), right("SHARE"), optional("MEANING")], rows, terminal)];
+  const table = drawTable(["ENDED AT", right("REQUESTS"), right("SHARE"), optional("MEANING")], rows, terminal);
+  return ["", table, ...cachedMissLines(total)];
+}
+
+/** A line if the table seems to show more hits than the hit ratio. */
+function cachedMissLines({ requests, hitShare, endedAt }: Stats["total"]): readonly string[] {
+  if (endedAt === undefined) return [];
+  const count = cachedMisses(endedAt, Math.round((hitShare ?? 0) * (requests - excludedIn(endedAt))));
+  return count === 0 ? [] : [cachedMissesText(count, formatCount)];
 }
 
 /** The period of the totals, as a sentence after a space. It begins with the oldest region's counters. */

@@ -97,6 +97,21 @@ test("a scanner, redirects and preflights lower no hit ratio, and are shown apar
   expect(top).toContain("HITS leaves out the EXCLUDED requests");
   expect(status).toContain("260 requests in total, 99.0 % hits among the 100 that a cache could have answered.");
   expect(status).toContain("Page hit ratio: 99.0 % (99 of 100).");
+  expect(status).not.toContain("as misses");
+});
+
+test("status says how many cached responses the hit ratio counts as misses", async () => {
+  const { status } = await screensAfter(
+    pushOf([
+      [6, HIT],
+      [2, given({ answered: { outcome: "miss", by: "shield" } })],
+      [1, given({ answered: { outcome: "miss", by: "shard" } })],
+      [1, MISS],
+      [5, BLOCKED],
+    ]),
+  );
+  expect(status).toContain("60.0 % hits among the 10");
+  expect(status).toContain("The hit ratio counts 3 responses from the shield, another shard or");
 });
 
 test("the response to Max-Forwards is excluded, and so is its cause", async () => {
