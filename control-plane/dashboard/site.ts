@@ -1,7 +1,6 @@
 // What the page says of the site: its name, what the cache saves it, and which URLs the table shows in which order.
 
-import { endingsOf } from "../../config/runtime/metrics/endings.ts";
-import { type HitCounts, hitRatioOf } from "../../config/runtime/metrics/hit-ratio.ts";
+import { eligibleOf, type HitCounts, hitRatioOf } from "../../config/runtime/metrics/hit-ratio.ts";
 import { pathStart } from "../../config/runtime/url/normal-url.ts";
 import { failuresOf } from "../api/observe/site-problem.ts";
 import { formatBytes, formatCount, formatMillis, formatRatio } from "./format.ts";
@@ -16,6 +15,7 @@ export interface Choices {
   readonly search: string;
   readonly order: keyof typeof WORST_FIRST;
   readonly countries: "first" | "all";
+  readonly caches: "notable" | "all";
 }
 
 export const FIRST_CHOICES: Choices = {
@@ -25,6 +25,7 @@ export const FIRST_CHOICES: Choices = {
   search: "",
   order: "requests",
   countries: "first",
+  caches: "notable",
 };
 
 /** The highest value comes first. A URL without a hit ratio has the fewest misses. */
@@ -66,6 +67,10 @@ export function urlFor(text: string, sites: readonly string[]): string {
 /** The hit ratio of some requests. */
 export const formatHits = (counts: HitCounts): string => formatRatio(hitRatioOf(counts));
 
+/** The two counts behind a hit ratio. */
+export const hitsText = (counts: HitCounts): string =>
+  `${formatCount(counts.hits)} of ${formatCount(eligibleOf(counts))} requests`;
+
 /** A large figure of the first panel. */
 export interface Saving {
   readonly name: string;
@@ -74,16 +79,13 @@ export interface Saving {
   readonly beside: string;
 }
 
-/** What the cache saves the site: requests to its origin, bytes and time. */
+/** What the cache saves the site: its hit ratio, bytes and time. */
 export function savingsOf({ total }: SiteTraffic): readonly Saving[] {
-  const { edge, region, shield, coalesced, unknown } = total.endedAt ?? endingsOf(total.requests);
-  // Of requests with an unknown ending, only the hits are certain.
-  const saved = Math.max(total.hits, edge + region + shield + coalesced);
   return [
     {
-      name: "Served from cache",
-      value: `${unknown > 0 ? "≥ " : ""}${formatCount(saved)}`,
-      beside: `of ${formatCount(total.requests)} in total`,
+      name: "Hit ratio",
+      value: formatHits(total),
+      beside: `${hitsText(total)}${total.excluded ? " not blocked or redirected" : ""}`,
     },
     {
       name: "Sent to visitors",

@@ -120,16 +120,16 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with failures
     const summary = page.getByRole("region", { name: new URL(cdn.cluster.frontDoor).host });
     const [hits, requests] = [sumOf("hits"), sumOf("requests")];
     expect(hits).toBeGreaterThan(300);
-    expect(await summary.innerText()).toMatch(new RegExp(`Served from cache\\s+${hits}\\s+of ${requests} in total`));
+    expect(await summary.innerText()).toMatch(
+      new RegExp(`Hit ratio\\s+${percent(hits, requests)}\\s+${hits} of ${requests} requests`),
+    );
     expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+origin: unknown/);
     expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+origin: .* m?s/);
-    expect(await summary.innerText()).not.toContain("were hits;");
+    expect(await summary.innerText()).not.toContain("A hit is");
     await page.getByRole("radio", { name: "Day" }).focus();
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
-    expect(await summary.innerText()).toContain(
-      `${hits} of ${requests} requests (${percent(hits, requests)}) were hits;`,
-    );
+    expect(await summary.innerText()).toContain("A hit is");
     // This origin sends no Content-Length.
     expect(await summary.innerText()).toMatch(/sent at least [\d.]+ (Ki)?B, and fetched an unknown amount/);
     expect(await summary.innerText()).toContain(` ${originRequests} fetched responses is unknown.`);
@@ -144,7 +144,9 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with failures
         percent(row.hits, row.requests),
         `${row.errors}`,
       ]);
-    await page.getByRole("img", { name: `Origin requests over time: ${originRequests}, errors 4;` }).waitFor();
+    await page
+      .getByRole("img", { name: `Origin requests over time: incl. background ${originRequests}, errors 4;` })
+      .waitFor();
   });
 
   it("shows where the requests ended, in parts that add up to them", async () => {

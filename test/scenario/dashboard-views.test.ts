@@ -6,8 +6,9 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { AxeResults, RunOptions } from "axe-core";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { EXAMPLES } from "../../control-plane/api/examples.ts";
+import type { StatsResponse } from "../../control-plane/api/observe/stats.ts";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { VIEW_NAMES, type ViewName } from "../../control-plane/dashboard/views.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
@@ -228,6 +229,30 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.locator(".shards summary", { hasText: "weur" }).press("Enter");
     expect(await shares("weur")).toHaveLength(4);
     expect(await page.locator(".shards summary", { hasText: "apac" }).innerText()).toMatch(/^apac\s+unknown\s*$/);
+  });
+
+  it("list the caches that evict, with too small in bold, and the others on request", async () => {
+    const none = { evictedFresh: 0, evictedExpired: 0, refused: 0 };
+    const cache = (usedBytes: number, recent = none) => ({ usedBytes, capacityBytes: 100, total: recent, recent });
+    const shard = { shard: 0, entries: 1, entryBytes: 1, memory: cache(99, { ...none, refused: 5 }), disk: cache(30) };
+    const caches = { shards: [shard], edge: { total: none, recent: none } };
+    onTestFinished(() => page.unrouteAll({ behavior: "wait" }));
+    await page.route("**/v1/stats*", async (route) => {
+      const stats = (await (await route.fetch()).json()) as StatsResponse;
+      const regions = stats.regions.map((one) => (one.region === "weur" ? { ...one, caches } : one));
+      await route.fulfill({ json: { ...stats, regions } });
+    });
+    await open();
+    await show("network");
+    const panel = page.getByRole("region", { name: "Caches" });
+    const names = () => panel.getByRole("rowheader").allInnerTexts();
+    await panel.getByText("The other 2 caches are large enough.").waitFor();
+    expect(await names()).toEqual(["weur memory"]);
+    expect(await panel.locator(".warn").count()).toBe(0);
+    const weight = `getComputedStyle(document.querySelector('.caches [data-name="Verdict"]')).fontWeight`;
+    expect(await page.evaluate(weight)).toBe("600");
+    await panel.getByRole("button", { name: "Show all 3" }).press("Enter");
+    await expect.poll(names).toEqual(["weur memory", "weur disk", "weur edges"]);
   });
 
   it("can be reached with the keyboard, and the focus is visible", async () => {

@@ -22,7 +22,7 @@ export const WAY_TO_ORIGIN: ReadonlySet<Ending> = new Set(["edge", "region", "sh
 export const cachedMisses = ({ edge, region, shield, coalesced }: Endings, hits: number): number =>
   Math.max(0, edge + region + shield + coalesced - hits);
 
-/** Why the parts before `origin` add up to more than the hit ratio. */
+/** Why the parts before `origin` add up to more than the hit ratio. A count of 0 is left out. */
 export function cachedMissesText(count: number, format: (count: number) => string): string {
   const source = "from the shield, another shard or a partly cached file";
   if (count === 1) return `The hit ratio counts 1 response ${source} as a miss.`;

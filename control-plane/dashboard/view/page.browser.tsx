@@ -74,7 +74,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
         originsPanel(state),
         versionsPanel(state),
         regionsPanel(state, controls),
-        cachesPanel(state),
+        cachesPanel(state, controls),
         shardsPanel(state),
       ];
     case "access":

@@ -1,7 +1,15 @@
 // How full each region's caches are, what they have evicted or refused, and which setting would help.
+// Caches that have room and evict nothing are listed only on request.
 
 import type { JSX } from "preact";
-import { type CacheRow, cacheAdvice, cacheRowsOf, costsFetches } from "../../../api/observe/cache-sizes.ts";
+import {
+  type CacheRow,
+  cacheAdvice,
+  cacheRowsOf,
+  costsFetches,
+  notableCaches,
+} from "../../../api/observe/cache-sizes.ts";
+import type { PageControls } from "../../controls.ts";
 import { formatBytes, formatCount, formatRatio, UNKNOWN } from "../../format.ts";
 import { reportOf } from "../../model.ts";
 import type { PageState } from "../../state.ts";
@@ -9,17 +17,21 @@ import { prose } from "../prose.browser.tsx";
 import { panel, table, withDot } from "../table.browser.tsx";
 
 const NAMES = { memory: "memory", disk: "disk", edge: "edges" } as const;
-const NOTE = "The fill is that of the fullest shard. The counts cover the last 15 minutes. A purge is no eviction.";
+const NOTE =
+  "The fill is that of the fullest shard. The counts cover the last 10 to 15 minutes. A purge is no eviction.";
 
 /** The panel. */
-export function cachesPanel({ regions, sample }: PageState): JSX.Element {
-  const rows = sample && regions?.flatMap(({ id, shards }) => cacheRowsOf(id, reportOf(sample, id)?.caches, shards));
+export function cachesPanel({ regions, sample, choices }: PageState, { choose }: PageControls): JSX.Element {
+  const all = sample && regions?.flatMap(({ id, shards }) => cacheRowsOf(id, reportOf(sample, id)?.caches, shards));
+  const notable = notableCaches(all ?? []);
+  const showsAll = choices.caches === "all";
+  const rows = all && (showsAll ? all : notable.rows);
   const list = table<CacheRow>({
     label: "Caches",
     rows,
     keyOf: ({ region, cache }) => `${region} ${cache}`,
-    classOf: (row) => (costsFetches(row, rows ?? []) ? "warn" : row.verdict === "large enough" ? "good" : ""),
-    empty: "No shard has reported its caches yet.",
+    classOf: (row) => classOf(row, all ?? []),
+    empty: notable.rest ?? "No shard has reported its caches yet.",
     columns: [
       { name: "Cache", cell: ({ region, cache }) => `${region} ${NAMES[cache]}` },
       { name: "Verdict", cell: ({ verdict }) => withDot(verdict) },
@@ -29,12 +41,29 @@ export function cachesPanel({ regions, sample }: PageState): JSX.Element {
       { name: "Refused", kind: "number", cell: ({ refused }) => formatCount(refused) },
     ],
   });
-  const advice = cacheAdvice(rows ?? []).map(({ text }) => (
+  const advice = cacheAdvice(all ?? []).map(({ text }) => (
     <p key={text} class="cache-advice">
       {prose(text)}
     </p>
   ));
-  return panel("caches", "Caches", [...advice, list], NOTE);
+  const hasTable = rows !== undefined && rows.length > 0;
+  const rest = hasTable && !showsAll && notable.rest !== undefined && (
+    <p key="rest" class="note">
+      {notable.rest}
+    </p>
+  );
+  const toggle = notable.rest !== undefined && (
+    <button key="more" type="button" class="quiet" onClick={() => choose({ caches: showsAll ? "notable" : "all" })}>
+      {showsAll ? "Show fewer" : `Show all ${all?.length}`}
+    </button>
+  );
+  return panel("caches", "Caches", [toggle, ...advice, list, rest], hasTable ? NOTE : undefined);
+}
+
+/** A cache that is too small always stands out, but is a warning only if it costs fetches. */
+function classOf(row: CacheRow, all: readonly CacheRow[]): string {
+  if (row.verdict === "too small") return costsFetches(row, all) ? "too-small warn" : "too-small";
+  return row.verdict === "large enough" ? "good" : "";
 }
 
 /** A bar, and the fill in words. */

@@ -3,13 +3,20 @@
 
 import type { JSX } from "preact";
 import { type Ending, endingsOf } from "../../../../config/runtime/metrics/endings.ts";
-import { ENDING_TEXTS, type EndingPart, partsOf, WAY_TO_ORIGIN } from "../../../api/observe/ending-parts.ts";
+import {
+  cachedMisses,
+  cachedMissesText,
+  ENDING_TEXTS,
+  type EndingPart,
+  partsOf,
+  WAY_TO_ORIGIN,
+} from "../../../api/observe/ending-parts.ts";
 import { formatCount, formatRatio, UNKNOWN } from "../../format.ts";
 import type { SiteTraffic } from "../../model.ts";
 
 /** The panel. It keeps its size while `traffic` is unknown. */
 export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
-  const { requests = 0, endedAt = endingsOf(requests) } = traffic?.total ?? {};
+  const { requests = 0, hits = 0, endedAt = endingsOf(requests) } = traffic?.total ?? {};
   const parts = partsOf(endedAt);
   const drawn = parts.filter((part) => part.requests > 0);
   const label = drawn.map(({ ending, share }) => `${ending} ${formatRatio(share)}`).join(", ");
@@ -44,6 +51,7 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
             </div>
           ))}
       </dl>
+      <p class="note">{cachedMissesText(cachedMisses(endedAt, hits), formatCount)}</p>
     </section>
   );
 }

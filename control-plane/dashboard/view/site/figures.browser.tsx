@@ -47,6 +47,7 @@ const FIGURES: readonly Figure[] = [
     title: "Origin requests",
     lines: [line("all", "main", (span) => span.originRequests), line("errors", "failed", (span) => span.originErrors)],
     format: formatCount,
+    measure: "incl. background",
     isCount: true,
   },
 ];
