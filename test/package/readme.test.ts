@@ -85,10 +85,15 @@ test("npm start runs the shop behind five regions", async () => {
 });
 
 test.each(steps)("$command", async ({ command, lines }) => {
-  // A reader takes longer to repeat a request than the CDN takes to cache the page.
-  if (readme.includes(`three times:\n\n\`\`\`console\n$ ${command}\n`))
-    await expect.poll(() => outputOf(command)).toMatch(patternOf(lines));
-  else expect(await outputOf(command)).toMatch(patternOf(lines));
+  expect(await outputOf(command)).toMatch(patternOf(lines));
+});
+
+test("each purge has removed something, so that no screen warns of it", async () => {
+  const removed = async (): Promise<readonly number[]> => {
+    const list = await clone.run(withoutNpx("npx meridian purge list"));
+    return [...list.matchAll(/ (\d+) +admin /g)].map(([, entries]) => Number(entries));
+  };
+  await expect.poll(async () => (await removed()).map((entries) => entries > 0)).toEqual([true, true]);
 });
 
 test("the printed command removes the trial", async () => {
