@@ -121,6 +121,7 @@ const WITHOUT_ROUTES = [
   "tutorial: 3. Request a page twice",
   "tutorial: 4. Request it from Japan",
   "watch-it-work: 2. The origin shield",
+  "watch-it-work: 6. Local caches and eviction",
   "your-site: See it work",
 ];
 
