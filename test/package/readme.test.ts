@@ -90,7 +90,7 @@ test.each(steps)("$command", async ({ command, lines }) => {
 
 test("each purge has removed something, so that no screen warns of it", async () => {
   const removed = async (): Promise<readonly number[]> => {
-    const list = await clone.run(withoutNpx("npx meridian purge list"));
+    const list = await clone.run("npx meridian purge list");
     return [...list.matchAll(/ (\d+) +admin /g)].map(([, entries]) => Number(entries));
   };
   await expect.poll(async () => (await removed()).map((entries) => entries > 0)).toEqual([true, true]);
