@@ -298,7 +298,7 @@ const STORAGE: readonly PlacelessPanel[] = [
     unit: "percentunit",
     width: 6,
   }),
-  evictionsChart("Memory evictions", "memory", "For more room, raise `memoryMiB`."),
+  evictionsChart("Memory evictions", "memory", "Raising `memoryMiB` helps only if it is far below its default."),
   evictionsChart("Disk evictions", "disk", "For more room, raise `shelfMiB`, or add shards."),
   evictionsChart("Edge evictions", "edge", "An edge's memory has a fixed size, and shards answer the rest."),
   chart({

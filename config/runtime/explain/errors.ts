@@ -94,7 +94,7 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-not-modified-unasked": [
     502,
     "the origin sent 304 to a request without If-None-Match or If-Modified-Since",
-    'A cache at the origin is a common reason. If your clients expect that 304, put a copy of the route before it, with that path and `mode: "bypass"`.',
+    'A cache at the origin is a common reason. If your clients expect that 304, put a route for that path first, with `mode: "bypass"` and the path\'s present guards.',
   ],
   "origin-part-unasked": [
     502,

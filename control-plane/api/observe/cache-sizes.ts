@@ -98,7 +98,8 @@ export interface CacheAdvice {
 
 /** One piece of advice for each kind of shortage, with the regions that have it. `rows` are all caches. */
 export function cacheAdvice(rows: readonly CacheRow[]): readonly CacheAdvice[] {
-  const orMemory = canMemoryGrow(rows) ? `, or raise \`memoryMiB\` to ${LIMITS.memoryMiB.max}` : "";
+  const raiseMemory = canMemoryGrow(rows) ? `raise \`memoryMiB\` to ${LIMITS.memoryMiB.max}` : undefined;
+  const [orMemory, forMore] = raiseMemory ? [`, or ${raiseMemory}`, ` To keep more, ${raiseMemory}.`] : ["", ""];
   const advice = (matches: (row: CacheRow) => boolean, isWarning: boolean, text: (where: string) => string) => {
     const regions = new Set(rows.filter(matches).map(({ region }) => region));
     return regions.size === 0 ? [] : [{ text: text([...regions].join(", ")), isWarning }];
@@ -119,7 +120,7 @@ export function cacheAdvice(rows: readonly CacheRow[]): readonly CacheAdvice[] {
     ...advice(
       (row) => isSmall(row, "memory") && !costsFetches(row, rows),
       false,
-      (where) => `Memory is too small in ${where}, but the disk is behind it.`,
+      (where) => `Memory is too small in ${where}, but the disk is behind it.${forMore}`,
     ),
     ...advice(
       (row) => isSmall(row, "edge"),

@@ -9,9 +9,13 @@ import { drawTable, optional, right } from "./table.node.ts";
 /** Which caches the table lists. */
 export type ListedCaches = "notable" | "all";
 
-/** The table, a line for the caches that it leaves out, and the advice. No lines without caches. */
+/** A cache's fill. As in the dashboard, rounding makes no cache look empty or full. */
+export const formatFill = (ratio: number): string =>
+  formatShare(ratio > 0 && ratio < 1 ? Math.min(0.999, Math.max(0.001, ratio)) : ratio);
+
+/** The table, a line for the caches that it leaves out, and the advice. No lines until a cache has reported anything. */
 export function cacheLines(all: readonly CacheRow[], listed: ListedCaches, terminal: Terminal): readonly string[] {
-  if (all.length === 0) return [];
+  if (all.every(({ fill, verdict }) => fill === undefined && verdict === "large enough")) return [];
   const { rows, rest } = listed === "all" ? { rows: all, rest: undefined } : notableCaches(all);
   const restLines = rest === undefined ? [] : [`${rest} To list all: npx meridian status --verbose`];
   if (rows.length === 0) return ["", ...restLines];
@@ -32,7 +36,7 @@ export function cacheLines(all: readonly CacheRow[], listed: ListedCaches, termi
     ],
     rows.map((row) => [
       `${row.region} ${row.cache}`,
-      row.fill ? formatShare(row.fill.ratio) : "-",
+      row.fill ? formatFill(row.fill.ratio) : "-",
       row.fill ? formatBytes(bytes(row.fill.capacityBytes)) : "-",
       ...[row.evictedFresh, row.evictedExpired, row.refused].map((count) => formatCount(count)),
       verdictText(row),

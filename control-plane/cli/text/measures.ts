@@ -28,12 +28,8 @@ export function formatAge(value: Millis): string {
   return seconds < 86_400 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} d`;
 }
 
-/** A share of 1 in per cent; a dash where there is none. As in the dashboard, rounding never yields 0 or 100. */
-export function formatShare(value: number | null): string {
-  if (value === null) return "-";
-  const percent = value > 0 && value < 1 ? Math.min(99.9, Math.max(0.1, value * 100)) : value * 100;
-  return `${percent.toFixed(1)} %`;
-}
+/** A share of 1 in per cent; a dash where there is none. */
+export const formatShare = (value: number | null): string => (value === null ? "-" : `${(value * 100).toFixed(1)} %`);
 
 /** 12345 as `12,345`. */
 export const formatCount = (value: number): string => value.toLocaleString("en-US");

@@ -198,7 +198,7 @@ function contentDifference(observed: ObservedUrl): CheckResult | undefined {
 function cookieDifferences(observed: ObservedUrl): CheckResult[] {
   const { direct, through, plan } = observed;
   const names = new Set(direct.flat().flatMap(({ setCookies }) => setCookies.map((line) => parseSetCookie(line).name)));
-  const uncached = `Let the origin send ${privateHeaders(observed)} with the cookie, or give the URL a copy of its route with mode: "bypass"`;
+  const uncached = `Let the origin send ${privateHeaders(observed)} with the cookie, or give the URL a route with mode: "bypass" and its present guards`;
   return [...names].flatMap((name) => {
     const has = (visit: SeenVisit | undefined): boolean => visit?.cookies.has(name) === true;
     if (VISITORS.some((visitor) => has(direct[visitor][0]) && !has(through[visitor][0]))) {

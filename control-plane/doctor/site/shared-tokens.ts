@@ -18,7 +18,7 @@ export function sharedTokens(observed: ObservedUrl): CheckResult[] {
   if (!fieldTagsOf(first).some((tag) => !ofSecond.has(tag) && hasFormToken(tag))) return [];
   const detail =
     "the origin gives each visitor a form token, but the cached page has one for all, so its forms may be refused";
-  const advice = `Give the page a copy of its route with mode: "bypass", or let the origin send ${privateHeaders(observed)} and purge the page`;
+  const advice = `Give the page a route with mode: "bypass" and its present guards, or let the origin send ${privateHeaders(observed)} and purge the page`;
   return [warning("site forms", detail, advice)];
 }
 

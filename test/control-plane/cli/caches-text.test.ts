@@ -5,9 +5,8 @@ import { sharesOf } from "../../../config/runtime/platform/memory-budget.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import type { CacheRow } from "../../../control-plane/api/observe/cache-sizes.ts";
 import type { Terminal } from "../../../control-plane/cli/terminal.node.ts";
-import { cacheLines, type ListedCaches } from "../../../control-plane/cli/text/caches-text.node.ts";
+import { cacheLines, formatFill, type ListedCaches } from "../../../control-plane/cli/text/caches-text.node.ts";
 import { forTerminal, ownColours } from "../../../control-plane/cli/text/colours.node.ts";
-import { formatShare } from "../../../control-plane/cli/text/measures.ts";
 import { formatRatio } from "../../../control-plane/dashboard/format.ts";
 
 function row(region: string, cache: CacheRow["cache"], ratio: number, capacityBytes = 40 * MiB): CacheRow {
@@ -68,10 +67,22 @@ test.each([
   expect(text.includes("memoryMiB")).toBe(isAdvised);
 });
 
+test.each([
+  [48, true],
+  [96, false],
+])("with memoryMiB: %i and a disk, more memory is advised: %s", (memoryMiB, isAdvised) => {
+  const text = textOf([tooSmall(row("weur", "memory", 1, sharesOf(memoryMiB).entries)), row("weur", "disk", 0.1)]);
+  expect(text.includes("memoryMiB")).toBe(isAdvised);
+});
+
+test("there is no verdict before any cache has reported", () => {
+  expect(textOf([{ ...row("weur", "edge", 0), fill: undefined }])).toBe("");
+});
+
 test("a region that has lent much of its memory is not taken for a small setting", () => {
   expect(textOf([tooSmall(row("weur", "memory", 1, 20 * MiB)), row("enam", "memory", 0)])).not.toContain("memoryMiB");
 });
 
-test.each([0.0001, 0.0005, 0.314, 0.9996])("status and the dashboard show the share %d alike", (share) => {
-  expect(formatShare(share)).toBe(formatRatio(share));
+test.each([0.0001, 0.0005, 0.314, 0.9996])("status and the dashboard show the fill %d alike", (share) => {
+  expect(formatFill(share)).toBe(formatRatio(share));
 });

@@ -47,7 +47,7 @@ test.each<[Caches, RegExp[], boolean[]]>([
   [{ memory: [0, 0, 0], disk: [0, 0, 6] }, [/disk cache is too small in weur. Raise `shelfMiB`/], [true]],
   [{ memory: [1, 9, 0] }, [/Add a disk cache with `shelfMiB`, or raise `memoryMiB` to 100/], [true]],
   [{ memory: [1, 10, 0] }, [/raise their `ttl`/], [false]],
-  [{ memory: [5, 0, 0], disk: [0, 0, 0] }, [/the disk is behind it\.$/], [false]],
+  [{ memory: [5, 0, 0], disk: [0, 0, 0] }, [/the disk is behind it\. To keep more, raise `memoryMiB`/], [false]],
 ])("the fresh, expired and refused responses %j get the advice %s", (caches, texts, warnings) => {
   const advice = cacheAdvice(rowsOf(meter(caches)));
   expect(advice.map(({ text }) => text)).toEqual(texts.map((text) => expect.stringMatching(text)));
