@@ -25,6 +25,8 @@ const SPREADING_ADVICE = "Cloudflare may need longer";
 const LOG_ADVICE = "The log of the site's Worker may say why. It is under Workers & Pages at dash.cloudflare.com";
 /** For Cloudflare's errors by their numbers. */
 const ERROR_ADVICE: Readonly<Record<string, string>> = {
+  // A host on workers.dev has this number until its Worker has arrived.
+  1042: SPREADING_ADVICE,
   1101: `The Worker has thrown an exception. ${LOG_ADVICE}`,
   1103: "The account has reached its spending limit for Workers. Raise that limit",
   1104: SPREADING_ADVICE,
@@ -120,7 +122,11 @@ function findingInPage(site: string, page: FirstPage, origin: string | undefined
   if (!page.isMeridians) return findingIn(site, response);
   const cause = whyBroken(page, undefined) ?? whyDoubtful(page, undefined);
   if (cause === undefined) return undefined;
-  return { kind: "broken", cause: `${url}: ${cause}${origin === undefined ? "" : `. The page's origin is ${origin}`}` };
+  // Rounds must agree on the cause, so it leaves out the page's URL. A redirect to a login may have a new one each time.
+  return {
+    kind: "broken",
+    cause: `${site}: ${cause}${origin === undefined ? "" : `. The page's origin is ${origin}`}`,
+  };
 }
 
 /** Reports a hit, unless Cloudflare has responded to one of the requests in the trial's place. */

@@ -136,8 +136,17 @@ test.each([
   },
 );
 
-test("Cloudflare may need longer after five minutes of error 1104", async () => {
-  expect((await check(() => NO_SCRIPT)).result.cause).toMatch(/\(error 1104\)\. Cloudflare may need longer$/);
+test.each([1042, 1104])("Cloudflare may need longer after five minutes of error %i", async (number) => {
+  const { result } = await check(() => cloudflareError(number));
+  expect(result.cause).toContain(`(error ${number}). Cloudflare may need longer`);
+});
+
+test("an error behind a redirect whose URL changes each time fails the trial within seconds", async () => {
+  const { result, seconds } = await check(({ url, kind, turn }) => {
+    if (kind !== "page") return undefined;
+    return url.includes("/login") ? respond(500, OWN) : respond(302, { ...OWN, location: `/login?state=${turn}` });
+  });
+  expect([result.kind, seconds]).toEqual(["broken", 4]);
 });
 
 test("a new error's number does not wait for the next line of progress", async () => {
@@ -150,7 +159,7 @@ test("a trial passes if its origin wakes after a minute", async () => {
   expect(result).toEqual(HIT);
 });
 
-test("an origin's own error page is reported with its page and origin, not as Cloudflare's error", async () => {
+test("an origin's own error page is reported with its origin, not as Cloudflare's error", async () => {
   const { result } = await check(atOrigin(respond(500, OWN, "error code: 1101")));
-  expect(result.cause).toBe(`${SITE}/en/: its first page answers with 500. The page's origin is ${ORIGIN}`);
+  expect(result.cause).toBe(`${SITE}: its first page answers with 500. The page's origin is ${ORIGIN}`);
 });
