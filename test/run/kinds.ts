@@ -57,9 +57,15 @@ export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
 const matches = (path: string, pattern: string): boolean =>
   /[*{]/.test(pattern) ? matchesGlob(path, pattern) : path === pattern;
 
+/** Node 24.16 takes two milliseconds for each path, and the selection of tests looks up each path many times. */
+const knownKinds = new Map<string, Kind | undefined>();
+
 /** The kind of the file at this path from the root; undefined if it is no test file. */
-export const kindOf = (path: string): Kind | undefined =>
-  KINDS.find((kind) => PATTERNS[kind].some((pattern) => matches(path, pattern)));
+export function kindOf(path: string): Kind | undefined {
+  const isOfKind = (kind: Kind): boolean => PATTERNS[kind].some((pattern) => matches(path, pattern));
+  if (!knownKinds.has(path)) knownKinds.set(path, path.endsWith(".test.ts") ? KINDS.find(isOfKind) : undefined);
+  return knownKinds.get(path);
+}
 
 /** The options of vitest that select the files of a kind. */
 export const filesOf = (kind: Kind): { name: Kind; include: string[]; exclude: string[] } => ({
