@@ -73,7 +73,11 @@ function endingsWarning(route: Route, following: Routes, routes: Routes): string
     const rules = CLOSING.filter((name) => lacksGuard(route, later, name) && !switchesOff(route, name));
     if (rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes)) continue;
     const hidden = { later, rules };
-    const mayMove = following.slice(0, following.indexOf(later) + 1).every((other) => mayOvertake(other, route));
+    // An unguarded route on the way would take these files to another origin, or out of the cache.
+    const mayTakeFiles = (other: Route): boolean =>
+      CLOSING.some((name) => lacksGuard(route, other, name)) && mayOvertake(other, route);
+    const passed = following.slice(0, following.indexOf(later) + 1);
+    const mayMove = passed.every((other) => !sharesRequests(other, route) || mayTakeFiles(other));
     const remedy = mayMove ? "move this route after it" : remedyFor(route, hidden, routes);
     return `these files avoid ${described(hidden)}; ${remedy}${exceptionFor(route, hidden)}`;
   }

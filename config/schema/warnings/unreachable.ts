@@ -32,7 +32,7 @@ export function checkReach(config: Config, report: Report): void {
       const earlier = taken.covering(normalizePart(path));
       if (earlier === undefined) continue;
       const detail = `${inline(path)} never gets here, because the earlier route ${earlier} matches it`;
-      remedy ??= `remove the path, or put this route first${protectionsToKeep(route, config.routes.slice(0, position))}`;
+      remedy ??= `put this route first${protectionsToKeep(route, config.routes.slice(0, position))}, or remove the path`;
       report(`${detail}; ${remedy}`, "routes", position, "match", "paths", index);
     }
     checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));

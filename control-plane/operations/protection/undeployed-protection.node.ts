@@ -42,7 +42,7 @@ export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): stri
   const dropsServer = settings.some(namesServer);
   const changes = [
     ...(settings.every(namesServer) ? [] : [`restricts requests that ${base} may let through`]),
-    ...(dropsServer ? [`stops using a server of ${base}`] : []),
+    ...(dropsServer ? [`sends requests away from a server of ${base}`] : []),
   ];
   const finding =
     found.kind === "stricter"
@@ -50,7 +50,7 @@ export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): stri
       : `Version ${found.version} could not be compared with ${base}, and may be stricter.`;
   const reason =
     "Each new instance of the Worker sends its first GETs where the deployed rules say, and may keep those rules in an outage." +
-    (dropsServer ? " So deploy before you turn off that server." : "");
+    (dropsServer ? " So deploy before you turn off a server." : "");
   const step =
     cdn === "local-run"
       ? "On Cloudflare, that needs npx meridian deploy. Here, restart npx meridian up with these routes."

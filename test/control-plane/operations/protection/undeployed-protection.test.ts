@@ -49,12 +49,12 @@ describe.each([
   test("says where first GETs go, and names no server, after a stricter rule", async () => {
     const out = await run({ 0: OPEN, [ID]: CLOSED });
     expect(out).toMatch(/restricts requests.*\n.*first GETs.*outage/);
-    expect(out).not.toMatch(/stops using a server|turn off/);
+    expect(out).not.toMatch(/away from a server|turn off/);
   });
 
   test("asks for a deployment before a removed replica is turned off", async () => {
     const out = await run({ 0: { ...OPEN, origin: "replicated" }, [ID]: OPEN });
-    expect(out).toMatch(/stops using a server.*Route: pages \(replicas\)\.\n.*deploy before you turn off/);
+    expect(out).toMatch(/away from a server.*Route: pages \(replicas\)\.\n.*deploy before you turn off/);
     expect(out).not.toContain("restricts requests");
   });
 
