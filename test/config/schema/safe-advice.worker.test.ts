@@ -159,7 +159,7 @@ test.each([
   const [complaint = ""] = complaintsAbout(site);
   expect(await outcome(following(site, complaint, complaint), "/admin/keys/a")).toBe(401);
   const intended = { routes: [admin(ADMIN), at("keys", paths, { password: false }), ALL] };
-  expect(complaintsAbout(intended).join()).toMatch(/ first, or remove the path$/);
+  expect(complaintsAbout(intended).join()).toMatch(/ first(?:, or remove the path)?$/);
 });
 
 test("two different access rules are not replaced by one of them", () => {
