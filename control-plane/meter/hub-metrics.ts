@@ -24,10 +24,13 @@ export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
 
 /**
  * How long a purge took to become complete; 0 if it is not. `completeAt` may be as late as the first read of the receipt,
- * which is often this scrape. A purge that all regions have applied was complete from then on.
+ * which is often this scrape. A purge was complete once all regions had applied it, and any leases from before a change of
+ * the regions had expired.
  */
-const timeToComplete = ({ acceptedAt, appliedAt, completeAt }: Receipt): number =>
-  completeAt === undefined ? 0 : Math.min(completeAt, appliedAt ?? completeAt) - acceptedAt;
+function timeToComplete({ acceptedAt, appliedAt, completeAt, earlierLeasesUntil = acceptedAt }: Receipt): number {
+  if (completeAt === undefined) return 0;
+  return Math.min(completeAt, Math.max(appliedAt ?? completeAt, earlierLeasesUntil)) - acceptedAt;
+}
 
 /** Those of the latest purges, according to one hub. */
 export function purgeMetrics({ purges }: ReceiptPage, now: EpochMillis): ScrapedMetrics {

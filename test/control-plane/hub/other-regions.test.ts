@@ -67,7 +67,7 @@ describe("a hub with other regions than before", () => {
     await network.run((completeBy as number) - network.now);
     expect(await lease(network, "oc")).toBeUndefined();
     const later = network.hub("enam").receipt(dotOf({ id }), { wait: "accepted", timeoutSeconds: 0 });
-    expect(receiptOf(await network.finish(later)).state).toBe("complete");
+    expect(receiptOf(await network.finish(later))).toMatchObject({ state: "complete", earlierLeasesUntil: completeBy });
   });
 
   test("joins without the removed ones if these were the majority", async () => {
