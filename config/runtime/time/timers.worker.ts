@@ -8,6 +8,17 @@ import { type EpochMillis, epochMillis, type Millis, millis } from "../units.ts"
 import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
 import { type After, Timers } from "./timers.ts";
 
+/**
+ * A body that takes an event to read. Text would not do: workerd 1.20261217.1 reads it in a microtask. Node has no such
+ * pipe, and needs none, because its timers hold no clock.
+ */
+function closedPipe(): ReadableStream | string {
+  if (typeof IdentityTransformStream === "undefined") return "-";
+  const { readable, writable } = new IdentityTransformStream();
+  void writable.close();
+  return readable;
+}
+
 /** The platform's own. Only the probe of `meridian doctor` uses them directly. */
 export const NATIVE_TIMERS: RequestClockPorts = {
   now: () => epochMillis(Date.now()),
@@ -15,8 +26,8 @@ export const NATIVE_TIMERS: RequestClockPorts = {
     const timer = setTimeout(fire, delay);
     return () => clearTimeout(timer);
   },
-  // The runtime reads a body outside JavaScript, and sets the clock when it returns. `meridian doctor` checks that.
-  nextEvent: (act) => void new Response("-").text().then(act),
+  // The runtime reads a pipe outside JavaScript, and sets the clock when it returns. `meridian doctor` checks that.
+  nextEvent: (act) => void new Response(closedPipe()).text().then(act),
 };
 
 const requestClocks = new AsyncLocalStorage<RequestClock>();
