@@ -9,7 +9,7 @@ import { lacking, sortEvents, withEvents } from "../../control-plane/hub/gossip/
 import { areFew, chooseTargets, sample } from "../../control-plane/hub/gossip/fan-out.ts";
 import { PeerVectors, reportedVectors } from "../../control-plane/hub/gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
-import { RepairAlarm } from "../../control-plane/hub/peers/peers.ts";
+import { RepairAlarm } from "../../control-plane/hub/peers/repair-alarm.ts";
 import type { HubPorts } from "../../control-plane/hub/ports.ts";
 import type { PurgeEvent } from "../../control-plane/purge/event.ts";
 import { coversAll, EMPTY_VECTOR, type HubId, type Vector } from "../../control-plane/purge/vector.ts";
