@@ -27,6 +27,7 @@ import type { RelayEvent } from "../../../control-plane/relay/log.ts";
 import { readListen } from "../../../control-plane/relay/options.node.ts";
 import type { Purge } from "../../../control-plane/relay/purge-forms.ts";
 import { type RelayOptions, startRelay } from "../../../control-plane/relay/relay.node.ts";
+import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 import { FakeApi, problemReply, type Reply } from "../cli/fake-api.ts";
 import { runCommand } from "../cli/run-command.ts";
@@ -332,13 +333,14 @@ test.each([
 
 test("killing the relay during 10,000 purges loses none that it has acknowledged", async () => {
   const { api, state, purges, network } = await surroundings();
-  let port = 0;
+  // The system may give away a port that it has chosen, while the relay is down.
+  const port = await freeFrontDoor();
   const launch = async () => {
     const options = ["--listen", String(port), "--state", state, "--api", api, "--token", "t", "--json"];
     const child = spawn(process.execPath, [`${ROOT}control-plane/relay/main.node.ts`, ...options]);
     onTestFinished(() => void child.kill("SIGKILL"));
     const [line] = await once(createInterface(child.stdout), "line");
-    port = readListen(JSON.parse(line).address).port;
+    expect(readListen(JSON.parse(line).address).port).toBe(port);
     return child;
   };
   const acknowledged: string[] = [];
