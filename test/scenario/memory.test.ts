@@ -60,7 +60,7 @@ test.each([4, 12])(
     await isolate.leaveOpen(numbered("text", 16), "Accept-Encoding: br\r\n");
     await isolate.leaveOpen(numbered("body", 100));
     // The encoders' memory is outside the heap.
-    const all = (await isolate.liveBytes()) + SHARES.encoders;
+    const all = (await isolate.liveBytes(empty + BUDGET - SHARES.encoders)) + SHARES.encoders;
     expect(await isolate.flightBytes()).toBeGreaterThan(0.9 * (SHARES.flights + SHARES.entries));
     expect(all - empty, `${all} bytes, and ${empty} when empty`).toBeLessThan(BUDGET);
     expect(all).toBeLessThan(PLATFORM_BYTES);

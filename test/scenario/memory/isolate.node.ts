@@ -33,6 +33,11 @@ export interface Isolate {
 /** However slow the machine is, requests that hang do not open the breaker. */
 const GENEROUS_LIMITS = { maxConcurrent: 256, maxQueued: 10_000, queueTimeoutSeconds: 600, headerTimeoutSeconds: 600 };
 
+/** A figure is the least of this many readings of the heap. */
+const READINGS = 5;
+/** A bound needs only one reading below it. While bodies move, even the least of five varies by 4 MiB. */
+const READINGS_FOR_A_BOUND = 25;
+
 /** More than the system buffers for a client that reads nothing. */
 const UNFINISHED = Buffer.alloc(8 * MiB);
 
@@ -169,7 +174,8 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       const withGarbage = await heapBytes();
       if (withGarbage < enough) return withGarbage;
       let min = Number.POSITIVE_INFINITY;
-      for (let readings = 0; readings < 5 && min >= enough; readings++) {
+      const maxReadings = enough > 0 ? READINGS_FOR_A_BOUND : READINGS;
+      for (let readings = 0; readings < maxReadings && min >= enough; readings++) {
         await collectGarbage();
         min = Math.min(min, await heapBytes());
       }
