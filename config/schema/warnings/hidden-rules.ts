@@ -67,21 +67,38 @@ function conditionWarning(route: Route, following: Routes, routes: Routes): stri
 function endingsWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const endings = pathsOf(route).filter((path) => /^\*./.test(path));
   if (endings.length === 0 || isProtected(route)) return undefined;
-  // A move behind the last guarded route also closes the earlier ones.
+  // The warning names the last guarded route, so that one move also closes the earlier ones.
   for (const later of following.toReversed()) {
-    if (later.origin !== route.origin || later.match.when !== undefined) continue;
-    const rules = CLOSING.filter((name) => lacksGuard(route, later, name) && !switchesOff(route, name));
-    if (rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes)) continue;
-    const hidden = { later, rules };
-    // An unguarded route on the way would take these files to another origin, or out of the cache.
-    const mayTakeFiles = (other: Route): boolean =>
-      CLOSING.some((name) => lacksGuard(route, other, name)) && mayOvertake(other, route);
-    const passed = following.slice(0, following.indexOf(later) + 1);
-    const mayMove = passed.every((other) => !sharesRequests(other, route) || mayTakeFiles(other));
-    const remedy = mayMove ? "move this route after it" : remedyFor(route, hidden, routes);
+    const hidden = { later, rules: guardsAvoided(route, later) };
+    if (hidden.rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes))
+      continue;
+    const remedy = reorderingFor(route, following.slice(0, following.indexOf(later) + 1));
     return `these files avoid ${described(hidden)}; ${remedy}${exceptionFor(route, hidden)}`;
   }
   return undefined;
+}
+
+/** The guards of `later` that a route by endings lacks. None if `later` has another origin or a condition. */
+const guardsAvoided = (route: Route, later: Route): Rule[] =>
+  later.origin === route.origin && later.match.when === undefined
+    ? CLOSING.filter((name) => lacksGuard(route, later, name) && !switchesOff(route, name))
+    : [];
+
+/**
+ * The advice that puts the guarded routes among `passed` before a route by endings. A route that takes requests from
+ * one of them moves with it, as /admin/login does with /admin/*. All other routes stay behind, so their files keep
+ * their origin and their TTL.
+ */
+function reorderingFor(route: Route, passed: Routes): string {
+  const moved: Route[] = [];
+  for (const other of passed.toReversed()) {
+    if (guardsAvoided(route, other).length > 0 || moved.some((one) => sharesRequests(one, other))) moved.push(other);
+  }
+  if (!moved.every((other) => mayOvertake(other, route))) return "give this route the same settings";
+  if (passed.every((other) => moved.includes(other) || !sharesRequests(other, route)))
+    return "move this route after it";
+  const names = moved.map(({ name }) => name).toReversed();
+  return `put the ${names.length === 1 ? "route" : "routes"} ${names.join(", ")} directly before this one`;
 }
 
 const described = ({ later, rules }: Hidden): string => `the ${rules.join(" and ")} of the later route ${later.name}`;

@@ -94,7 +94,11 @@ function following(site: Site, complaint: string, advice: string): Site {
   const given = (actions: Actions): Route => ({ ...own, actions: { ...own.actions, ...actions } });
   const changed = (actions: Actions): Site => ({ ...site, routes: routes.with(routes.indexOf(own), given(actions)) });
   if (/^put the route \w+ first$/.test(advice)) return moved(later, 0);
-  if (/^put the route \w+ directly before this one$/.test(advice)) return moved(later, routes.indexOf(own));
+  const ahead = /^put the routes? (.+) directly before this one$/.exec(advice)?.[1]?.split(", ").map(named);
+  if (ahead !== undefined) {
+    const others = routes.filter((one) => !ahead.includes(one));
+    return { ...site, routes: others.toSpliced(others.indexOf(own), 0, ...ahead) };
+  }
   if (advice === "move this route after it") return moved(own, routes.indexOf(later));
   if (advice === "give this route the same settings") return changed(later.actions ?? {});
   if (advice.startsWith("move that to `actions`")) return { ...site, actions: { ...site.actions, ...later.actions } };
@@ -131,6 +135,11 @@ test.each<[string, Site]>([
   ["endings before guarded folders", { routes: [FILES, KEYS, admin(SIGNED), ALL] }],
   ["the same on a closed site", { actions: TEAM, routes: [FILES, admin(ADMIN), ALL] }],
   ["endings before a closed site's open folder", { actions: TEAM, routes: [FILES, HOOKS, admin(ADMIN), ALL] }],
+  ["endings before an open folder and two guards", { actions: TEAM, routes: [FILES, HOOKS, KEYS, admin(ADMIN), ALL] }],
+  [
+    "endings before an open folder inside a guarded one",
+    { actions: TEAM, routes: [FILES, at("keys", ["/admin/keys/*"], { password: false }), admin(ADMIN), ALL] },
+  ],
 ])("the advice for %s opens nothing", async (_case, site) => {
   const [complaint = ""] = complaintsAbout(site);
   const [, ...pieces] = complaint.split("; ");
