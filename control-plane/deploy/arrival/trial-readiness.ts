@@ -113,8 +113,8 @@ async function checkOnce(
 function findingInPage(site: string, page: FirstPage, origin: string | undefined): Finding | undefined {
   const { url, response } = page;
   if ("error" in response && response.code === "UND_ERR_HEADERS_TIMEOUT") {
-    // Some origins take a minute to wake, so the wait goes on.
-    const cause = `${url}: the Worker runs, but this page does not arrive in time`;
+    // Some origins take a minute to wake, so the wait goes on. A redirect's query may differ each time, and is left out.
+    const cause = `${url.split("?")[0]}: the Worker runs, but this page does not arrive in time`;
     if (origin === undefined) return { kind: "pending", cause, advice: LOG_ADVICE };
     const advice = "Check that the origin is up, and that no firewall drops requests from Workers";
     return { kind: "pending", cause: `${cause} from the origin ${origin}`, advice };

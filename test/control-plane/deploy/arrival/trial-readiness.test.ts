@@ -149,6 +149,15 @@ test("an error behind a redirect whose URL changes each time fails the trial wit
   expect([result.kind, seconds]).toEqual(["broken", 4]);
 });
 
+test("a silent page behind a redirect whose URL changes each time gets a line every 20 seconds", async () => {
+  const { lines } = await check(({ url, kind, turn }) => {
+    if (kind !== "page") return undefined;
+    return url.includes("/login") ? LATE : respond(302, { ...OWN, location: `/login?state=${turn}` });
+  });
+  expect(lines[0]).toContain(`${SITE}/login: the Worker runs`);
+  expect(lines).toHaveLength(15);
+});
+
 test("a new error's number does not wait for the next line of progress", async () => {
   const { lines } = await check(({ seconds }) => [NO_ROUTE, cloudflareError(1101)][seconds / 2]);
   expect(lines).toEqual([expect.stringMatching(/\(0 of.*404/), expect.stringMatching(/\(2 of.*error 1101/)]);
