@@ -12,6 +12,24 @@ export const SECRETS = { PASSWORD: "green-tea", URL_KEY: "key-one" };
 
 type Options = ConstructorParameters<typeof ImageSite>[1];
 
+type Site = Pick<ImageSite, "platform" | "until">;
+
+const configWith = ({ platform }: Site, route: object): object => ({
+  ...platform.parts.config,
+  routes: [{ name: "all", origin: "site", ...route }],
+});
+
+/** `config apply` on the first deployment, as the control API sends it to a hub. */
+export async function applyRoute(site: Site, route: object): Promise<void> {
+  const before = withSiteActions(JSON.parse(compiledText(site.platform.parts.config)).config);
+  const settings = settingsText(configWith(site, route));
+  const after = withSettings(before, settings).config;
+  const { settled } = await site.until(site.platform.beginLook("hub:enam", "/rollout"));
+  const routes = { kept: unchangedRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
+  const command = { v: 1, by: "test", settings, ...routes, replaces: settled };
+  await site.until(site.platform.command("enam", "/versions", command));
+}
+
 export class ReconfiguredSite extends ImageSite {
   /** The route has `images` only if `options.route` says so. */
   constructor(start: StartIsolate, options: Options = {}) {
@@ -20,23 +38,12 @@ export class ReconfiguredSite extends ImageSite {
     this.platform.env = (...args) => ({ ...envOf(...args), ...SECRETS });
   }
 
-  /** `config apply` on the first deployment, as the control API sends it to a hub. */
-  async apply(route: object): Promise<void> {
-    const before = withSiteActions(JSON.parse(compiledText(this.platform.parts.config)).config);
-    const settings = settingsText(this.#configWith(route));
-    const after = withSettings(before, settings).config;
-    const { settled } = await this.until(this.platform.beginLook("hub:enam", "/rollout"));
-    const routes = { kept: unchangedRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
-    const command = { v: 1, by: "test", settings, ...routes, replaces: settled };
-    await this.until(this.platform.command("enam", "/versions", command));
+  apply(route: object): Promise<void> {
+    return applyRoute(this, route);
   }
 
   /** The objects restart, and keep their disks. The caller sends later visitors to new isolates. */
   deploy(route: object): void {
-    this.platform.deploy(this.#configWith(route));
-  }
-
-  #configWith(route: object): object {
-    return { ...this.platform.parts.config, routes: [{ name: "all", origin: "site", ...route }] };
+    this.platform.deploy(configWith(this, route));
   }
 }

@@ -6,6 +6,7 @@ import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { scriptOf } from "./isolate.node.ts";
+import { applyRoute } from "./reconfigured-site.node.ts";
 import { type SiteOptions, SlowSite, slowest, type Visited, type Visitor } from "./slow-site.node.ts";
 
 const start = await scriptOf();
@@ -28,6 +29,8 @@ interface ServerOptions {
   readonly isSloppy?: boolean;
   /** Its response to a range that it does not know. By default a 500. */
   readonly failure?: object;
+  /** The number of the one request that gets a 503. */
+  readonly failsAt?: number;
 }
 
 /** A site with one file. Its server knows only `bytes=FIRST-` and `bytes=FIRST-LAST`, and sends 500 for other ranges. */
@@ -83,12 +86,13 @@ class FileSite {
   }
 
   #respond(request: Headers): ReturnType<SiteOptions["pageAt"]> {
-    const { size, isLenient, hidesLength, isSloppy, failure } = this.#options;
+    const { size, isLenient, hidesLength, isSloppy, failure, failsAt } = this.#options;
     const etag = `"${this.version}"`;
     const range = (request.get("if-range") ?? etag) === etag ? request.get("range")?.slice("bytes=".length) : undefined;
     const headers = { "content-type": "video/mp4", "accept-ranges": "bytes", etag };
     const error = { takes: TAKES, body: "", cacheControl: "" };
     this.requests.push(range ?? "whole");
+    if (this.requests.length === failsAt) return { ...error, status: 503 };
     if (request.get("if-none-match") === etag) return { takes: TAKES, status: 304, headers };
     if (range === undefined) return { takes: TAKES, body: this.file, headers };
     const [, from, to] = /^(\d+)-(\d*)$/.exec(range) ?? [];
@@ -209,4 +213,15 @@ describe.each([
     expect(visits.map(({ text }) => text)).toEqual(firsts.map((first) => files.file.slice(first, first + 100)));
     expect(files.requests).toEqual([`0-${MiB - 1}`]);
   });
+});
+
+test("a new isolate after config apply repeats a request whose own range got an error", async () => {
+  const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt: 3 };
+  const files = await FileSite.start("IAD", { ...server, route: SAME_FOR_ALL });
+  await applyRoute(files.site, { ...SAME_FOR_ALL, ttl: { defaultSeconds: 300 } });
+  await files.site.pass(2_000);
+  const others = [1, 2, 3].map(() => files.request("0-999", { after: 200 }));
+  const visits = await files.site.until(Promise.all([files.request("7-99"), ...others]));
+  expect(files.requests.length).toBeGreaterThan(server.failsAt);
+  expect(visits.map(({ status }) => status)).toEqual([206, 206, 206, 206]);
 });
