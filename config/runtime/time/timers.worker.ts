@@ -10,7 +10,8 @@ import { type After, Timers } from "./timers.ts";
 
 /**
  * A body that takes an event to read. Text would not do: workerd 1.20261217.1 reads it in a microtask. Node has no such
- * pipe, and needs none, because its timers hold no clock.
+ * pipe, and needs none, because its timers hold no clock. In a Durable Object the pipe closes only once earlier writes
+ * are confirmed, as a response would leave only then.
  */
 function closedPipe(): ReadableStream | string {
   if (typeof IdentityTransformStream === "undefined") return "-";
