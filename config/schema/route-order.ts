@@ -2,7 +2,7 @@
 // route takes them. Errors and warnings ask this before they advise a move. Invariant: no advised move admits a visitor
 // without credentials who was refused before.
 
-import { memoizedFor } from "../runtime/memoized.ts";
+import { memoizedFor, remembered } from "../runtime/memoized.ts";
 import { normalizePart } from "../runtime/url/normal-url.ts";
 import type { Actions } from "./action-schema.ts";
 import { allCovered, methodsCovered, patternCovers } from "./covering.ts";
@@ -38,9 +38,12 @@ export function sharesHostAndMethod(one: Route, other: Route): boolean {
   return sharesMethod && (coversAHostOf(one, other) || coversAHostOf(other, one));
 }
 
+/** A route's results of `sharesRequests`. The warning for each route by endings compares the same pairs again. */
+const sharedWith = memoizedFor((_: Route): Map<Route, boolean> => new Map());
+
 /** Whether a request may match both routes. */
 export const sharesRequests = (one: Route, other: Route): boolean =>
-  sharesHostAndMethod(one, other) && anyOverlap(pathsOf(one), pathsOf(other));
+  remembered(sharedWith(one), other, () => sharesHostAndMethod(one, other) && anyOverlap(pathsOf(one), pathsOf(other)));
 
 /** An access rule may have thousands of networks, and is compared with those of all routes. */
 const textOf = memoizedFor((rule: object): string => JSON.stringify(rule));

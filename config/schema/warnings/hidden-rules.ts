@@ -86,8 +86,8 @@ const guardsAvoided = (route: Route, later: Route): Rule[] =>
 
 /**
  * The advice that puts the guarded routes among `passed` before a route by endings. A route that takes requests from
- * one of them moves with it, as /admin/login does with /admin/*. All other routes stay behind, so their files keep
- * their origin and their TTL.
+ * one of them moves with it, as /admin/login does with /admin/*, and then takes all files that it matches. All other
+ * routes stay behind.
  */
 function reorderingFor(route: Route, passed: Routes): string {
   const moved: Route[] = [];
