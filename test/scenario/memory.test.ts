@@ -19,6 +19,9 @@ const WAITING = Math.floor((0.75 * (SHARES.flights + SHARES.entries)) / REQUEST_
 /** A sample may collect the garbage. Samples at fixed times would leave a busy machine no time for the downloads. */
 const SAMPLED_EVERY_BYTES = 16 * MiB;
 
+/** While a hundred bodies move, their garbage makes even the least of five readings of the heap vary by 4 MiB. */
+const READINGS_AT_THE_LIMITS = 25;
+
 let isolate: Isolate | undefined;
 afterEach(() => isolate?.stop());
 
@@ -60,7 +63,7 @@ test.each([4, 12])(
     await isolate.leaveOpen(numbered("text", 16), "Accept-Encoding: br\r\n");
     await isolate.leaveOpen(numbered("body", 100));
     // The encoders' memory is outside the heap.
-    const all = (await isolate.liveBytes(empty + BUDGET - SHARES.encoders)) + SHARES.encoders;
+    const all = (await isolate.liveBytes(empty + BUDGET - SHARES.encoders, READINGS_AT_THE_LIMITS)) + SHARES.encoders;
     expect(await isolate.flightBytes()).toBeGreaterThan(0.9 * (SHARES.flights + SHARES.entries));
     expect(all - empty, `${all} bytes, and ${empty} when empty`).toBeLessThan(BUDGET);
     expect(all).toBeLessThan(PLATFORM_BYTES);

@@ -26,17 +26,12 @@ export interface Isolate {
   /** Bytes that requests in progress hold, as the isolate counts them. */
   flightBytes(): Promise<number>;
   /** Bytes of the heap without garbage, with buffers outside it. A reading below `enough` saves further collections. */
-  liveBytes(enough?: number): Promise<number>;
+  liveBytes(enough?: number, maxReadings?: number): Promise<number>;
   stop(): Promise<void>;
 }
 
 /** However slow the machine is, requests that hang do not open the breaker. */
 const GENEROUS_LIMITS = { maxConcurrent: 256, maxQueued: 10_000, queueTimeoutSeconds: 600, headerTimeoutSeconds: 600 };
-
-/** A figure is the least of this many readings of the heap. */
-const READINGS = 5;
-/** A bound needs only one reading below it. While bodies move, even the least of five varies by 4 MiB. */
-const READINGS_FOR_A_BOUND = 25;
 
 /** More than the system buffers for a client that reads nothing. */
 const UNFINISHED = Buffer.alloc(8 * MiB);
@@ -168,13 +163,12 @@ export async function startIsolate(shards: number): Promise<Isolate> {
           return new Promise<void>((resolve) => socket.once("readable", resolve));
         }),
       ),
-    async liveBytes(enough = 0) {
+    async liveBytes(enough = 0, maxReadings = 5) {
       // A reading includes the garbage that moving bodies leave after the collection: megabytes on a busy machine.
       // Garbage only adds, so the least of several readings is nearest to what the isolate holds.
       const withGarbage = await heapBytes();
       if (withGarbage < enough) return withGarbage;
       let min = Number.POSITIVE_INFINITY;
-      const maxReadings = enough > 0 ? READINGS_FOR_A_BOUND : READINGS;
       for (let readings = 0; readings < maxReadings && min >= enough; readings++) {
         await collectGarbage();
         min = Math.min(min, await heapBytes());
