@@ -137,7 +137,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
   }
   const isOfRange = mayBeErrorOfRange(fetch, response);
   // In a client's own fill nobody waits for the error, so it is passed on like any other.
-  const isKeptFromWaiters = isOfRange && fetch.flight.shared;
+  const excludesWaiters = isOfRange && fetch.flight.shared;
   const decision = decideStore(
     { method: request.method, url: fetch.url, headers: request.headers, personal: fetch.personal },
     { status: response.status, headers: response.headers, bornAt, receivedAt: response.responseAt },
@@ -146,11 +146,11 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
   if (decision.kind === "refuse" || response.meta?.personal === true || request.method !== "GET") {
     const reason = decision.kind === "refuse" ? decision.reason : request.method === "GET" ? "personal" : "method";
     const isShareable = decision.kind === "refuse" && decision.shareable && response.meta?.personal !== true;
-    return passOn(ports, fetch, fetched, { reason, isShareable: isShareable && !isKeptFromWaiters });
+    return passOn(ports, fetch, fetched, { reason, isShareable: isShareable && !excludesWaiters });
   }
   // mutant: error-stored-instead
   if (wouldReplaceByError(ports, fetch, response.status) || isOneClientsError(ports, fetch, response)) {
-    return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal && !isKeptFromWaiters });
+    return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal && !excludesWaiters });
   }
   if (wouldEvictFile(ports, fetch, response) || isOfRange)
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
