@@ -1,6 +1,6 @@
-// Authorization: API tokens are stored as SHA-256 digests, each with a name and scopes. This file reads the secret that
-// lists the deployment's own ones, finds the presented one and names missing scopes. It never sees a token itself: the
-// shell hashes it first. token-limits.ts decides what a token may purge and see.
+// Authorization. API tokens are stored as SHA-256 digests, each with a name and scopes. This file parses the secret
+// API_TOKENS, finds a request's token and reports missing scopes. It sees only digests: the caller hashes the token.
+// token-limits.ts decides what a token may purge and see.
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -9,7 +9,7 @@ import type { TokenRights } from "../purge/event.ts";
 import { parseHostScope } from "../purge/scope.ts";
 import { webhookError } from "./webhook.ts";
 
-/** Tokens in the secret API_TOKENS, and hosts of one: each request is compared with all of them. */
+/** The most tokens in the secret API_TOKENS. Each request is compared with all of them. */
 export const MAX_API_TOKENS = 256;
 const TOKEN_HOSTS = 256;
 
@@ -19,13 +19,13 @@ export interface TokenRecord {
   readonly sha256: string;
   readonly scopes: readonly AccessScope[];
   /**
-   * Purges, and what it sees of requests and stored responses, are limited to these hosts: exact, or `*.example.com`
-   * for its subdomains. Absent: any host.
+   * The hosts whose URLs the token may purge and inspect: exact names, or `*.example.com` for subdomains. Absent: any
+   * host.
    */
   readonly hosts?: readonly string[];
   /**
-   * Only tokens that were created at run time have these: their id at the hubs, URL prefixes, tags (`shop-*`: those
-   * that begin so), and their times.
+   * The token's id at the hubs. Only tokens created at run time have an id, prefixes, tags (`shop-*` is a wildcard) and
+   * times.
    */
   readonly id?: string;
   readonly prefixes?: readonly string[];
@@ -36,11 +36,11 @@ export interface TokenRecord {
   readonly expiresAt?: EpochMillis;
 }
 
-/** Since when a token has had its name, through all rotations. Unknown unless it was created at run time. */
+/** When a token was first created, before any rotation. Undefined unless it was created at run time. */
 export const namedAt = (token: Pick<TokenRecord, "createdAt" | "firstCreatedAt">): EpochMillis | undefined =>
   token.firstCreatedAt ?? token.createdAt;
 
-/** A created token, or its rights, as authorization sees them. Scopes that this version does not know give none. */
+/** Converts a token from a hub's log for authorization, dropping the scopes that this release does not know. */
 export const recordOf = <Token extends TokenRights>(
   token: Token,
 ): Omit<Token, "scopes"> & Pick<TokenRecord, "scopes"> => ({
@@ -76,8 +76,8 @@ export function parseTokens(json: string): ParsedTokens {
 }
 
 /**
- * The token with which one run of `deploy` purges and requests a site before it takes its traffic. A run may have no
- * other, and whoever can set the variable can also replace the code.
+ * Parses the temporary token (`digest:expiry`) with which `deploy` purges and requests a site before taking over its
+ * traffic. `deploy` may have no other token. This is safe: anyone who can set the variable can also replace the code.
  */
 export function runTokenIn(variable = ""): TokenRecord | undefined {
   const [, sha256, expiry] = /^([0-9a-f]{64}):(\d+)$/.exec(variable) ?? [];

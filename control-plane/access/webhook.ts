@@ -1,5 +1,6 @@
 // A webhook is a token whose secret is part of an address, because many CMSs can send neither a header nor our JSON. An
-// address is easily seen by others. So such a token can only purge one fixed scope: all that its limits name.
+// address is easily seen by others. So such a token can make only one fixed purge: of the hosts, prefixes and tags in
+// its limits.
 
 import type { Scope } from "../purge/event.ts";
 
@@ -22,7 +23,7 @@ export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Omit<Ri
   ...tags.map((tag) => ({ kind: "tag", tag }) as const),
 ];
 
-/** What is wrong with a webhook's rights; undefined if nothing, or if they are another token's. */
+/** Why a webhook's rights are invalid; undefined if they are valid, or the token is no webhook. */
 export function webhookError(rights: Rights): string | undefined {
   if (!isWebhook(rights)) return undefined;
   if (rights.scopes.some((scope) => scope !== "webhook")) return "a webhook can have no other scope";
