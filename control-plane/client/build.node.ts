@@ -1,5 +1,5 @@
 // Builds the package: one module without imports, its types, and the relay's command. `npm pack` runs it. The compiler
-// declares the client, and the types of the API's messages are printed from the API's schemas.
+// emits the client's declarations, and the types of the API's messages are printed from the API's schemas.
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
@@ -50,7 +50,7 @@ function messageTypes(): string {
   return [...declared.values()].join("\n");
 }
 
-/** The client's declarations by the compiler, for each of its files. */
+/** Writes the client's `.d.ts` files to `dist/`. */
 function declareClient(): void {
   const folder = mkdtempSync(join(tmpdir(), "meridian-client-"));
   try {

@@ -46,14 +46,14 @@ export interface MeridianOptions {
   readonly token?: string | undefined;
   /** A service token, if Cloudflare Access protects the control API. */
   readonly access?: ServiceToken & {
-    /** What error messages call its parts, if your users know them by other names. */
+    /** The names of the client id and secret in error messages, if your users know them by other names. */
     readonly names?: ServiceTokenNames;
   };
   /** Used instead of the global `fetch`, for example a service binding's. */
   readonly fetch?: typeof fetch;
 }
 
-/** The paths that it calls. A path that the API lacks does not compile. */
+/** The API paths that the client calls. An unknown path does not compile. */
 const PATHS = {
   purge: "/v1/purges",
   receipt: "/v1/purges/{id}",
@@ -63,7 +63,7 @@ const PATHS = {
   explain: "/v1/explain",
 } as const satisfies { readonly [Name in keyof typeof ROUTES]?: (typeof ROUTES)[Name]["path"] };
 
-/** Calls a deployment's control API. Every method throws `MeridianError`. */
+/** Calls a deployment's control API. Every method except `refill` throws `MeridianError` on failure. */
 export class MeridianClient {
   readonly #options: MeridianOptions;
 
@@ -118,7 +118,7 @@ export class MeridianClient {
     if (response.status === 200) return receipt;
     if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
       const longer = { ...request, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
-      // The purge is accepted, whatever becomes of this request: the error below says so.
+      // A failure is ignored: the purge is already accepted, as the error below reports.
       const later = await this.#purge(longer).catch(() => undefined);
       if (later !== undefined) return later;
     }
@@ -148,7 +148,7 @@ export class MeridianClient {
   async prefetch(request: PrefetchRequest): Promise<PrefetchResult> {
     const { urls = [], sitemap, ...rest } = request;
     const parts = partsOf(listedUrls(urls), sitemap === undefined ? [] : [sitemap]);
-    // The API says what is wrong with an empty request.
+    // An empty request is sent anyway, so that the API reports the error.
     const run = new PrefetchRun(parts.length === 0 ? [{ batch: [] }] : parts);
     for (let part = run.next(); part !== undefined; part = run.next()) {
       const body = { ...rest, ...bodyOf(part) };
@@ -183,13 +183,13 @@ export class MeridianClient {
 const randomKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/** A successful response, or one of its lines. */
+/** The status and parsed JSON of a successful response, or of one line of a stream. */
 interface ReadResponse {
   readonly status: number;
   readonly json: unknown;
 }
 
-/** Whether a JSON value is an object with this member, as every response of its type is. */
+/** Recognizes a type of response by one member that it always has. */
 const hasMember = <Value>(json: unknown, member: string & keyof Value): json is Value =>
   typeof json === "object" && json !== null && member in json;
 
@@ -214,7 +214,10 @@ async function send(
   }
 }
 
-/** Throws if nothing can be sent. The constructor does not, because a build may import a module without its variables. */
+/**
+ * Throws if the options are unusable. The constructor does not check them, because a build may run without the
+ * environment variables.
+ */
 function checkOptions(options: MeridianOptions): asserts options is MeridianOptions & { readonly api: string } {
   const { api, token, access } = options;
   if (!/^https?:\/\/./i.test(api ?? "")) {

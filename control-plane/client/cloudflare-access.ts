@@ -1,7 +1,7 @@
-// How programs pass Cloudflare Access in front of the control API, for the command line and the published client: the
-// headers of a service token, and what to say about a response that comes from Access or the zone instead of the API
-// (Cloudflare's documentation, "Service tokens" and "Browser Integrity Check"). No text from here contains a secret, or
-// the query of a redirect.
+// How programs authenticate to Cloudflare Access in front of the control API, for the command line and the published
+// client: the headers of a service token, and what to say about a response that comes from Access or the zone instead
+// of the API (Cloudflare's documentation, "Service tokens" and "Browser Integrity Check"). No text from here contains a
+// secret, or the query of a redirect.
 
 import { limitOfResponse, PLAN_LIMITS, type PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { challengeAdvice, isChallenge, isOnWorkersDev, WORKERS_DEV_CHALLENGE_ADVICE } from "./cloudflare-challenge.ts";
@@ -12,10 +12,10 @@ export interface ServiceToken {
   readonly clientSecret: string | undefined;
 }
 
-/** What a program's user calls the two parts: variables, inputs or options. */
+/** The names under which a user sets a service token's id and secret, for error messages. */
 export type ServiceTokenNames = { readonly [Part in keyof ServiceToken]: string };
 
-/** The parts as options of the published client. */
+/** The published client's options for a service token's id and secret. */
 export const OPTION_NAMES: ServiceTokenNames = { clientId: "access.clientId", clientSecret: "access.clientSecret" };
 
 /** Whether a text can be a token or a part of one. An HTTP client refuses others with an error that quotes them. */
@@ -61,15 +61,16 @@ export interface Diversion {
 const ERROR_1010 = /^error code: 1010\b|"error_code": *1010\b|class="cf-error-code"[^>]*>1010</;
 
 /**
- * Explains a redirect or a refusal; undefined for other responses. Access redirects to its login page, or returns a 401
- * or 403 status. Its documents name no header that marks a refusal, so one without the usual mark gets the same advice.
+ * Explains a redirect, refusal, challenge or plan limit that kept a call from the API; undefined for other responses.
+ * Access redirects to its login page, or returns 401 or 403. Its `cf-access-domain` header is undocumented, so a
+ * refusal without it also gets advice on Access.
  */
 export function diversionOf(
   { api, status, header, body }: ForeignResponse,
   sent: Partial<ServiceToken> | undefined,
   names: ServiceTokenNames,
 ): Diversion | undefined {
-  // A browser hides redirects behind the status 0. Its page has the API's origin, so the address is right.
+  // A browser reports a redirect as status 0. The page came from the API's origin, so a wrong address is not the cause.
   if (status === 0) {
     const summary = "Your Cloudflare Access session has ended.";
     return { code: "access-refused", summary, advice: "Reload the page to log in." };

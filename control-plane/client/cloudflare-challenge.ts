@@ -6,11 +6,11 @@
 export const isChallenge = (header: (name: string) => string | undefined): boolean =>
   header("cf-mitigated") === "challenge";
 
-/** What the zone's owner can do, without a final full stop. */
+/** Advice for the zone's owner on a challenge, without a final full stop. */
 export const CHALLENGE_ADVICE =
   "The zone's Security Events name the cause. Bot Fight Mode cannot be skipped for one host: allow this machine's address with an IP Access rule, or turn it off. For Super Bot Fight Mode or a WAF rule, add a custom rule with the action Skip";
 
-/** What helps on workers.dev, without a final full stop. */
+/** Advice for a challenge on workers.dev, without a final full stop. */
 export const WORKERS_DEV_CHALLENGE_ADVICE =
   "No setting of yours turns that off on workers.dev. Use a browser, or try again later or from another network";
 

@@ -2,11 +2,10 @@
 
 import type { Problem, Receipt } from "./messages.ts";
 
-/** What a failed call knows. */
 export interface ErrorDetails {
   /** The API's response (RFC 9457), if it sent one. `errors` locates the errors in a request. */
   readonly problem?: Problem | undefined;
-  /** With the code `not-reached`: the purge as it was then. It continues. */
+  /** The unfinished purge's receipt, if the code is `not-reached`. The purge continues. */
   readonly receipt?: Receipt | undefined;
   /** Why there was no response. */
   readonly cause?: unknown;
@@ -14,7 +13,7 @@ export interface ErrorDetails {
 
 /**
  * Every failure of a call. `code` is that of the API's problem, or
- * - `unreachable`: no response arrived, after all attempts, or the API's address is none;
+ * - `unreachable`: no response arrived, after all attempts, or the API's address is invalid;
  * - `not-the-api`: something else responds at this address;
  * - `access-refused`: Cloudflare Access did not let the call through, or the service token is malformed;
  * - `not-reached`: a purge was accepted, but is not in the requested state yet.
@@ -33,7 +32,7 @@ export class MeridianError extends Error {
   }
 }
 
-/** A line for each error that the problem's detail does not name, with its location. */
+/** Formats the entries of `problem.errors` that `problem.detail` does not mention, one line each. */
 export const furtherErrors = (problem: Problem): string[] =>
   (problem.errors ?? [])
     .filter(({ detail }) => !problem.detail.includes(detail))

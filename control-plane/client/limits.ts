@@ -5,7 +5,7 @@ export const CLIENT_LIMITS = {
   clientAttempts: 4,
   /** The pause before the second attempt; it doubles for each one after that, and half of it is random. */
   clientPauseMillis: 500,
-  /** The pause stops doubling here. Only the relay tries so often. */
+  /** The longest pause between attempts. Only the relay retries often enough to reach it. */
   clientLongestPauseMillis: 10_000,
   /** The longest `Retry-After` that the relay obeys. */
   clientLongestRetryAfterMillis: 60_000,
@@ -13,18 +13,21 @@ export const CLIENT_LIMITS = {
   clientRetryAfterMillis: 30_000,
   /** Timeout for a response, in addition to the time for which the call itself tells the API to wait. */
   clientResponseMillis: 15_000,
-  /** The same for a prefetch, which the API ends after four minutes. */
+  /** Timeout for a prefetch, which the API ends after four minutes. */
   clientPrefetchMillis: 300_000,
-  /** The same for a refill, which the API ends after a minute. */
+  /** Timeout for a refill, which the API ends after a minute. */
   clientRefillMillis: 90_000,
-  /** How much longer a purge without a timeout waits for long leases of edges: the most that the API allows. */
+  /** The extra wait for edges' long leases, if a purge sets no `timeoutSeconds`. It is the API's maximum. */
   clientEdgeLeasesSeconds: 60,
   /** How long a site's request waits for its purge. A purge is usually complete within 2.5 seconds. */
   sitePurgeWaitMillis: 3_000,
   /** The pause before a site repeats a purge that failed in all attempts. */
   sitePurgeRetryMillis: 15_000,
-  /** Characters of a tag of Next.js, as many as the API accepts. A longer tag is cut, and so covers more. */
+  /** The longest Next.js tag, as the API limits it. A longer tag is truncated, and so matches more. */
   nextTagCharacters: 1_024,
-  /** Characters of a page's tags: nginx accepts 4 KiB of headers. Every revalidation purges a page with more. */
+  /**
+   * The longest list of a page's tags: nginx accepts 4 KiB of headers. A page with a longer list is purged by every
+   * revalidation.
+   */
   nextTagHeaderCharacters: 2_048,
 } as const;

@@ -18,12 +18,11 @@ interface NextCache {
   revalidateTag(tags: string | string[], durations?: NextDurations): Promise<void>;
 }
 
-/** Next constructs a handler for each request. */
+/** The argument of a handler's constructor, which Next calls for each request. */
 interface NextContext {
   readonly _requestHeaders?: Readonly<Record<string, unknown>>;
 }
 
-/** The settings of `nextCacheHandler`. */
 export interface NextHandlerOptions {
   /** A `MeridianClient` whose token may purge. */
   readonly cdn: PurgingClient;
@@ -42,13 +41,17 @@ const runtime = globalThis as {
     readonly previewProps?: { readonly previewModeId?: string };
     readonly prerenderManifest?: { readonly preview?: { readonly previewModeId?: string } };
   };
-  /** Next bundles a copy of this module into the middleware and the instrumentation. The copies share this. */
+  /**
+   * Each site's purge sender. It is global, because Next bundles further copies of this module into the middleware and
+   * the instrumentation.
+   */
   [SITES]?: Map<string, SitePurges>;
 };
 
 /**
- * Extends a cache handler's class, or the module whose default export it is: an import of Next's own handler is the one
- * in a bundle and the other in Node. Throws `TypeError` if `handler` or an option is unusable.
+ * Returns a subclass of a Next.js cache handler that tags pages and purges Meridian. `handler` is the class or its
+ * module: importing Next's own handler yields either, depending on bundling. Throws `TypeError` if `handler` or an
+ * option is unusable.
  */
 export function nextCacheHandler<Handler extends new (context: never) => object>(
   handler: Handler | { readonly default: Handler },
@@ -80,7 +83,7 @@ export function nextCacheHandler<Handler extends new (context: never) => object>
     }
 
     override async revalidateTag(tags: string | string[], durations?: NextDurations): Promise<void> {
-      // With `durations`, Next would respond to Meridian's refresh with the old page.
+      // `durations` is withheld: Next would otherwise serve the old page when Meridian refreshes it.
       await super.revalidateTag(tags);
       if (tags.length > 0) await purges?.purge(purgeOfTags(site, [tags].flat(), durations));
     }
@@ -97,7 +100,10 @@ function check(base: unknown, { cdn, site }: Partial<NextHandlerOptions> = {}): 
   }
 }
 
-/** The process's purges for a site; undefined in a build and in development. The first call is the server's start. */
+/**
+ * This process's purge sender for a site; undefined in a build and in development. The first call counts as the
+ * server's start.
+ */
 function purgesOf({ cdn, site, purgeOnStart = true }: NextHandlerOptions): SitePurges | undefined {
   const { NODE_ENV, NEXT_PHASE } = runtime.process?.env ?? {};
   if (NODE_ENV === "development" || NEXT_PHASE === "phase-production-build") return undefined;
@@ -106,7 +112,7 @@ function purgesOf({ cdn, site, purgeOnStart = true }: NextHandlerOptions): SiteP
   if (known !== undefined) return known;
   const purges = new SitePurges(cdn, site);
   runtime[SITES].set(site, purges);
-  // Next's edge runtime has globals of its own, inside a server that has already started.
+  // Next's edge runtime has separate globals, so its first call is not a server's start.
   if (purgeOnStart && runtime.EdgeRuntime === undefined) void purges.purgeAll("a Next.js server started");
   return purges;
 }

@@ -5,17 +5,18 @@
 import { CLIENT_LIMITS } from "./limits.ts";
 import type { PurgeRequest } from "./messages.ts";
 
-/** Before the path in a tag of `revalidatePath`; after it may come the type of the file. */
+/** Matches Next's tag for `revalidatePath`, such as `_N_T_/blog/page`, and captures the path. */
 const PATH_TAG = /^_N_T_(.*?)(?:\/(?:page|layout))?$/;
 
-/** Cloudflare removes `Cache-Tag` from an origin's response before a Worker sees it. */
+/** The header for a page's tags. `Cache-Tag` would not do: Cloudflare hides it from Workers. */
 const TAG_HEADER = "edge-cache-tag";
 
 /** The tag of responses that cannot name their own tags. Every revalidation purges it. */
 const ANY_TAG = "next-any";
 
 /**
- * A rule for `headers()` in Next's configuration. Next responds to a link's prefetch without the headers of its page.
+ * A rule for `headers()` in Next's configuration that tags the responses to link prefetches. Next sends those without
+ * their page's headers.
  */
 export const nextPrefetchHeaders = {
   source: "/:path*",
@@ -47,8 +48,9 @@ export function purgeForNext(
 }
 
 /**
- * The same for a site whose pages have Next's tags (`withTags`), which also find rewritten pages. The prefixes are for
- * responses that Next does not cache. The root is purged as one URL, which spares the site's other pages and files.
+ * The purge for `revalidateTag` on a site whose pages carry Next's tags (`withTags`). The tags also match rewritten
+ * pages, and the prefixes match responses that Next does not cache. `/` is purged as one URL, which spares the rest of
+ * the site.
  */
 export function purgeOfTags(
   site: string,
@@ -66,7 +68,8 @@ export function purgeOfTags(
 
 /** The purge for `res.revalidate()`, by the key of the entry that it replaced. The Pages Router sends no tags. */
 export function purgeOfPage(site: string, key: string): Omit<PurgeRequest, "dryRun"> {
-  // Newer versions put the route before the path, up to `/$`. The root is `/index`, and `/index` is `/index/index`.
+  // Newer versions of Next begin a key with the route, up to `/$`. The key of `/` is `/index`, and that of `/index` is
+  // `/index/index`.
   const path = key.replace(/^\/[^/]+\/[A-Z_]+\/[0-9a-f]+\/\$/, "").replace(/^\/index(?=\/|$)/, "");
   // Keys include the default locale, and URLs do not.
   const withoutLocale = path.replace(/^\/[a-z]{2}(?:-\w{2,4})*(?=\/|$)/, "");
@@ -96,7 +99,7 @@ const spelled = (tags: readonly string[]): string[] =>
 
 function pathsIn(tags: readonly string[]): string[] {
   const paths = tags.flatMap((tag) => PATH_TAG.exec(tag)?.[1] ?? []);
-  // `/blog/[slug]` stands for all pages there, `/(shop)` is no part of URLs, and a prefix has no query.
+  // Cuts a path before a dynamic segment (`/[slug]`), a group (`/(shop)`) or a query, so that it works as a prefix.
   return [...new Set(paths.map((path) => path.replace(/(?:\/[[(@]|[?#]).*$/, "") || "/"))];
 }
 

@@ -22,7 +22,7 @@ function isUsable(address: string): boolean {
   try {
     const { protocol, username, password, pathname, search, hash } = new URL(address);
     decodeURIComponent(`${username}:${password}`);
-    // After an unescaped `/`, `?` or `#` in a password, its beginning would be printed as the proxy's port.
+    // An `@` here means an unescaped `/`, `?` or `#` in the password, whose beginning would be printed as the port.
     return /^(?:https?|socks5?):$/.test(protocol) && !`${pathname}${search}${hash}`.includes("@");
   } catch {
     return false;
@@ -73,6 +73,6 @@ export function proxyGlobalFetch(api: string): string | undefined {
   return proxy?.host;
 }
 
-/** Names the proxy through which `api` is called, and the way around it. `proxy` is its host. */
+/** A message that names the proxy's host, and says how to bypass it. */
 export const describeProxy = (api: string, proxy: string): string =>
   `Calls use the proxy ${proxy}, from HTTPS_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY`;

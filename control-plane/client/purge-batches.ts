@@ -1,5 +1,5 @@
-// Sends a purge whose lists are too long for one request, in the same batches as the command line. A batch that is
-// accepted but late never keeps the later ones from being sent.
+// Sends a purge whose lists are too long for one request, in the same batches as the command line. If a batch is
+// accepted but does not complete in time, the others are still sent.
 
 import { batchesOf, fieldsOf, keyOfBatch } from "../lists/batches.ts";
 import type { Listed } from "../lists/scopes.ts";
@@ -21,7 +21,7 @@ export async function purgeInBatches(
   for (const [index, batch] of batches.entries()) {
     const idempotencyKey = keyOfBatch(request.idempotencyKey, index, batches.length);
     try {
-      // What one batch has waited for in vain, the others would wait for as well.
+      // After one batch has timed out, the others do not wait: they would time out too.
       receipts.push(await send({ ...request, ...fieldsOf(batch), idempotencyKey, ...(late && { timeoutSeconds: 0 }) }));
     } catch (error) {
       if (!(error instanceof MeridianError)) throw error;
@@ -37,7 +37,9 @@ export async function purgeInBatches(
   return receipts;
 }
 
-/** None if a member is no list of strings. The request is then sent whole, and the API says what is wrong with it. */
+/**
+ * The request's scopes; empty if a list is malformed. The request is then sent whole, and the API reports the error.
+ */
 function scopesIn(request: KeyedPurge): readonly Listed[] {
   const kinds = Object.keys(SCOPE_FIELDS) as (keyof typeof SCOPE_FIELDS)[];
   const lists = kinds.map((kind) => ({ kind, values: request[SCOPE_FIELDS[kind]] ?? [] }));

@@ -1,11 +1,11 @@
-// What the client, the command line, the Action and the dashboard make of a refill's result. They request a refill after
-// they have the purge's receipt, so a refill that fails cannot hide the purge.
+// Messages about a refill's result, for the client, the command line, the Action and the dashboard. They request a
+// refill after they have the purge's receipt, so a refill that fails cannot hide the purge.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { PrefetchResult } from "../api/prefetch/lines.ts";
 import { emptyPrefetchResult } from "../api/prefetch/prefetch-run.ts";
 
-/** Why this is no number of URLs for a refill. Check it before the purge, so that bad input changes nothing. */
+/** Why a refill's URL count is invalid, if it is. Check before purging, so that bad input changes nothing. */
 export const refillCountError = (count: number): string | undefined =>
   Number.isInteger(count) && count >= 1 && count <= LIMITS.refillUrls
     ? undefined
@@ -18,7 +18,7 @@ export const failedRefill = (reason: string): PrefetchResult => ({
   failures: [{ url: "*", detail: `the refill got no result: ${reason}` }],
 });
 
-/** Each reason once why a URL or a region is not warm. */
+/** The distinct error messages of a refill. */
 export const refillErrors = ({ failures }: Pick<PrefetchResult, "failures">): string[] => [
   ...new Set(failures.map(({ url, detail }) => (url === "*" ? detail : `${url}: ${detail}`))),
 ];
@@ -27,10 +27,10 @@ export const refillErrors = ({ failures }: Pick<PrefetchResult, "failures">): st
 export const NOTHING_TO_REFILL =
   "Nothing was refilled: no matching URL is among the shared pages that visitors have requested.";
 
-/** Skipped URLs that are named for people. */
+/** The most skipped URLs that a refill's notes name. */
 const NAMED_SKIPS = 5;
 
-/** What a refill has left out although nothing is wrong: the first skipped URLs, and the requests that it may not know. */
+/** Notes on a refill's harmless omissions: skipped URLs, and recent requests that may not have been counted yet. */
 export function refillNotes(result: Pick<PrefetchResult, "skipped" | "uncountedSeconds">): string[] {
   const skips = [...new Set(result.skipped?.map(({ url, detail }) => `Skipped ${url}: ${detail}.`))];
   const notes = skips.slice(0, NAMED_SKIPS);

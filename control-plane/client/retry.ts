@@ -15,8 +15,8 @@ export interface FailedAttempt {
 }
 
 /**
- * Whether a caller that somebody waits for tries again after so many failures in a row. The relay never gives up: nobody
- * else would purge.
+ * Whether to retry a call after `failures` consecutive failures. The relay does not use this limit: it never gives up,
+ * because nobody else would purge.
  */
 export const mayRetry = ({ status, retryAfterMillis = 0, diversion }: FailedAttempt, failures: number): boolean =>
   (status === undefined || PASSING.includes(status)) &&

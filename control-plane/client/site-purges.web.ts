@@ -34,7 +34,10 @@ export class SitePurges {
     await Promise.race([sent, pause(CLIENT_LIMITS.sitePurgeWaitMillis)]);
   }
 
-  /** Purges the whole site. A call during an attempt causes another one, because its change may be the later one. */
+  /**
+   * Purges the whole site, retrying until accepted. A call during an attempt causes another attempt, because the first
+   * may predate its change.
+   */
   async purgeAll(reason: string): Promise<void> {
     this.#due = reason;
     if (this.#isSending) return;

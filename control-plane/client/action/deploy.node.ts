@@ -1,6 +1,6 @@
-// The GitHub Action's script: purges, waits, then warms what is newer than the purge. The runner passes the inputs of
-// `action.yml` as variables (`INPUT_TAGS`) and reads outputs from a file. A purge that is not complete in time fails
-// the step; a URL that cannot be warmed is a warning, since visitors still get it from the origin.
+// The GitHub Action's script: purges, waits, then warms the cache. The runner passes the inputs of `action.yml` as
+// variables (`INPUT_TAGS`) and reads outputs from a file. A purge that is not complete in time fails the step; a URL
+// that cannot be warmed is a warning, since visitors still get it from the origin.
 
 import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
@@ -16,7 +16,7 @@ import { readInput } from "./read-input.node.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
 
-/** An input as a list. Throws, with its line, if it cannot be read whole. */
+/** Reads an input as a list. Throws, naming the line, if any part is invalid. */
 function listed(name: string, read: (text: string) => ReadList): readonly Listed[] {
   const decoded = decodeText(Buffer.from(process.env[`INPUT_${name.toUpperCase()}`] ?? ""));
   if (decoded.kind === "undecodable") throw new Error(`${name}, line ${decoded.line} ${decoded.detail}`);
@@ -80,7 +80,7 @@ async function refill(client: MeridianClient, purges: readonly string[], count: 
   return result.warm;
 }
 
-/** The ids of the batches' purges. None if nothing is listed: a step that lists what a commit changed may find nothing. */
+/** Purges in batches, and returns their ids. An empty list only warns: a commit may have changed no page. */
 async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Promise<string[]> {
   const ids: string[] = [];
   let receipt: Receipt | undefined;
@@ -122,7 +122,7 @@ async function purge(client: MeridianClient, what: PurgeRequest): Promise<Receip
   return receipt;
 }
 
-/** Uses the environment's proxy, and returns the sentences that name it. Undefined for a direct connection. */
+/** Routes `fetch` through the environment's proxy, and returns a note that names it; undefined without a proxy. */
 function useProxy(api: string): string | undefined {
   const proxy = URL.canParse(api) ? proxyGlobalFetch(api) : undefined;
   return proxy && `${describeProxy(api, proxy)}.`;
@@ -135,7 +135,7 @@ try {
   await deploy();
 } catch (error) {
   const message = error instanceof Error ? error.message : String(error);
-  // A run's summary shows only the annotation.
+  // The note is repeated, because a run's summary shows only annotations.
   const mayBeProxy = proxyNote !== undefined && error instanceof MeridianError && error.code === "unreachable";
   annotate("error", mayBeProxy ? `${message}\n${proxyNote}` : message);
   process.exitCode = 1;

@@ -1,5 +1,5 @@
-// Reads an input of the Action as a list. A runner has this repository without its packages, and only tables need one.
-// So the packages are installed, by the lockfile, only when an input may be a table.
+// Reads an input of the GitHub Action as a list. The runner has this repository without its npm packages, and only the
+// CSV parser needs one. So `npm ci` runs only when an input may be a table.
 
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
@@ -9,7 +9,7 @@ import { type ListOptions, type ReadList, refusal } from "../../lists/scopes.ts"
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const INSTALL = "npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund";
-/** A registry that takes longer is out of order. */
+/** The timeout for `npm ci`. A slower registry counts as down. */
 const INSTALL_MILLIS = 300_000;
 
 const require = createRequire(import.meta.url);
