@@ -6,12 +6,14 @@ import { KiB } from "../../config/runtime/units.ts";
 import { SCOPE_FIELDS } from "../purge/scope.ts";
 import { type Listed, type ListWarning, leftOut, siteOf } from "./scopes.ts";
 
-/** Scopes of one purge of a longer list: five seconds of the API's rate, so progress shows. */
+/**
+ * The scopes in each batch of a list that needs several. The API allows this many in five seconds, so progress shows.
+ */
 const BATCH_SCOPES = 2_500;
-/** Characters of their values, which leaves room for the rest of a request's body of 1 MiB. */
+/** The most characters in a batch's scopes. It leaves room for the rest of a 1 MiB body. */
 const BATCH_CHARACTERS = 1_000 * KiB;
 
-/** So many sites among a refusal's errors are not a few hosts of images, but links to anywhere. */
+/** With this many refused sites, a table is assumed to hold arbitrary links rather than a few image hosts. */
 const FOREIGN_SITES = 5;
 
 /** Scopes as the API's body takes them. */
@@ -22,7 +24,7 @@ export interface ScopeFields {
   readonly hosts: string[];
 }
 
-/** One batch if a single purge can take all scopes. */
+/** Splits scopes into batches; just one if they fit into a single purge. */
 export function batchesOf(scopes: readonly Listed[]): (readonly Listed[])[] {
   const max = scopes.length <= LIMITS.purgeScopes ? LIMITS.purgeScopes : BATCH_SCOPES;
   const batches: Listed[][] = [[]];
@@ -39,7 +41,7 @@ export function batchesOf(scopes: readonly Listed[]): (readonly Listed[])[] {
   return batches;
 }
 
-/** The idempotency key of a batch. All have one length, so a key that is too long is refused before any is sent. */
+/** The idempotency key of a batch. All batches' keys are equally long, so an overlong key fails at the first batch. */
 export const keyOfBatch = (key: string, index: number, batches: number): string =>
   batches === 1 ? key : `${key}.${`${index + 1}`.padStart(`${batches}`.length, "0")}`;
 
@@ -55,15 +57,15 @@ export function scopeAt(batch: readonly Listed[], pointer: string): Listed | und
   return batch.filter(({ kind }) => SCOPE_FIELDS[kind] === field)[Number(index)];
 }
 
-/** As much of a problem of the API as tells which scopes it is about. */
+/** The members of an API problem that identify the refused scopes. */
 interface BatchProblem {
   readonly code: string;
   readonly errors?: readonly { readonly pointer: string }[] | undefined;
 }
 
 /**
- * The scopes without the other hosts that a batch was refused for, if a table has those only beside its own URLs, as
- * it may have referrers. Only a token's limits tell which hosts are the site's. Undefined for any other problem.
+ * After a `host-not-allowed` refusal, returns the scopes without the foreign URLs from a table's secondary columns,
+ * such as referrers. Only the token's limits reveal which hosts are foreign. Undefined if anything else was refused.
  */
 export function withoutForeignHosts(
   scopes: readonly Listed[],
@@ -74,7 +76,8 @@ export function withoutForeignHosts(
   const refused = errors.map(({ pointer }) => scopeAt(batch, pointer));
   if (code !== "host-not-allowed" || refused.length === 0 || !refused.every(mayBeForeign)) return undefined;
   const sites = new Set(refused.map(({ value }) => siteOf(value)));
-  // The API names only its first errors. Calling it again for each further host would take too long.
+  // The API lists only its first errors. If they name many sites, all URLs that may be foreign are dropped, to save
+  // calls.
   const hasAll = errors.length < LIMITS.problemErrors || sites.size < FOREIGN_SITES;
   const isForeign = (scope: Listed): boolean => mayBeForeign(scope) && (!hasAll || sites.has(siteOf(scope.value)));
   const warnings = leftOut(scopes.filter(isForeign), "it is not purged, because the token is not for its host");

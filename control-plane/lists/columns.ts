@@ -1,7 +1,7 @@
-// Takes the items from the cells of a table, or from the members of JSON records. Every cell that is a URL is taken,
-// because one too many costs only a fetch. A tag, a host or a prefix counts only in a column that has nothing else,
-// because a page's author may have written the text. Invariant: a cell that looks like an item is taken, refuses the
-// list, or gets a warning.
+// Extracts URLs, tags, hosts and prefixes from a table's cells or from JSON records. Every URL is taken, because one
+// too many costs only a fetch. A tag, host or prefix beside a URL counts only if its column has no free text, because
+// it may be a page's title. Invariant: a cell that looks like an item is taken, gets a warning, or makes the list
+// invalid.
 
 import { type Item, type ItemKind, isPlain, isScope, seemsUrl } from "./items.ts";
 import {
@@ -16,10 +16,10 @@ import {
 } from "./scopes.ts";
 import { itemsOfValue, urlsInText } from "./values.ts";
 
-/** Rows by which a table is recognised. */
+/** The number of rows that are sampled to recognise a table's layout. */
 export const SAMPLED_ROWS = 200;
 
-/** Why something that looks like an item is passed over. */
+/** The warning for a tag, host or prefix that is skipped as a possible page title. */
 export const SCOPE_AS_TEXT =
   "what looks like a scope may be a title, so it is not taken; if it is meant, list it by itself";
 export const URL_IN_TEXT = "it is not taken, because it is no whole URL; if it is meant, list it by itself";
@@ -30,7 +30,6 @@ const NAME_OF_URLS =
   /(?:\b|_)(?:ur[li]s?|links?|address(?:es)?|adresses?|paths?|pages?|loc(?:ation)?|href|permalink)(?:\b|_)/i;
 const NAME_OF_TEXT = /title|description|note|comment/i;
 
-/** A cell of a row. */
 export interface Cell {
   readonly text: string;
   readonly column: number;
@@ -39,13 +38,16 @@ export interface Cell {
 
 type Rows = readonly (readonly Cell[])[];
 
-/** Whether a line has no part of a URL, and names a column of them. A column of prefixes is not taken for one. */
+/**
+ * Whether a line is a heading for a column of URLs, such as `Address`. It must contain neither a URL nor the word
+ * "prefix".
+ */
 export const namesUrls = (line: string): boolean =>
   !/\/|\w[.:]\S|(?:url|tag|host):|prefix/i.test(line) && NAME_OF_URLS.test(line);
 
 const withoutMarks = (cell: string): string => cell.replace(/^[\s"'`<*•\p{Cf}-]*(?:\[[^\]]*\]\()?/u, "");
 
-/** Whether a cell begins as a URL or a path does, rightly or not. */
+/** Whether a cell begins like a URL or a path, even a mistyped one. */
 export function hasUrl(cell: string): boolean {
   const text = withoutMarks(cell);
   return /^\/(?! )|^(?:url|prefix):\s*(?:https?:)?\//i.test(text) || seemsUrl(text);
@@ -54,8 +56,8 @@ export function hasUrl(cell: string): boolean {
 const hasScope = (cell: string): boolean => /^(?:prefix|tag|host):/i.test(withoutMarks(cell));
 
 /**
- * The columns that a table is about: `url` rather than `image_url`, and without such a heading the fullest ones. Their
- * hosts are the site's, and a wrong URL in them refuses the list.
+ * A table's main URL columns: `url` rather than `image_url`, or without such a heading those with the most URLs. Their
+ * hosts count as the site's, and an invalid URL in them makes the list invalid.
  */
 export function ownColumns(names: readonly string[], rows: Rows): number[] {
   const cells = rows.flat();
@@ -70,9 +72,9 @@ export function ownColumns(names: readonly string[], rows: Rows): number[] {
 
 const columnOf = ({ column }: Cell): number => column;
 
-/** The scopes of one table. Its methods return a refusal if they meet one. */
+/** Collects a table's scopes row by row. Methods return a refusal for invalid input. */
 export class TableScopes {
-  /** Why the table's URLs may be meant as prefixes; undefined if they are not. */
+  /** The reason to refuse a table that seems to list prefixes rather than URLs; otherwise undefined. */
   readonly whyUnclear: string | undefined;
   readonly #names: readonly string[];
   readonly #usual: ItemKind;
@@ -80,10 +82,10 @@ export class TableScopes {
   readonly #own: ReadonlySet<number>;
   readonly #hosts = new Set<string | undefined>([undefined]);
   readonly #columnsWithText = new Set<number>();
-  /** Scopes that count only if their column has nothing else. */
+  /** Tags, hosts and prefixes that may be page titles. They count only if their column has no free text. */
   readonly #doubtful: { readonly cell: Cell; readonly items: readonly Item[] }[] = [];
 
-  /** `names` is empty without a heading. `sample`: the first rows. */
+  /** `names`: the column headings, if any. `sample`: the first rows. */
   constructor(names: readonly string[], sample: Rows, options: ListOptions, scopes = new ListScopes(options)) {
     this.#names = names;
     this.#usual = options.usual ?? "url";
@@ -108,7 +110,7 @@ export class TableScopes {
       const isOwn = this.#own.has(cell.column);
       const items = this.#itemsOf(cell);
       if (items === undefined && isOwn && seemsItem(cell.text)) return refusal(this.#positionOf(cell), NO_URL);
-      // In the place of the row's URL, a scope is no title.
+      // A tag, host or prefix that replaces the row's URL cannot be a title.
       const isDoubtful = items?.some(isScope) === true && !(isOwn && (!hasUrls || hasUrl(cell.text)));
       if (items === undefined || (isDoubtful && !items.every(isPlain))) {
         this.#passOver(cell);
@@ -118,14 +120,14 @@ export class TableScopes {
       if (isDoubtful) this.#doubtful.push({ cell, items });
       const refused = isDoubtful ? undefined : this.#take(cell, items, beside);
       if (refused !== undefined) return refused;
-      // A path may follow its site, but not a referrer.
+      // Later paths in the row may belong to this cell's site, unless the cell is a foreign URL such as a referrer.
       const site = siteOf(cell.text.trim());
       if (this.#hosts.has(hostOf(cell.text)) || site === cell.text.trim()) beside ??= site;
     }
     return isEmpty ? this.#withoutUrl(row, cells) : undefined;
   }
 
-  /** An empty cell is no mistake: in a shop's export, a product may have no image. */
+  /** Refuses a row without a URL. An empty URL cell only warns: in a shop's export, a product may have no image. */
   #withoutUrl(row: ListPosition, cells: readonly Cell[]): ListRefusal | undefined {
     const own = cells.filter(({ column }) => this.#own.has(column));
     const isLeftEmpty = own.length > 0 && own.every(({ text }) => text.trim() === "");
@@ -144,7 +146,10 @@ export class TableScopes {
     return this.#scopes.list;
   }
 
-  /** Only the table's own columns have the kind that the caller names, which may cover more than a URL. */
+  /**
+   * Parses a cell. The caller's default kind, such as `prefix`, applies only to the main columns, because it may widen
+   * the purge.
+   */
   #itemsOf({ text, column }: Cell): Item[] | undefined {
     if (this.#own.has(column)) return itemsOfValue(text, this.#usual) ?? urlsInText(text);
     return hasUrl(text) || hasScope(text) ? itemsOfValue(text, "url") : undefined;
@@ -184,7 +189,7 @@ export class TableScopes {
   }
 }
 
-/** Undefined for a path. */
+/** The host in a cell's URL; undefined for a path. */
 const hostOf = (cell: string): string | undefined => /\/\/([^/?#:\s]+)/.exec(cell)?.[1]?.toLowerCase();
 
 /** Whether a text has a URL in it, or is the path of a file without its first slash. */

@@ -1,26 +1,26 @@
-// The grammar of a list's line: items and text between bullets, quotes and separators, as spreadsheets, code, git and chat
-// programs write them. It drops nothing but a comment. What an item's text means is decided in readings.ts, and whether a
-// scope beside a URL counts in line-scopes.ts and columns.ts.
+// Splits a line of a purge list into items (URLs, prefixes, tags, hosts) and plain text. It understands the bullets,
+// quotes and separators of spreadsheets, code, git and chat programs, and drops only comments. readings.ts interprets
+// each item. line-scopes.ts and columns.ts decide whether a scope beside a URL counts.
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 
-/** Quotes within quotes that are removed, as of code in a spreadsheet's cell. */
+/** The most levels of nested quotes that are removed, as for code in a spreadsheet's cell. */
 const NESTED_QUOTES = 4;
-/** How far a closing quote is looked for, and past how many others. Otherwise a line of quotes takes quadratic time. */
+/** How far the search for a closing quote goes. Without a limit, a line of quotes takes quadratic time. */
 const QUOTED_ITEM_CHARACTERS = 32_768;
 const INNER_QUOTES = 64;
 
 export type ItemKind = "url" | "prefix" | "tag" | "host";
 
-/** A URL or a prefix, or any number of tags or hosts. */
+/** A URL or a prefix in a list, or a run of tags or hosts. */
 export interface Item {
   readonly kind: ItemKind;
   readonly text: string;
-  /** Its kind as it is written before it, such as `tag: `. */
+  /** The label written before the item, such as `tag: `. */
   readonly label?: string | undefined;
-  /** A format has delimited it, so separators in it are its own. */
+  /** The item is a whole cell, argument or JSON string, so separators in it belong to it. */
   readonly isDelimited?: boolean;
-  /** Other texts that may be meant, such as a longer one, if what seems to be the next item may belong to it. */
+  /** Other texts that the user may have meant, such as this item joined with the next. */
   readonly rivals?: readonly string[];
 }
 
@@ -32,7 +32,9 @@ const CLOSERS: ReadonlyMap<string, string> = new Map(
   Object.entries({ '"': '"', "'": "'", "`": "`", "“": "”", "‘": "’", "„": "“", "«": "»", "<": ">", "**": "**" }),
 );
 
-/** Bullets, numbers, dates and check boxes, git's letter for a change, or the variable that a list in code is for. */
+/**
+ * Matches what may precede a line's items: a bullet, number, date, check box, git status letter, or `urls =` in code.
+ */
 const BULLETS = /^(?:(?:[-*+•◦>]|\[?\d[\d.:-]*[)\]]?|\[[ x]\]|[ACDMRT]\d*)\s+){1,3}|^(?:\w+ )?urls ?= ?(?=\[)/i;
 /** How a URL or a path begins. */
 export const BEGINNING = /^(?:https?:\/\/|\/)/i;
@@ -45,7 +47,7 @@ const END =
 /** Where tags and hosts end. They have no separators in them, so several may follow one `tag:`. */
 const END_OF_NAMES = /\t(?=\/)|\s#(?:\s|$)|[\s,;|](?=["']?(?:https?:\/\/|(?:url|prefix|tag|host):))/gi;
 
-/** The parts of a line. `usual`: the kind of an item that does not name its own. */
+/** Splits a line into items and plain text. `usual`: the kind of items without a label such as `tag:`. */
 export function partsOf(line: string, usual: ItemKind): LinePart[] {
   if (usual === "tag" || usual === "host") return [{ kind: usual, text: line, gap: "" }];
   return partsIn(withoutLinks(withoutGitQuotes(line.trim().replace(BULLETS, ""))), usual, 0);
@@ -53,7 +55,7 @@ export function partsOf(line: string, usual: ItemKind): LinePart[] {
 
 function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
   const parts: LinePart[] = [];
-  /** The end of the word that the last URL began. */
+  /** The offset of the first white space after the last URL's start. */
   let wordEnd = 0;
   for (let [before, at] = [0, skip(BETWEEN, text, 0)]; at < text.length; [before, at] = [at, skip(BETWEEN, text, at)]) {
     const gap = text.slice(before, at);
@@ -95,9 +97,9 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
       wordEnd = next(/\s/g, text, start);
       ends.push(wordEnd);
     }
-    // A query may have a list of URLs in it.
+    // A query may contain a list of URLs, so a later end is possible too.
     if (url.includes("?")) ends.push(Math.min(wordEnd, next(END, text, end + 1)));
-    // A query or a file's name may have words in quotes.
+    // Quoted words after a URL may belong to its query or file name.
     const hasWords = parts.length === 0 && /^ [([]?["'`“‘„«](?!https?:|\/)/i.test(text.slice(end, end + 9));
     if (hasWords && (url.includes("?") || /\.[a-z]\w{1,4}$/i.test(text))) ends.push(text.length);
     const rivals = ends.filter((one) => one > end).map((one) => text.slice(start, one));
@@ -106,7 +108,7 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
   return parts;
 }
 
-/** The quotes may be those of a cell, whose whole text is one URL with a query. */
+/** Parses quoted text. If it begins with a URL with a query, the whole text may also be that one URL. */
 function partsInQuotes(text: string, usual: ItemKind, depth: number): LinePart[] {
   const [first, ...rest] = partsIn(text, usual, depth + 1);
   if (first?.kind !== "url" || rest.length === 0 || !first.text.includes("?")) return first ? [first, ...rest] : [];
@@ -128,11 +130,13 @@ function endOfItem(text: string, start: number, depth: number): number {
   return end;
 }
 
-/** Whether a part names its kind, and covers more than one URL. */
+/** Whether a part is labelled `prefix:`, `tag:` or `host:`, and so covers more than one URL. */
 export const isScope = (part: Item | LinePart): part is Item & { readonly label: string } =>
   part.kind !== "text" && part.kind !== "url" && part.label !== undefined;
 
-/** Whether a scope is written as operators do, and not as a title such as "Host: example" or "tag: news - My Blog". */
+/**
+ * Whether a labelled item looks deliberate, like `tag:news`, and not like a page title such as "tag: news - My Blog".
+ */
 export const isPlain = ({ label = "", text }: Item): boolean =>
   label === "tag:" || (/^(?:[a-z]+|[A-Z]+):|:$/.test(label) && !/[^\s,]\s+[^\s,]/.test(text));
 
@@ -144,19 +148,22 @@ export const seemsUrl = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word
 /** The words of a text, without the quotes and brackets before them. */
 export const wordsOf = (text: string): string[] => text.split(/[\s,;|"'`<([]+/).filter((word) => word !== "");
 
-/** Whether a part has a word that may change what is meant: a mistyped URL, or a kind without its colon. */
+/** Whether a part is ambiguous, because it contains a mistyped URL or the word "prefix" without its colon. */
 export function isUnclear({ kind, text }: Pick<LinePart, "kind" | "text">): boolean {
   const isKind = (word: string): boolean => /^-*prefix(?:es)?$/i.test(word);
   if (kind === "text") return wordsOf(text).some((word) => seemsUrl(word) || isKind(word));
   if (kind === "tag" || kind === "host" || !/[\s,;|]/.test(text)) return false;
-  // A name in a URL's own path or query is none.
+  // A host name inside the URL's own path or query is no mistyped URL.
   const host = /^https?:\/\/([^/]+\/)/i.exec(text)?.[1];
   const isMistyped = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word) && !BEGINNING.test(word);
   const [, ...words] = wordsOf(text.replace(/\?\S*/, ""));
   return words.some((word) => isKind(word) || isMistyped(word) || (host !== undefined && word.startsWith(host)));
 }
 
-/** What is between the quote at `start` and its partner, if that ends an item. No `inner` if it cannot be decoded. */
+/**
+ * The quoted item that opens at `start`, and its end; undefined if there is none. `inner` is absent if its escapes are
+ * invalid.
+ */
 function quotedAt(
   text: string,
   start: number,
@@ -206,7 +213,7 @@ function skip(sticky: RegExp, text: string, from: number): number {
   return from + (sticky.exec(text)?.[0].length ?? 0);
 }
 
-/** Where a pattern matches next, or the end of the text. */
+/** The offset of a pattern's next match, or the text's length. */
 function next(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from;
   return pattern.exec(text)?.index ?? text.length;

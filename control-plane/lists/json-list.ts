@@ -1,5 +1,6 @@
-// Reads a list that is JSON (RFC 8259), or has an object on each line: an array of strings, records, which are
-// like a table's rows, or a purge's body. Invariant: a member that may name scopes is read or refuses the list, never passed over.
+// Reads a purge list in JSON (RFC 8259) or JSON Lines. It may be an array of strings, an array of records (read like a
+// table's rows), or a purge request's body. Invariant: a member that may name scopes is never skipped: it is read, or
+// the list is refused.
 
 import { isJsonObject, type JsonMembers } from "../../config/runtime/parse-json.ts";
 import { jsonError } from "../input/json-error.ts";
@@ -20,12 +21,12 @@ const MEMBERS: ReadonlyMap<string, ItemKind> = new Map([
 
 const SHAPES = 'JSON is an array of URLs, an array of records, or an object with "urls", "prefixes", "tags" or "hosts"';
 
-/** Objects and arrays within each other in a record. Exports have a few. */
+/** The deepest nesting that is read in a record. Exports have a few levels. */
 const NESTED_MEMBERS = 32;
 
 /** The scopes of a JSON text; undefined if the text is not meant to be JSON. */
 export function readJsonList(pasted: string, options: ListOptions): ReadList | undefined {
-  // Chat programs put it between fences. No JSON string can have a line that is one.
+  // Removes the code fences that chat programs add. No JSON string can contain such a line.
   const text = pasted.replace(/^```\w*$/gm, "");
   if (!/^\s*[[{]/.test(text)) return undefined;
   const error = jsonError(text);
@@ -44,7 +45,7 @@ export function readJsonList(pasted: string, options: ListOptions): ReadList | u
   return new JsonList(text, options).read(filled.map((line) => JSON.parse(line)));
 }
 
-/** Its private methods return a refusal if they meet one. */
+/** Collects the scopes of parsed JSON. Private methods return a refusal for invalid input. */
 class JsonList {
   readonly #usual: ItemKind;
   readonly #scopes: ListScopes;
@@ -75,7 +76,7 @@ class JsonList {
     if (all !== undefined) return this.#refusal(all[0], "a list cannot name everything; use --everything");
     const lists = members.filter(([, value]) => Array.isArray(value));
     const hasUrls = lists.some(([name]) => (MEMBERS.get(name) ?? "tag") !== "tag");
-    // A single record, whose tags are its page's.
+    // The object is one page's record, so its tags only describe that page.
     if (!hasUrls && members.some(([name, value]) => name !== "reason" && hasUrl(textOf(value)))) {
       return this.#array([object], this.#usual);
     }
@@ -142,12 +143,12 @@ class JsonList {
 
 const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
 
-/** The strings of a record, each with the path of its member. A row is a record whose names are numbers. */
+/** The strings in a record, each with its member's path. A top-level array's paths are column numbers. */
 function* stringsOf(value: unknown, path = "", depth = 0): Iterable<readonly [path: string, text: string]> {
   if (typeof value === "string") yield [path, value];
   if (typeof value !== "object" || value === null || depth > NESTED_MEMBERS) return;
   for (const [name, member] of Object.entries(value)) {
-    // In Cloudflare's purges, these select a variant of the record's URL.
+    // In Cloudflare's purge requests, `headers` only selects a variant of the URL.
     if (name === "headers") continue;
     const own = Array.isArray(value) ? path || `${Number(name) + 1}` : `${path && `${path}.`}${name}`;
     yield* stringsOf(member, own, depth + 1);

@@ -1,6 +1,6 @@
-// Takes the items from a list's lines. What stands on one side of their URLs is like a table's column, and may hold
-// titles, which a page's author has written. Invariant: a title never widens a purge, and a scope that is taken for a
-// title gets a warning.
+// Extracts the items from a purge list's lines. Text before or after the URLs may be page titles, and a title may look
+// like a scope ("tag: news"). Invariant: a title never widens a purge, and a scope that is skipped as a title gets a
+// warning.
 
 import { SCOPE_AS_TEXT } from "./columns.ts";
 import { type Item, isPlain, isScope, type LinePart } from "./items.ts";
@@ -13,12 +13,12 @@ const ENDS_IN_SCOPE = /^[^?]*\?.*[,;|](?:prefix|tag|host):[^&,;|]*$/;
 
 type Side = "before" | "after";
 
-/** The scopes of a list's lines. Its methods return a refusal if they meet one. */
+/** Collects a list's scopes line by line. Methods return a refusal for invalid input. */
 export class LineScopes {
   readonly #options: ListOptions;
   readonly #scopes: ListScopes;
   readonly #sidesWithWords = new Set<Side>();
-  /** Scopes that count only if their side has nothing else. */
+  /** Scopes that may be page titles. They count only if no line has free text on the same side of its URL. */
   readonly #doubtful: { readonly position: ListPosition; readonly item: Item; readonly side: Side }[] = [];
 
   constructor(options: ListOptions) {
@@ -49,7 +49,7 @@ export class LineScopes {
     return this.#scopes.add(position, items);
   }
 
-  /** Takes a line as the one `url` that it is, because its parts cannot be read as items. */
+  /** Adds a line that cannot be split into items as the single `url`, with a warning. */
   addWhole(position: ListPosition, url: string): ListRefusal | undefined {
     this.#scopes.warn(position, AS_ONE_URL);
     return this.#scopes.add(position, [{ kind: "url", text: url, isDelimited: true }]);
@@ -68,11 +68,14 @@ export class LineScopes {
   }
 }
 
-/** What a scope beside a URL is. `before`: the part before it, if it stands after the URL. */
+/**
+ * Classifies a scope beside a URL as meant, doubtful or mere text. `before`: the preceding part, if the scope follows
+ * the URL.
+ */
 function useOf(scope: Item & LinePart, before: LinePart | undefined): "item" | "doubtful" | "text" {
-  // As in `URL All about tag:news`.
+  // The scope continues a title, as in `URL All about tag:news`.
   if (before !== undefined && hasWords(before) && !/[\t,;|]/.test(scope.gap)) return "text";
-  // As in `URL tag:news`.
+  // Only spaces precede the scope, as in `URL tag:news`.
   if (/^ *[a-z]+:$/i.test(scope.gap + scope.label)) return "item";
   return isPlain(scope) ? "doubtful" : "text";
 }

@@ -1,6 +1,6 @@
-// Reads a list that is JSON or has its items on lines, which needs no library, and hands a table to its reader. Invariant:
-// a line is read, or the whole list is refused with its number and what it seems to be. Only empty lines, comments and
-// a heading are passed over.
+// Reads a purge list in JSON or in lines, without any library; tables go to the caller's reader. Invariant: every line
+// is read, or the whole list is refused with that line's number and a diagnosis. Only empty lines, comments and a
+// heading are skipped.
 
 import { namesUrls, SCOPE_AS_TEXT } from "./columns.ts";
 import { isPlain, isScope, isUnclear, type LinePart, partsOf, seemsUrl, wordsOf } from "./items.ts";
@@ -9,10 +9,13 @@ import { LineScopes } from "./line-scopes.ts";
 import { CONTROL_CHARACTERS, type ListOptions, type ListPosition, leftOut, type ReadList, refusal } from "./scopes.ts";
 import { urlOfLine, withWholeLines } from "./whole-lines.ts";
 
-/** Characters of a line by which its format is recognised. */
+/** How many characters of a line are examined to recognise its format. */
 const RECOGNISED_CHARACTERS = 4_096;
 
-/** Formats that are no lists. In logs and redirects, a path is not on the site of the URL beside it. */
+/**
+ * Formats that are refused, each with its message. In logs and redirect rules, a path does not belong to the URL beside
+ * it.
+ */
 const OTHER_FORMATS: readonly (readonly [sign: RegExp, why: string])[] = [
   [/[^\P{Cc}\t]/u, CONTROL_CHARACTERS],
   [
@@ -75,7 +78,9 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
   return withWholeLines(list, [...read.values()], options);
 }
 
-/** A table without a heading, and its URLs as they are on its lines: a separator may be a URL's own. */
+/**
+ * Adds to a table without a heading the URLs found by reading it as lines, because a separator may be part of a URL.
+ */
 function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
   if (table.kind === "invalid" || lines.kind === "invalid") return table;
   const known = new Set(table.scopes.map(({ value }) => value));
@@ -86,11 +91,11 @@ function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
   return { kind: "list", scopes: [...table.scopes, ...urls], warnings };
 }
 
-/** Whether a line has an item that cannot be a title, and no text that may change what it means. */
+/** Whether a line has a definite item, not just a possible page title, and no ambiguous text. */
 function isReadable(parts: readonly LinePart[]): boolean {
   const hasText = parts.some(({ kind }) => kind === "text");
   const isUnclearText = ({ text }: LinePart, index: number): boolean =>
-    // A cell of several lines, or a mistyped kind.
+    // The start of a multi-line cell, or a mistyped label such as `tga:`.
     (text.startsWith('"') && !/^".*\\.*"$/.test(text)) ||
     (/^[a-z]+:$/i.test(text.trim()) && /^ +$/.test(parts[index + 1]?.gap ?? ""));
   return (
@@ -99,12 +104,12 @@ function isReadable(parts: readonly LinePart[]): boolean {
   );
 }
 
-/** Whether a line has cells, of which a table's reader knows more: text before an item, or a scope beside a URL. */
+/** Whether a line looks like a table's row: it has a cell of text before an item, or a scope beside a URL. */
 function seemsRow(parts: readonly LinePart[], line: string): boolean {
   return parts.slice(1).some((part, index) => {
     const before = parts[index] as LinePart;
     if (isScope(part) === isScope(before)) return SEPARATOR.test(part.gap) && before.kind === "text";
-    // What seems to be a scope may be the end of a cell: of a title, or of a query with a space in it.
+    // An apparent scope may just be the end of a title, or of a query that contains a space.
     const following = before.text.includes("?") ? part.text + (parts[index + 2]?.gap ?? "") : "";
     return (
       SEPARATOR.test((before.kind === "text" ? before.gap : "") + part.gap + following) ||
@@ -114,10 +119,10 @@ function seemsRow(parts: readonly LinePart[], line: string): boolean {
   });
 }
 
-/** The clause for a pattern such as `*.css`, which has no folder that could be proposed as a prefix. */
+/** The error for a pattern such as `*.css`, which has no folder to suggest as a prefix. */
 const NO_PATTERNS = "* is no pattern; a purge takes a folder as a prefix, a tag, or everything";
 
-/** What a line or a value seems to be that cannot be read. */
+/** The error message for an unreadable line or value, with a guess at what it is. */
 export function whyNoItems(line: string): string {
   const words = wordsOf(line);
   if (words.some((word) => seemsUrl(word) && !/^https?:/i.test(word))) {
@@ -132,7 +137,10 @@ export function whyNoItems(line: string): string {
   return "it is not a scope";
 }
 
-/** The lines that have something in them. Word processors end lines with other characters, which editors do not count. */
+/**
+ * The non-blank lines. Word processors' line breaks also split lines, but do not advance the line number, as in
+ * editors.
+ */
 function* linesOf(text: string): Iterable<ListPosition> {
   for (let [at, line] = [0, 1]; at < text.length; line += 1) {
     const found = text.indexOf("\n", at);

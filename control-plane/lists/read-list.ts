@@ -1,6 +1,6 @@
-// Reads every list of URLs and other scopes that a user brings: in files and the dashboard's form. The whole text has
-// one format: JSON, lines, or a table. Invariant: whatever looks like an item is taken, gets a warning with its line, or
-// refuses the whole list.
+// The entry point for reading users' lists of URLs and other scopes, from files or the dashboard's form. A text has one
+// format: JSON, lines, or a table. Invariant: anything that looks like an item is taken, gets a warning with its line,
+// or makes the whole list invalid.
 
 import { readLines } from "./lines.ts";
 import { type Listed, type ListOptions, type ReadList, urlsOf } from "./scopes.ts";
@@ -11,6 +11,9 @@ export type { Listed, ListOptions, ReadList };
 /** The distinct scopes of a text whose lines end with line feeds. */
 export const readList = (text: string, options: ListOptions = {}): ReadList => readLines(text, options, readTable);
 
-/** The URLs of a list, each in its likeliest reading and as its whole line: for what requests them. */
+/**
+ * Reads a list of URLs to request, as for a prefetch. Unlike `readList`, it omits unlikely interpretations (see
+ * `urlsOf`).
+ */
 export const readUrls = (text: string, options: Pick<ListOptions, "site"> = {}): ReadList =>
   urlsOf(readList(text, options));

@@ -1,23 +1,23 @@
-// What an item of a list may mean. A comma can be part of a URL or end it, and a zero-width space can be pasted by
-// accident. Nothing shows which it is. So a purge takes every reading: one too many costs a fetch, and one too few leaves
-// an old page behind a receipt that says `complete`.
+// Finds the readings, or possible interpretations, of a list's item. A comma can be part of a URL or end it, and a
+// zero-width space may have been pasted by accident. So a purge takes every reading: one too many costs a fetch, but
+// one too few leaves an old page behind a receipt that says `complete`.
 
 import type { Item } from "./items.ts";
 
-/** The likeliest comes first. */
+/** An item's possible interpretations, the likeliest first. */
 export type Readings = readonly [string, ...string[]];
 
 /** Characters without width that never belong to a name. Joiners do, in Persian and in emoji. */
 const ACCIDENTAL = /[^\P{Cf}\u200c\u200d]/gu;
 const INVISIBLE = /\p{Cf}/gu;
-/** Most URLs have only one reading. */
+/** Matches a URL without ambiguous characters, as most are. */
 const ORDINARY = /^[\w\-.~%/:?=+@]*[\w/=]$/;
 
-/** The readings of a URL or a path. */
+/** The possible interpretations of a URL or a path. */
 export function urlReadings({ kind, text, rivals = [], isDelimited = false }: Item): Readings {
   const others = kind === "url" ? [...rivals, ...joinedUrls(text)] : rivals;
   if (others.length === 0 && ORDINARY.test(text)) return [text];
-  // A shorter prefix would cover more.
+  // A delimited prefix is never cut: a shorter one would purge more.
   const separators = !isDelimited ? [/\s/, /,/, /;/, /\|/] : kind === "url" ? [/\s/] : [];
   const likeliest = isDelimited ? text : withoutNote(text);
   return distinct([likeliest, text, ...others].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
@@ -29,7 +29,10 @@ export function joinedUrls(text: string): readonly string[] {
   return parts.length > 1 ? parts : [];
 }
 
-/** A URL without the words or the columns of numbers after it. A file's name may have spaces, but has an extension. */
+/**
+ * Strips trailing words or columns of numbers from a URL. Text that ends in a file extension stays whole, since file
+ * names may have spaces.
+ */
 function withoutNote(text: string): string {
   if (/^\S+ .*\.[a-z]\w{1,4}$/i.test(text)) return text;
   const word = text.split(/\s/, 1)[0] ?? "";
@@ -39,14 +42,14 @@ function withoutNote(text: string): string {
   return word !== text || /[,;|]\d[\d.%]{0,20}$/.test(word) ? word.slice(0, separator) : word;
 }
 
-/** A text up to each place where a URL may end. */
+/** The text, whole and cut at each place where a URL may end. */
 function beginningsOf(text: string, separators: readonly RegExp[]): string[] {
   const whole = withoutEnd(text, /[\s,;|\p{Cf}]/u);
   const cuts = separators.map((separator) => withoutEnd(whole.split(separator, 1)[0] ?? "", /[,;|]/));
   return [...new Set([...[whole, ...cuts].flatMap(withoutPunctuation), text.trim()])];
 }
 
-/** The readings of each tag or host in a text that may have several. */
+/** Splits a text into tags or hosts, each with its possible interpretations. */
 export function nameReadings(text: string): Readings[] {
   const names = text.replace(INVISIBLE, "").split(/[\s,]+/);
   return names.flatMap((name): Readings[] => {
@@ -58,7 +61,7 @@ export function nameReadings(text: string): Readings[] {
   });
 }
 
-/** The URLs that pasted text may stand for, without looking for its end. */
+/** The URLs that pasted text may stand for, allowing for invisible characters, `&amp;`, wrong encodings and `#`. */
 function spellings(text: string): string[] {
   const visible = [text.replace(ACCIDENTAL, ""), text.replace(INVISIBLE, ""), text];
   const unescaped = [...new Set(visible)].flatMap((one) => [one.replaceAll("&amp;", "&"), one]);
@@ -69,7 +72,7 @@ function spellings(text: string): string[] {
   return [...new Set(sent.map((one) => one.replace(/\s/g, encodeURIComponent)))];
 }
 
-/** The text, and the same without each further mark that may end a sentence, a quote or a list in code. */
+/** The text, and its forms without up to three trailing punctuation marks. */
 function withoutPunctuation(text: string): string[] {
   const forms = [text];
   for (let last = text; forms.length <= 3 && endsInPunctuation(last); forms.push(last)) last = last.slice(0, -1);
@@ -85,7 +88,7 @@ const isUnopened = (text: string, opener: string, closer: string): boolean =>
 /** The characters that Windows-1252 has for the bytes from 0x80 on, where it differs from Latin-1. */
 const WINDOWS_1252 = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
 
-/** `café` for `cafÃ©`: what a spreadsheet makes of UTF-8 that it takes for Windows-1252. Undefined for other text. */
+/** Repairs UTF-8 that a spreadsheet decoded as Windows-1252: `cafÃ©` becomes `café`. Undefined for other text. */
 function decodedAgain(text: string): string | undefined {
   if (!/[Â-ô]/.test(text)) return undefined;
   const escaped = text.replaceAll("%", "%25").replace(/[^\0-\x7f]/g, (character) => {

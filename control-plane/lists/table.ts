@@ -77,7 +77,7 @@ function errorOf(row: TableRow, first: TableRow): string | undefined {
 
 const cellsOf = ({ cells, line }: TableRow): Cell[] => cells.map((text, column) => ({ text, column, line }));
 
-/** How the text is a table in this dialect, by its first rows; undefined if it is none. */
+/** Detects a table's layout in this dialect from the first rows; undefined if the text is no such table. */
 function layoutOf(text: string, dialect: Dialect): TableLayout | undefined {
   if (!text.includes(dialect.delimiter)) return undefined;
   const rows: TableRow[] = [];
@@ -105,7 +105,7 @@ function layoutOf(text: string, dialect: Dialect): TableLayout | undefined {
   return isHeading && !hasNumber ? { dialect, first: heading, hasHeading: true, sample: body } : undefined;
 }
 
-/** The first line with an item. A wrong separator finds it later, and takes rows for a heading. */
+/** The first line with an item. The lowest wins, because a wrong separator mistakes rows for a heading. */
 const startOf = ({ sample }: TableLayout): number => sample[0]?.line ?? 0;
 const urlsOf = ({ sample }: TableLayout): number => sample.flatMap(({ cells }) => cells.filter(hasUrl)).length;
 const isFilled = (cell: string): boolean => cell.trim() !== "";
@@ -120,7 +120,7 @@ function visitRows(text: string, dialect: Dialect, visit: (row: TableRow) => "mo
   papa.parse(source, {
     ...dialect,
     newline: "\n",
-    // That mode splits the whole text first, even for a few rows.
+    // Fast mode splits the whole text first, even for a few rows.
     fastMode: false,
     step({ data: cells, errors, meta: { cursor } }, parser) {
       const whole = source.slice(at, cursor);

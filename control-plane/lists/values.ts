@@ -1,4 +1,4 @@
-// Takes a value that something has delimited as one item: an argument, a cell or a JSON string. Invariant: a value that
+// Parses a list's value whose boundaries are known: an argument, a cell or a JSON string. Invariant: a value that
 // begins as a URL is taken whole, and no part of it becomes a tag, a host or a prefix.
 
 import { BEGINNING, type Item, type ItemKind, isScope, isUnclear, partsOf, withoutGitQuotes } from "./items.ts";
@@ -8,7 +8,7 @@ import { siteOf } from "./scopes.ts";
 const NEXT_ITEM = /[\s,;|]["'<]?(?=https?:\/\/|\/[^\s/])/i;
 const NEXT_URL = /[\s,;|]["'<]?(?=https?:\/\/)/i;
 
-/** The items of a value; undefined if it is text. Each of its lines is a value. */
+/** Parses each line of an argument, cell or JSON string; undefined if any line is plain text. */
 export function itemsOfValue(value: string, usual: ItemKind): Item[] | undefined {
   const lines = value.split("\n").filter((line) => line.trim() !== "");
   const items = lines.flatMap((line) => itemsOfOne(withoutGitQuotes(line.trim()), usual));
@@ -26,14 +26,17 @@ export function urlsInText(text: string): Item[] | undefined {
 function itemsOfOne(value: string, usual: ItemKind): Item[] | undefined {
   const isUrl = (usual === "url" || usual === "prefix") && BEGINNING.test(value) && !/\t|\s#(?:\s|$)/.test(value);
   if (isUrl) return urlsOfValue(value, usual);
-  // It names its kind, or has quotes, a bullet or a comment around its item.
+  // The value may have a label, quotes, a bullet or a comment.
   const parts = partsOf(value, usual);
   const items = parts.filter((part) => part.kind !== "text");
   const isMixed = items.some(isScope) && parts.some((part) => part.kind === "text" || part.label === undefined);
   return parts[0] !== items[0] || items.length === 0 || isMixed || parts.some(isUnclear) ? undefined : items;
 }
 
-/** One URL, or several if that is likelier, as from `"$(cat list)"`. A purge takes both readings. */
+/**
+ * Parses a value as one URL, or as several if that is likelier, as from `"$(cat list)"`. A purge takes both
+ * interpretations.
+ */
 function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
   const [path = ""] = value.split("?", 1);
   if (/\s(?:prefix|tag|host):/.test(path) || isUnclear({ kind, text: path })) return undefined;
@@ -49,6 +52,6 @@ function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
     return texts.map((text, index) => ({ kind, text, rivals: index === 0 ? whole : [] }));
   }
   const others = rest.map((next) => (next.startsWith("/") ? (siteOf(first) ?? "") + next : next));
-  // A shorter prefix would cover more.
+  // A prefix gets no shorter alternatives: they would purge more.
   return [{ kind, text: value, rivals: kind === "url" && rest.length > 0 ? [first, ...others] : [] }];
 }

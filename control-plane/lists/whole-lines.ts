@@ -1,6 +1,6 @@
-// Keeps a guess from beating the literal text. `https://h/film/tea,12345` may be a URL, or a URL and its number of visits.
-// Invariant: a line that is one URL always yields that URL, for purges and for prefetches, whatever else is read in it.
-// The rows of a table with a heading are no such lines.
+// Makes sure that a list's line is also taken literally. `https://h/film/tea,12345` may be one URL, or a URL and its
+// number of visits. Invariant: a line that is a valid URL always yields that URL, for purges and prefetches, whatever
+// else is read in it. The rows of a table with a heading are exempt.
 
 import { parseUrlScope } from "../purge/scope.ts";
 import type { Listed, ListOptions, ListPosition, ReadList } from "./scopes.ts";
@@ -8,26 +8,26 @@ import type { Listed, ListOptions, ListPosition, ReadList } from "./scopes.ts";
 /** One word that begins as a URL or a path. It has no wildcard in its path, and no character that delimits URLs in text. */
 const ONE_URL = /^(?:(?:https?:)?\/\/[^/?#,;|]+(?=[/?])|(?=\/(?!\/)))[^*?]*(?:\?(?!\*$).*)?$/i;
 const IN_NO_URL = /[\s"<>\\\p{Cc}]|[^\P{Cf}\u200c\u200d]/u;
-/** Without these characters, a URL has one likely reading. */
+/** Matches a character that can make a URL ambiguous, such as a comma. */
 const MAY_MISLEAD = /[^\w\-.~%/:?=&+@]/;
-/** A separator that is hardly a URL's own: at the end, before another item of the same form, or from HTML. */
+/** Matches a separator that is probably not part of a URL: trailing, before another URL or path, or in `&amp;`. */
 const SEEMS_JOINED = /[,;|](?:$|https?:)|^\/.*[,;|]\/|&amp;/i;
 
-/** The normal form of the URL that a whole line is; undefined if it is none. */
+/** Parses a whole line as one normalized URL; undefined if it is not one. */
 export function urlOfLine(written: string, { usual = "url", site = "" }: ListOptions): string | undefined {
   if (usual !== "url" || IN_NO_URL.test(written) || !ONE_URL.test(written)) return undefined;
   const parsed = parseUrlScope((/^\/(?!\/)/.test(written) ? site : "") + written.replace(/#.*/, ""));
   return parsed.kind === "scope" && parsed.scope.kind === "url" ? parsed.scope.url : undefined;
 }
 
-/** Adds the URLs that whole `lines` are to the `list` that was read from them. */
+/** Adds to `list` each of its `lines` that is a valid URL as written. */
 export function withWholeLines(list: ReadList, lines: readonly ListPosition[], options: ListOptions): ReadList {
   if (list.kind === "invalid" || !lines.some(({ written }) => MAY_MISLEAD.test(written))) return list;
   const wholes = lines.flatMap(({ written, line }) => {
     const value = urlOfLine(written, options);
     return value === undefined ? [] : [{ value, line, hasSeparator: /[,;|]/.test(written) }];
   });
-  // Every row of a table has a separator. So this list is none, and what was cut from its lines is the less likely reading.
+  // A line without a separator shows that the list is no table. Whole lines are then likelier than their parts.
   const isPlain =
     wholes.length === lines.length &&
     wholes.some(({ hasSeparator }) => !hasSeparator) &&
