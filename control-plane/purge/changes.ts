@@ -1,10 +1,10 @@
-// The changes by unsafe methods that concern edges' copies, as a region's hub numbers them. A copy is stamped with the
-// number that its shard knew. Only the latest changes are listed, so a copy with an older stamp counts as changed.
-// That costs a confirmation by its shard, which has seen every change itself.
+// A region's list of recent changes (invalidations by POST, PUT or DELETE), against which edges check their copies. The
+// hub numbers the changes, and each copy is stamped with the number that its shard knew. A copy that is older than the
+// list counts as changed. It is then revalidated with its shard, which has seen every change.
 
 import type { HubId } from "./vector.ts";
 
-/** Changes that a lease lists for an edge. A copy that is older than these needs a confirmation. */
+/** The most changes that an edge's lease lists. An older copy must be revalidated with its shard. */
 export const LISTED_CHANGES = 256;
 
 /** How many changes a hub has numbered. A hub with a new log begins again, under another name. */
@@ -14,14 +14,14 @@ export interface ChangeCount {
 }
 
 export interface RegionChanges extends ChangeCount {
-  /** What the latest changes concerned, by `scopeHash`. The last one has the number `count`. */
+  /** The `scopeHash` of each recent change, oldest first. The last is change number `count`. */
   readonly scopes: readonly number[];
 }
 
 /** What has changed: scopes by `scopeHash`, or anything. */
 export type Changed = readonly number[] | "everything";
 
-/** The list after further changes, with the latest `listed` of them. */
+/** Appends changes to the list, and keeps the latest `listed`. */
 export function withChanged(
   { hub, count, scopes }: RegionChanges,
   changed: Changed,

@@ -1,7 +1,6 @@
-// An index of the scopes that changed beyond a vector: for each hub its dots in order, each with the scope that it
-// purged. Hubs and shards exchange changes hundreds of times a second, out of tens of thousands of scopes. A scope that
-// is purged again leaves its earlier dot in the index; callers check the scope's current state, and rebuilding after
-// `clear` removes such leftovers.
+// An index for finding the scopes that were purged beyond a vector, without scanning tens of thousands. Hubs and shards
+// need that hundreds of times a second. It lists each hub's dots in order, each with its scope. A scope that is purged
+// again leaves its earlier dot behind, so callers check the scope's current state, and rebuild after `clear`.
 
 import { remembered } from "../../config/runtime/memoized.ts";
 import type { HubId, Vector } from "./vector.ts";
@@ -20,7 +19,7 @@ export class DotIndex {
   readonly #byHub = new Map<HubId, HubList>();
   #size = 0;
 
-  /** The number of listed dots, including leftovers. */
+  /** The number of listed dots, including superseded ones. */
   get size(): number {
     return this.#size;
   }

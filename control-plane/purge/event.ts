@@ -10,7 +10,7 @@ import type { Dot, HubId } from "./vector.ts";
 
 /**
  * The responses that a purge matches. URLs and prefixes are normalized like cache keys; without a scheme
- * (`//host/path`), they match both.
+ * (`//host/path`), they match HTTP and HTTPS.
  */
 export type Scope =
   | { readonly kind: "url"; readonly url: string }
@@ -26,13 +26,15 @@ interface Logged {
   /** Version of this format. */
   readonly v: 1;
   readonly dot: Dot;
-  /** When the accepting hub logged it, by its own clock. It never orders purges. */
+  /** When the accepting hub logged the event, by its own clock. Purges are never ordered by this time. */
   readonly at: EpochMillis;
 }
 
-/** Requested through the control API. Such an event is also its own entry in the audit log (`../hub/audit/`). */
+/**
+ * The requester of an event that came through the control API. The event doubles as its audit entry (`../hub/audit/`).
+ */
 export interface Requested {
-  /** The name of the token that requested it. */
+  /** The name of the requester's token. */
   readonly by: string;
   /** The requester's IP address, if the platform reported it. */
   readonly client?: string;
@@ -42,27 +44,28 @@ export interface PurgeEvent extends Logged, Requested {
   readonly kind: "purge";
   readonly severity: Severity;
   readonly scopes: readonly Scope[];
-  /** It spares immutable files. Nodes of earlier releases forward this member without reading it, and purge them too. */
+  /** The purge spares immutable files. Nodes of earlier releases forward this member, but still purge those files. */
   readonly keepImmutable?: true;
   readonly reason?: string;
   readonly idempotencyKey?: string;
   /** SHA-256 of the request, which distinguishes a retry from another request with the same key. */
   readonly requestDigest: string;
   /**
-   * The origin may lag: for this long after a node learns of the purge, it stores only refills that are new enough
-   * (settle.ts).
+   * Time for a lagging origin to catch up. For this long after learning of the purge, a node stores only responses that
+   * meet `minVersion` (settle.ts).
    */
   readonly settleSeconds?: number;
   readonly minVersion?: MinVersion;
 }
 
-/** A hub has begun its log and replaces earlier incarnations of its region. */
+/** A hub has begun a new log, which replaces its region's earlier logs. */
 export interface JoinEvent extends Logged {
   readonly kind: "join";
   readonly region: RegionId;
   readonly replaces: readonly HubId[];
   /**
-   * Most hubs had lost their logs, so purges may be lost: everything fetched before is purged (hub/peers/joining.ts).
+   * Set if most hubs had lost their logs. Purges may be lost too, so everything fetched earlier is purged
+   * (hub/peers/joining.ts).
    */
   readonly purges?: "everything";
 }
@@ -76,20 +79,21 @@ export interface DrainEvent extends Logged, Requested {
   readonly region: RegionId;
 }
 
-/** A region's keys are divided among other shards. The event with the latest `at` wins; dots break ties. */
+/** A change of a region's shards or their weights. The event with the latest `at` wins; dots break ties. */
 export interface ShardsEvent extends Logged, Requested {
   readonly kind: "shards";
   readonly region: RegionId;
-  /** One for each shard. */
+  /** Each shard's relative share of the keys. */
   readonly weights: readonly number[];
-  /** The weights in the configuration at that time. A deploy that changes them is a later decision, and wins. */
+  /**
+   * The weights in the configuration when the event was logged. A later deploy that changes them overrides the event.
+   */
   readonly configured: readonly number[];
 }
 
-/** What a token may do. */
 export interface TokenRights {
   readonly scopes: readonly string[];
-  /** If there are hosts, prefixes or tags, it may purge nothing else. */
+  /** A token with hosts, prefixes or tags may purge nothing else. */
   readonly hosts?: readonly string[];
   readonly prefixes?: readonly string[];
   readonly tags?: readonly string[];
@@ -102,17 +106,17 @@ export interface TokenGrant extends TokenRights {
   readonly sha256: string;
   /** After a rotation: when the token's first secret was created. Releases up to 0.20 do not record it. */
   readonly firstCreatedAt?: EpochMillis;
-  /** Absent: at once. */
+  /** When the token becomes valid; at once if absent. */
   readonly validFrom?: EpochMillis;
   readonly expiresAt: EpochMillis;
 }
 
-/** A token is valid from now on. Its dot identifies it: names may be used again. */
+/** The creation of a token. The event's dot is the token's id, because names can be reused. */
 export interface TokenEvent extends Logged, Requested, TokenGrant {
   readonly kind: "token";
   /**
-   * The names of the tokens through which it was created: its creator, that one's creator and so on. They say what a
-   * stolen token has led to, even if those in between are over. Absent: no token that was created at run time.
+   * The names of the token's creator, that token's creator, and so on. They trace what a stolen token has led to, even
+   * after those in between have ended. Absent if the creator was not created at run time.
    */
   readonly creators?: readonly string[];
 }
@@ -124,8 +128,7 @@ export interface RevokeEvent extends Logged, Requested {
   /** The token's name, for the audit log. */
   readonly name: string;
   /**
-   * It remains valid until then, because another secret replaces it. Absent: it ends at once, whatever a hub's clock
-   * says.
+   * When the token stops being valid, after a rotation's grace period. Absent: at once, whatever a hub's clock says.
    */
   readonly endsAt?: EpochMillis;
 }
@@ -138,16 +141,16 @@ export interface RequestEvent extends Logged, Requested {
   readonly kind: "request";
   /** `prefetch`, or the method and path of a refused request. */
   readonly action: string;
-  /** `started`, or the code of the problem. */
+  /** `started` for a prefetch, or the error code of a refused request. */
   readonly outcome: string;
-  /** How many such requests it stands for. */
+  /** How many identical requests the event stands for. */
   readonly count: number;
 }
 
 /** A version of the configuration (config/version/). Its dot is its id. */
 export interface VersionEvent extends Logged, Requested, VersionContent {
   readonly kind: "version";
-  /** The version that it was made from. */
+  /** The version on which this one is based. */
   readonly replaces: VersionId;
   readonly comment?: string;
 }
@@ -157,12 +160,15 @@ export interface ActivationEvent extends Logged, Requested {
   readonly kind: "activation";
   readonly region: RegionId;
   readonly version: VersionId;
-  /** The name of the compiled settings at that time. A deploy that changes them is a later decision, and wins. */
+  /**
+   * The name of the deployed code's built-in settings when the event was logged. A later deploy that changes them
+   * overrides the event.
+   */
   readonly compiled: string;
   readonly reason?: string;
   /** The region tries the version for this long before all others use it. */
   readonly trialSeconds?: Seconds;
-  /** The region's canary is over, and it uses what is decided for all regions; `version` is what that was by then. */
+  /** Ends the region's canary: it follows the other regions again. `version` is the one that they used at that time. */
   readonly endsTrial?: true;
 }
 
@@ -173,12 +179,14 @@ export type MembershipEvent = JoinEvent | RegionDecision | VersionEvent | TokenE
 export type ControlEvent = PurgeEvent | RequestEvent | MembershipEvent;
 
 /**
- * When a response is new enough to be stored at once. All given conditions must hold; a missing header fails its
+ * The conditions under which a response may be stored during a settle time. All must hold; a missing header fails its
  * condition.
  */
 export interface MinVersion {
-  /** Its entity tag is none of these, by weak comparison. Tags have no order, so the old versions are listed. */
+  /**
+   * Outdated entity tags, which a response must not have (weak comparison). Tags have no order, so there is no minimum.
+   */
   readonly notEtags?: readonly string[];
-  /** Its `Last-Modified` is this or later. */
+  /** The earliest acceptable `Last-Modified`. */
   readonly lastModified?: EpochMillis;
 }

@@ -1,11 +1,11 @@
-// Replaces too many scopes by hosts that cover them, so that a flood of purges of one site invalidates that site and no
-// other. A fold may cover more than was purged, never less (purge-target.ts lists an entry's hosts), and each node
-// folds independently: sets that differ in folds are both correct.
+// Plans how a full purge set replaces many scopes by the hosts that cover them, so that a flood of purges invalidates
+// only its own site. A fold may cover more than was purged, never less (purge-target.ts lists an entry's hosts). So
+// each node can fold independently.
 //
-// **Decided**: a scope is folded into the narrowest host that covers a fair share of all scopes, the largest groups
-// first, and of each group only the older half. So a token that is limited to hosts is folded within them, even where
-// it names thousands of subdomains. Public suffixes are covered last: no site's fold reaches beyond its own names. Tags
-// have no host, and are folded into their stems (stems.ts).
+// **Decided**: a scope is folded into the narrowest host that covers a fair share of all scopes. The largest groups go
+// first, and only their older halves. So a token's purges are folded within its hosts, even across thousands of
+// subdomains. Public suffixes come last: no site's fold reaches beyond its own names. Tags have no host, and are folded
+// into stems (stems.ts).
 
 import type { Scope } from "./event.ts";
 import { hostsOf, parentsOf } from "./purge-target.ts";
@@ -25,7 +25,7 @@ export const foldedInto = (host: string): FoldedInto => (host.startsWith("*.") ?
 /** The share of all scopes that a host must cover to replace them, tried in turn. */
 const SHARES = [1 / 64, 1 / 1024, 0];
 
-/** The host scopes that cover `scope`, the narrowest first; never all names below a top-level domain. */
+/** The host scopes that cover `scope`, the narrowest first. Top-level wildcards such as `*.com` are excluded. */
 export const coveringHosts = (scope: Scope): readonly string[] =>
   allCoveringHosts(scope).filter((host) => !/^\*\.[^.]*$/.test(host));
 
@@ -60,7 +60,7 @@ export function planFolds(scopes: readonly Scope[], wanted: number): readonly Fo
       if (group === undefined) groups.set(host, [index]);
       else group.push(index);
     }
-    // A wide host of which narrower ones have taken most members is not worth a fold.
+    // A wildcard host is skipped if narrower hosts have taken too many of its scopes.
     const largeEnough = [...groups].filter(([host, { length }]) => length + (present.has(host) ? 1 : 0) >= min);
     const folds = largest(largeEnough.sort(bySize), present, wanted);
     if (folds.length > 0) return folds;

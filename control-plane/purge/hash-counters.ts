@@ -5,17 +5,17 @@
 declare const atob: (text: string) => string;
 declare const btoa: (binary: string) => string;
 
-/** What one hash takes, with its counter. */
+/** The size of one hash with its counter. */
 export const HASH_BYTES = 8;
 /** The greatest counter that fits. */
 export const MAX_COUNTER = 2 ** 32 - 1;
-/** Few enough for the arguments of a call. A multiple of three needs no padding in base64. */
+/** The bytes encoded in one step: few enough to pass as arguments, and a multiple of three to avoid base64 padding. */
 const ENCODED_AT_ONCE = 3 * 4_096;
 
 export class HashCounters {
   static readonly EMPTY: HashCounters = new HashCounters(new Uint32Array());
 
-  /** A hash and its counter in turn, in the order of the hashes. */
+  /** Alternating hashes and counters, sorted by hash. */
   readonly #pairs: Uint32Array;
 
   private constructor(pairs: Uint32Array) {
@@ -75,7 +75,7 @@ export class HashCounters {
     return new HashCounters(end === pairs.length ? pairs : pairs.slice(0, end));
   }
 
-  /** The hashes with a greater counter than this. */
+  /** A map of only the hashes whose counter exceeds `counter`. */
   beyond(counter: number): HashCounters {
     let remaining = 0;
     for (let index = 0; index < this.size; index++) if (this.#counterAt(index) > counter) remaining++;
@@ -89,7 +89,7 @@ export class HashCounters {
     return new HashCounters(pairs);
   }
 
-  /** Beyond the end, it is greater than any hash. */
+  /** The hash at an index; infinity past the end. */
   #hashAt(index: number): number {
     return index < this.size ? (this.#pairs[2 * index] as number) : Number.POSITIVE_INFINITY;
   }

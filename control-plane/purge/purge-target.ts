@@ -1,25 +1,28 @@
-// The scopes that match a stored response, computed once when it is stored: its URL, each prefix of its path, its host
-// and the host's parents, its tags. A check is then a few look-ups. Long prefixes and names are cut at the same depth
-// in targets and in purges, so a purge may cover more than its scope, never less. For the same reason tags match in any
-// case: origins written for Cloudflare rely on that ("Purge cache by cache-tags" in its documentation).
+// Computes a stored response's target: all scopes that match it. These are its URL, each prefix of its path, its host
+// and the host's parents, and its tags. Checking for purges then takes a few look-ups. Long prefixes and names are cut
+// at the same depth in targets and in purges, so a purge may cover more than its scope, never less. Tags match in any
+// letter case: origins written for Cloudflare rely on that ("Purge cache by cache-tags" in its documentation).
 
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { Scope } from "./event.ts";
 import { absoluteUrls } from "./scope.ts";
 
-/** Path segments and host labels that are distinguished. A longer prefix or `*.` host is cut, and so covers more. */
+/**
+ * The most path segments or host labels that purges distinguish. A longer prefix or `*.` host is cut, and so covers
+ * more.
+ */
 export const SCOPE_DEPTH = 32;
 
 /** The scopes that match a response. Prefixes and hosts are slices of the URL, so they take little memory. */
 export interface PurgeTarget {
-  /** Absolute, after the entry's key rules, in the purge spelling. */
+  /** The absolute URL after the cache key's rules, normalized by `purgeSpelling`. */
   readonly url: string;
   /** In lower case. */
   readonly tags: readonly string[];
   /** `https://h/`, `https://h/a`, `https://h/a/` and so on. */
   readonly prefixes: readonly string[];
-  /** The host without port, then `*.` and each of its parents. */
+  /** The host without port, then wildcards for its parents: `a.b.com`, `*.b.com`, `*.com`. */
   readonly hosts: readonly string[];
   /** The response is known to be an immutable file, which some purges spare. */
   readonly isImmutable?: true | undefined;
@@ -40,8 +43,8 @@ export function purgeTarget(url: string, tags: readonly string[]): PurgeTarget {
 }
 
 /**
- * The keys under which targets find a scope: for a URL, the result of `canonicalUrls`; for a prefix without scheme, one
- * for each scheme; for everything, the empty string.
+ * A scope's probes: the look-up keys that are compared with a `PurgeTarget`. A URL's are the result of `canonicalUrls`.
+ * A prefix without scheme has one for each scheme, and everything has the empty string.
  */
 export function probesOf(scope: Scope, canonicalUrls: (url: string) => readonly string[]): readonly string[] {
   switch (scope.kind) {
@@ -96,14 +99,14 @@ export const pagesTag = (host: string): string => PAGES_TAG + host;
 export const hostOfPagesTag = (tag: string): string | undefined =>
   tag.toLowerCase().startsWith(PAGES_TAG) ? tag.slice(PAGES_TAG.length) : undefined;
 
-/** The host of a URL without its port, then `*.` and each of its parents. The URL may lack a scheme. */
+/** A URL's host without port, then wildcards for its parents. The URL may lack a scheme. */
 export function hostsOf(url: string): readonly string[] {
   const start = url.indexOf("//") + 2;
   const host = url.slice(start, url.indexOf("/", start)).replace(/:[0-9]+$/, "");
   return [host, ...parentsOf(host)];
 }
 
-/** `*.` and each parent of a name, the narrowest first, to the depth of look-ups. An address has none. */
+/** Wildcards for a name's parents, up to `SCOPE_DEPTH`: `*.b.com` and `*.com` for `a.b.com`. An IP address has none. */
 export function parentsOf(name: string): readonly string[] {
   if (name.startsWith("[") || /^[0-9.]+$/.test(name)) return [];
   const labels = name.split(".");

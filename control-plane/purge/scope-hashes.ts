@@ -1,6 +1,7 @@
-// The hashes that a folded scope leaves behind (folded-hashes.ts). Invariant: if a scope matches a response under any key
-// rules, its hashes name that response. Hubs apply no key rules, and the rules may change. But they only drop
-// parameters, so a URL has one hash for its path and one for each parameter. `/a?x&y` then names `/a?x` and `/a` too.
+// Hashes a scope that is being folded (folded-hashes.ts). Invariant: if a scope matches a response under any cache-key
+// rules, its hashes match that response too. Hubs apply no key rules, and the rules may change, but they only ever drop
+// query parameters. So a URL has one hash for its path and one for each parameter. The hashes of `/a?x&y` then also
+// match `/a?x` and `/a`.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
@@ -10,8 +11,8 @@ import { type PurgeTarget, probesOf } from "./purge-target.ts";
 import { absoluteUrls } from "./scope.ts";
 
 /**
- * Hashes are stored, and cannot be respelt. Raise this whenever a scope gets other hashes, as when URLs are normalized
- * differently, or purges are lost. Hashes of another spelling acquit nothing.
+ * The version of the hashing scheme. Raise it whenever a scope's hashes change, as when URLs are normalized
+ * differently; otherwise purges are lost. Stored hashes cannot be converted, so those of another version are ignored.
  */
 export const SPELLING = 1;
 
@@ -23,7 +24,7 @@ export function hashesOf(scope: Scope): readonly number[] {
   return urls.flatMap((normal) => (normal.kind === "url" ? hashesOfUrl(purgeSpelling(normal.url)) : []));
 }
 
-/** A test of whether some listed hashes name this response. */
+/** Returns a function that tests whether a set of hashes, given as `isListed`, matches this response. */
 export function namedBy({ url, tags, prefixes, hosts }: PurgeTarget): (isListed: (hash: number) => boolean) => boolean {
   const ofUrl = hashesOfUrl(url);
   const ofOthers = ["", ...hosts, ...prefixes, ...tags].map(hashOfProbe);

@@ -53,7 +53,7 @@ export function parseUrlScope(text: string): ParsedScope {
   return { kind: "scope", scope: { kind: "url", url: result.url } };
 }
 
-/** The remedy for a URL that looks like a pattern, such as `/app*`; undefined for any other. */
+/** The error message for a URL that looks like a pattern, such as `/app*`; undefined for any other. */
 export function whyPattern(url: string): string | undefined {
   const [path = "", query] = url.split("?", 2);
   if (!path.includes("*") && query !== "*") return undefined;
@@ -107,8 +107,8 @@ export function parseHostScope(text: string): ParsedScope {
 }
 
 /**
- * The absolute URLs of a normalized URL or prefix: itself, or one for each scheme if it has none. Purge sets without
- * key rules use these, and the shards' key rules start from them.
+ * Expands `//host/path` to its HTTPS and HTTP URLs; an absolute URL or prefix is returned as it is. Shards then apply
+ * their cache-key rules to the result.
  */
 export function absoluteUrls(url: string): readonly string[] {
   if (!url.startsWith("//")) return [url];
@@ -133,6 +133,6 @@ function parseUrl(text: string): ParsedUrl {
   if (secure.kind === "invalid") return secure;
   if (plain.kind === "invalid") return plain;
   const [one, other] = [secure.url.slice("https:".length), plain.url.slice("http:".length)];
-  // If they differ, a default port was dropped from one, and the longer one still has it.
+  // If the two differ, one scheme dropped the port as its default. The longer form keeps it.
   return { kind: "url", url: one.length > other.length ? one : other };
 }

@@ -1,8 +1,7 @@
-// The windows in which this node does not store refills: they open when it learns of a purge with a settle time, and
-// match like purges (purge-target.ts). A window uses only this node's clock. One that has long expired by the accepting
-// hub's clock is not opened, so that a node started a day later does not stop caching for nothing. If there are too
-// many, a window over a host replaces those within it (fold.ts), which excludes too much from storage, never too
-// little. Scopes that no host covers become one short window over everything.
+// Settle windows: periods in which this node does not store a purged scope's responses, because the origin may lag. A
+// window opens when the node learns of a purge with a settle time, and runs by this node's clock. If it expired long
+// ago by the accepting hub's clock, it is not opened, so that a node started a day later keeps caching. Too many
+// windows are merged by host (fold.ts), or else into one short window over everything.
 
 import { LIMITS } from "../../config/limits.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -21,7 +20,7 @@ interface Window {
 }
 
 export class SettleWindows {
-  /** By kind of scope and look-up key: `url https://h/a`. */
+  /** The windows by kind of scope and look-up key, such as `url https://h/a`. */
   readonly #windows = new Map<string, Window[]>();
   #count = 0;
   #latest = epochMillis(0);
@@ -45,8 +44,8 @@ export class SettleWindows {
   }
 
   /**
-   * Until when a response of this version must not be stored, if its fetch began at `fetchedAt`, by this node's clock,
-   * within a matching window; undefined if it may be stored. Without windows this costs nothing.
+   * The end of the latest window that forbids storing this response; undefined if it may be stored. `fetchedAt`: when
+   * its fetch began, by this node's clock. Without windows this costs nothing.
    */
   settles(target: PurgeTarget, fetchedAt: EpochMillis, version: Version): { readonly until: EpochMillis } | undefined {
     if (this.#count === 0) return undefined;
@@ -67,7 +66,7 @@ export class SettleWindows {
     const known = this.#windows.get(key) ?? [];
     if (known.some((other) => covers(other, window))) return;
     let open = [...known.filter((other) => !covers(window, other)), window];
-    // Purges repeated with ever new conditions become one window without conditions.
+    // Too many windows with different conditions are merged into one without conditions.
     if (open.length > PURGE_LIMITS.settlesPerScope)
       open = [{ until: epochMillis(Math.max(...open.map(({ until }) => until))) }];
     this.#windows.set(key, open);
@@ -140,7 +139,7 @@ const keysOf = ({ url, tags, prefixes, hosts }: PurgeTarget): readonly string[] 
   ...hosts.map((host) => `host ${host}`),
 ];
 
-/** The scope of a key. It is spelt like a target, which suffices to find its hosts. */
+/** Parses a window's key into a scope. The result is only good for finding its hosts. */
 function scopeOf(key: string): Scope {
   const space = key.indexOf(" ");
   const kind = key.slice(0, space);

@@ -1,8 +1,7 @@
-// Settle times, for origins that lag: for a while after a purge, refills are not stored unless they are new enough.
-// This file joins the settle times of a scope, hub by hub. It drops those that had ended, by their hub's own clock,
-// when that hub logged its newest one, and those that end before one without conditions. Both follow from the set
-// itself, so joining commutes, associates and is idempotent. Settle times never decide whether a stored response is
-// valid: the purge set does.
+// Settle times, for origins that lag: for a while after a purge, fetched responses are stored only if they are new
+// enough. This file merges a scope's settle times, hub by hub. It drops those that had ended when their hub logged its
+// newest one, and those that end before an unconditional one. Neither rule reads a clock, so merging is commutative,
+// associative and idempotent. Only the purge set decides whether a stored response is valid.
 
 import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { type EpochMillis, epochMillis, type Seconds, seconds } from "../../config/runtime/units.ts";
@@ -14,15 +13,15 @@ import type { HubId } from "./vector.ts";
 export interface Settle {
   /** The purge's counter in its hub's log. */
   readonly counter: number;
-  /** When its hub logged it, by that hub's clock. */
+  /** When the hub logged the purge, by that hub's clock. */
   readonly at: EpochMillis;
   /** The duration, counted by each node from when it learns of the purge. */
   readonly seconds: Seconds;
-  /** Responses that are new enough are stored nevertheless; without it, none are. */
+  /** The condition under which a response is stored despite the settle time. If absent, none is stored. */
   readonly minVersion?: MinVersion;
 }
 
-/** Per hub, the latest end first: at most `PURGE_LIMITS.settlesPerScope`. */
+/** A scope's settle times by hub, the last to end first. Each hub has at most `PURGE_LIMITS.settlesPerScope`. */
 export type Settles = Readonly<Record<HubId, readonly Settle[]>>;
 
 /** The version of a response, from its headers. */
@@ -62,9 +61,8 @@ export function newSettles(before: Settles | undefined, now: Settles | undefined
 }
 
 /**
- * Cuts long settle times. **Decided**: settle times folded into everything for lack of room stop the storing of all
- * responses for half a minute at most. A lagging replica may then be stored; caching nothing for ten minutes would do
- * more harm.
+ * Caps settle times that are folded into everything. **Decided**: they stop all storing for half a minute at most. A
+ * lagging replica's response may then be stored, but caching nothing for ten minutes would do more harm.
  */
 export function shortened(settles: Settles): Settles {
   const max = seconds(PURGE_LIMITS.settleEverythingSeconds);

@@ -11,10 +11,13 @@ type Purges = Pick<PurgeRecord, "soft" | "hard" | "ofImmutable">;
 
 const NO_DOTS: PurgeDots = { soft: EMPTY_VECTOR, hard: EMPTY_VECTOR };
 
-/** Whether a purge of this kind of scope may spare. Whoever names a URL or a tag wants those responses removed. */
+/**
+ * Whether a purge of this kind may spare immutable files. A user who names a URL or a tag wants those responses
+ * removed.
+ */
 export const maySpare = ({ kind }: Pick<Scope, "kind">): boolean => kind !== "url" && kind !== "tag";
 
-/** One purge, as the dots of a record. */
+/** Converts one purge into the vectors of a `PurgeRecord`. */
 export function dotsOfPurge(
   { hub, counter }: Dot,
   { severity, keepImmutable }: Pick<PurgeEvent, "severity" | "keepImmutable">,
@@ -22,7 +25,9 @@ export function dotsOfPurge(
   return { ...NO_DOTS, [severity]: { [hub]: counter }, ofImmutable: keepImmutable === true ? NO_DOTS : undefined };
 }
 
-/** The purges of a scope that apply to a response which the scope matches. */
+/**
+ * Those of a matching scope's purges that apply to this response: all, except any that spare it as an immutable file.
+ */
 export function dotsFor(target: Pick<PurgeTarget, "isImmutable">, purges: Purges): PurgeDots {
   // mutant: nothing-is-spared
   return target.isImmutable ? (purges.ofImmutable ?? purges) : purges;

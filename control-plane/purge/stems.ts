@@ -4,7 +4,7 @@
 
 /** A stem ends with a separator, or before the number in `p7-en` or `shop:p7`. */
 const STEM_END = /[^a-z0-9]+|^[a-z]+(?=[0-9])|[a-z](?=[0-9]+$)/g;
-/** These bound the look-ups for a tag. */
+/** The most stems of a tag, which bounds its look-ups. */
 const STEMS_PER_TAG = 8;
 const STEM_CHARACTERS = 128;
 /** The share of all tags that a stem must cover. Each fold rebuilds the set, so it must free enough room. */
@@ -25,7 +25,10 @@ interface Kind {
   readonly members: readonly number[];
 }
 
-/** The commonest kind among these tags, by the longest stem that a third of it has; undefined if none is common. */
+/**
+ * The largest group of tags with a common stem; undefined if it is below `MIN_SHARE`. A longer stem is preferred if it
+ * covers a third of the group.
+ */
 export function commonestKind(tags: readonly string[]): Kind | undefined {
   const stems = tags.map((tag) => stemsOf(tag.toLowerCase()));
   let found: Kind | undefined;

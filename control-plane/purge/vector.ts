@@ -1,11 +1,10 @@
 // Order without clocks: a dot identifies one event of one hub, and a vector lists the events known without gaps.
-// Joining vectors takes maxima, so it commutes, associates and is idempotent: loss, repetition and order of messages do
-// not matter.
+// Joining vectors takes maxima, so it is commutative, associative and idempotent: loss, repetition and order of
+// messages do not matter.
 
 /** A hub and the incarnation of its log, `<region>.<incarnation>`: a log that was lost never reuses a number. */
 export type HubId = string;
 
-/** The region of a hub, as its id names it. */
 export const regionOf = (hub: HubId): string => hub.slice(0, hub.indexOf("."));
 
 /** One event: the hub that accepted it, and its position in that hub's log, from 1 without gaps. */

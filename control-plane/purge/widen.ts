@@ -1,13 +1,17 @@
-// Keeps a list of scopes within a limit, for changes that wait to become a purge. The result covers every scope of the
-// list, and may cover more. The deepest prefixes that save enough are chosen, the fullest first: a flood of changes
-// below one path then invalidates that path, and not its site. Everything is the last resort, for tags and hosts.
+// Shortens a list of changed scopes that wait to become a purge, by replacing URLs with their prefixes. The result
+// covers every scope of the list, and may cover more. It uses the deepest prefixes that save enough, so a flood of
+// changes below one path invalidates only that path. The last resort, for too many tags or hosts, is a purge of
+// everything.
 
 import { remembered } from "../../config/runtime/memoized.ts";
 import type { Scope } from "./event.ts";
 import { purgeTarget } from "./purge-target.ts";
 import { EVERYTHING, scopeKey } from "./scope.ts";
 
-/** Scopes, and about their bytes, in a list of changes that wait to become a purge. Beyond either, it is widened. */
+/**
+ * The most scopes in a list of changes that wait to become a purge. A longer list is widened, as is one beyond
+ * `OWED_BYTES`.
+ */
 export const OWED_SCOPES = 1_000;
 export const OWED_BYTES = 65_536;
 
@@ -19,17 +23,20 @@ export interface ScopeLimit {
 
 const LIMIT: ScopeLimit = { scopes: OWED_SCOPES, bytes: OWED_BYTES };
 
-/** The part of the limit that remains after widening, so that the next scope does not widen the list again. */
+/** The fraction of the limit that a list fills after widening, so that the next scope does not widen it again. */
 const WIDENED_TO = 3 / 4;
 
-/** About the size of scopes as JSON. */
+/** The approximate size of scopes as JSON. */
 export const bytesOf = (scopes: readonly Scope[]): number =>
   scopes.reduce((sum, scope) => sum + scopeKey(scope).length + 20, 0);
 
-/** Whether a scope covers responses that no change has named. */
+/** Whether a scope is a prefix, a host or everything, and so may cover unchanged responses. */
 export const isWide = ({ kind }: Scope): boolean => kind !== "url" && kind !== "tag";
 
-/** Scopes within the limit that cover all of `scopes`, without repetitions. URLs are absolute, in the purge spelling. */
+/**
+ * Returns distinct scopes, within the limit, that cover all of `scopes`. URLs must be absolute and normalized by
+ * `purgeSpelling`.
+ */
 export function widened(scopes: readonly Scope[], limit = LIMIT): readonly Scope[] {
   const list = withoutCovered(scopes);
   if (list.length <= limit.scopes && bytesOf(list) <= limit.bytes) return list;
@@ -46,7 +53,10 @@ export function widened(scopes: readonly Scope[], limit = LIMIT): readonly Scope
   return [EVERYTHING];
 }
 
-/** The prefixes of the fullest groups, until the list is small enough; undefined if all of them save too little. */
+/**
+ * Picks the prefixes that replace the most scopes, until the list is small enough; undefined if even all of them save
+ * too little.
+ */
 function enoughOf(
   groups: ReadonlyMap<string, readonly Scope[]>,
   list: readonly Scope[],
