@@ -1,8 +1,8 @@
-// The purges that the relay has accepted and the control API has not, and the order in which they are sent.
-// Invariant: a purge leaves only with a receipt for a batch that was formed after it arrived. So a URL that arrives again
-// while its batch is under way is sent again. Batches that have failed take turns with new ones, and so block none.
-// Wide purges, of a whole host or of everything, go first, and their receipt also counts for the purges that they cover.
-// They are recognized by their scope, so the journal needs no mark for them.
+// The relay's queue: the purges that it has taken from a site, but that the control API has not accepted yet.
+// Invariant: a purge leaves only with the receipt of a batch that was formed after it arrived. So a URL that arrives
+// again while its batch is under way is sent again. Failed batches take turns with new ones, and so block nothing. Wide
+// purges (a whole host, or everything) go first, and their receipt also removes the purges that they cover. They are
+// recognized by their scope, so the journal needs no flag for them.
 
 import { type EpochMillis, epochMillis, KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Scope } from "../purge/event.ts";
@@ -10,19 +10,28 @@ import { EVERYTHING, scopeKey } from "../purge/scope.ts";
 import type { Purge } from "./purge-forms.ts";
 import { isWide, siteOf } from "./sites.ts";
 
-/** Unsent purges, and their characters: three minutes of the API's rate. Further ones are widened. */
+/**
+ * The most purges in the backlog: three minutes' worth at the API's rate limit. Further ones become purges of their
+ * whole host, or of everything.
+ */
 export const RELAY_BACKLOG_PURGES = 100_000;
 const BACKLOG_CHARACTERS = 32 * MiB;
-/** Room beyond that for widened purges, of which each host has one. */
+/** Extra room in a full backlog for the whole-host purges that replace further ones. */
 const WIDENED_PURGES = 1_000;
-/** Purges that the API has refused. They are retained for the next start, which may have a better token. */
+/** The most refused purges that the relay keeps for its next start, which may have a better token. */
 export const RELAY_REFUSED_PURGES = 10_000;
-/** Scopes of a batch, and their characters. The API takes twice as much: a scope may stand for two, and JSON escapes. */
+/**
+ * The most scopes in a batch. The API allows twice the batch limits, because a scope may count as two, and JSON adds
+ * escapes.
+ */
 const BATCH_PURGES = 2_500;
 const BATCH_CHARACTERS = 400 * KiB;
-/** The pause before a single purge is repeated that has failed for an unknown reason. */
+/** The pause before retrying a single purge that has failed for an unknown reason. */
 const SUSPECT_MILLIS = 30_000;
-/** Wide batches in a row: one for each kind and severity. A queue that stays full would otherwise send nothing else. */
+/**
+ * The most consecutive batches that purge whole hosts or everything: one for each kind and severity. A full backlog
+ * would otherwise send nothing else.
+ */
 const WIDE_BATCHES = 4;
 
 /** Purges of one kind and severity, for one request to the API. Never empty. */
@@ -37,25 +46,25 @@ const isWideBatch = ([first]: Batch): boolean => first !== undefined && isWide(f
 
 interface Waiting {
   readonly purge: Purge;
-  /** Its first arrival. */
+  /** When the purge first arrived. */
   readonly arrivedAt: EpochMillis;
-  /** The number of its last arrival. */
+  /** The sequence number of the purge's latest arrival. */
   readonly arrival: number;
 }
 
 /** A batch that is under way or has failed. */
 interface Formed {
-  /** When it may be sent again. */
+  /** When the batch may be sent again. */
   readonly dueAt: EpochMillis;
-  /** The arrival of its oldest purge. */
+  /** When the batch's oldest purge arrived. */
   readonly arrivedAt: EpochMillis;
-  /** The number of the last arrival before it was formed. */
+  /** The sequence number of the last purge that arrived before the batch was formed. */
   readonly arrival: number;
 }
 
 export class Backlog {
   readonly #widen: (scope: Scope) => readonly Scope[];
-  /** The purges that are in no batch yet, oldest first. */
+  /** The purges of whole hosts or everything that are in no batch yet, oldest first. */
   readonly #wide = new Map<string, Waiting>();
   readonly #narrow = new Map<string, Waiting>();
   readonly #formed = new Map<Batch, Formed>();
@@ -82,7 +91,7 @@ export class Backlog {
     return [...this.#refused.values(), ...[...this.#formed.keys()].flat(), ...waiting];
   }
 
-  /** The characters of the keys of `all`. */
+  /** The total length of all purges' keys. */
   get characters(): number {
     return this.#characters;
   }
@@ -104,7 +113,7 @@ export class Backlog {
     return millis(candidates.reduce((age, one) => Math.max(age, now - (one?.arrivedAt ?? now)), 0));
   }
 
-  /** Adds a request's purges, or wider ones if there is no room. `purges` is what has to be stored for the request. */
+  /** Adds a request's purges, or wider ones if there is no room. Returns those that must be written to the journal. */
   add(
     requested: readonly Purge[],
     now: EpochMillis = epochMillis(0),
@@ -120,7 +129,10 @@ export class Backlog {
     return { kind: fits ? "added" : "widened", purges };
   }
 
-  /** The batch to send now, if any. The caller reports its outcome, or leaves it, before it requests another. */
+  /**
+   * The batch to send now, if any. Send one batch at a time. A batch whose outcome is not reported is returned again
+   * later.
+   */
   next(now: EpochMillis): Batch | undefined {
     const due = [...this.#formed].filter(([, { dueAt }]) => dueAt <= now).map(([batch]) => batch);
     const wide = (): Batch | undefined => due.find(isWideBatch) ?? this.#form(this.#wide, now);
@@ -131,7 +143,10 @@ export class Backlog {
     return batch;
   }
 
-  /** Whether a wide purge waits behind this batch. The caller then leaves the batch instead of repeating it. */
+  /**
+   * Whether a purge of a whole host or everything waits behind this narrower batch. The sender then postpones the
+   * batch's retry.
+   */
   isOvertaken(batch: Batch): boolean {
     return this.#wide.size > 0 && !isWideBatch(batch);
   }
@@ -145,7 +160,10 @@ export class Backlog {
     return before - this.#count;
   }
 
-  /** The API has refused these purges of a batch. Returns how many older refused ones were dropped for them. */
+  /**
+   * Sets aside the purges of a batch that the API has refused. Returns how many older refused ones were dropped to make
+   * room.
+   */
   refused(batch: Batch, culprits: ReadonlySet<Purge>, now: EpochMillis): number {
     const formed = this.#remove(batch);
     const rest = batch.filter((purge) => !culprits.has(purge));
@@ -163,7 +181,7 @@ export class Backlog {
     return excess;
   }
 
-  /** The batch has failed, perhaps because of one of its purges. Its halves are sent apart. */
+  /** Halves a failed batch, to isolate a purge that may cause the failure. A single purge is postponed instead. */
   split(batch: Batch, now: EpochMillis): void {
     const formed = { ...this.#remove(batch), dueAt: now };
     const half = Math.ceil(batch.length / 2);
@@ -195,7 +213,10 @@ export class Backlog {
     return formed;
   }
 
-  /** A purge that arrived after `last` stays: the API may have carried out the wide batch before that page changed. */
+  /**
+   * Removes the purges that a delivered wide batch covers. Those that arrived after number `last` stay: their pages may
+   * have changed after that batch took effect.
+   */
   #removeCovered(wide: Batch, last: number): void {
     const keys = new Set(wide.map(keyOf));
     // A soft purge does not replace a hard one.
@@ -224,7 +245,7 @@ export class Backlog {
     this.#characters += sign * keyOf(purge).length;
   }
 
-  /** A new batch or the failed one, in turns. */
+  /** The next batch of URLs, prefixes or tags, alternating between new batches and `failed`. */
   #takeNarrow(failed: Batch | undefined, now: EpochMillis): Batch | undefined {
     const takesFailed = failed !== undefined && (this.#turn === "failed" || this.#narrow.size === 0);
     this.#turn = takesFailed ? "new" : "failed";

@@ -3,20 +3,22 @@
 
 import type { RequestHead } from "./request-head.ts";
 
-/** Not `/` or `/health`, which may be pages: FOSHttpCache refreshes a page with a GET, and that must fail visibly. */
+/**
+ * The health check's path. `/` and `/health` may be pages: FOSHttpCache refreshes a page with a GET, and that must fail
+ * visibly.
+ */
 export const HEALTH_PATH = "/healthz";
 
-/** The response to a health check. */
 export interface Health {
   /** Purges that wait to be sent, or for their receipt. */
   readonly unsent: number;
-  /** How long the oldest of them has waited; 0 if there is none. */
+  /** How long the oldest unsent purge has waited; 0 if there is none. */
   readonly oldestUnsentSeconds: number;
   /** Purges that the API has refused, and that wait for a restart. */
   readonly refused: number;
 }
 
-/** Whether a request is a health check. A GET from a web page is none, and may have only `Referer` to show that. */
+/** Whether a request is a health check. Requests from web pages are excluded, and `Referer` may be their only sign. */
 export const isHealthCheck = ({ method, target, headers }: RequestHead): boolean =>
   (method === "GET" || method === "HEAD") &&
   target.split("?")[0] === HEALTH_PATH &&

@@ -2,7 +2,7 @@
 // relay responds to their requests. Sent lines stay until they are half of the file, which is then replaced in one
 // step. So a crash loses nothing that was acknowledged, and at worst repeats some purges. All calls are synchronous, so
 // no purge can arrive while the file is being replaced. The file's modification time is set to the arrival of its
-// oldest unsent purge: a time in the lines would be damage to earlier releases.
+// oldest unsent purge: earlier releases would read lines with a timestamp as damaged.
 
 import {
   closeSync,
@@ -22,7 +22,10 @@ import { EVERYTHING, type ParsedScope, parsePrefixScope, parseTagScope, parseUrl
 import { type Backlog, keyOf } from "./backlog.ts";
 import type { Purge } from "./purge-forms.ts";
 
-/** Repeated lines that may pile up while nothing is sent, beyond twice the backlog. */
+/**
+ * How far the journal may grow beyond twice the backlog's size before it is rewritten. Duplicate lines pile up while
+ * nothing is sent.
+ */
 const SLACK_BYTES = MiB;
 
 const PARSERS: ReadonlyMap<string, (text: string) => ParsedScope> = new Map([
@@ -32,7 +35,7 @@ const PARSERS: ReadonlyMap<string, (text: string) => ParsedScope> = new Map([
   ["everything", () => ({ kind: "scope", scope: EVERYTHING })],
 ]);
 
-/** The purges in a journal, and the number of lines that are none. Throws if an existing file cannot be read. */
+/** Reads a journal's purges, and counts its damaged lines. Throws if an existing file cannot be read. */
 export function readJournal(file: string): { readonly purges: readonly Purge[]; readonly damaged: number } {
   // A last line without an end was being written during a crash, so its request got no response.
   const lines = existsSync(file) ? readTextLeniently(file).split("\n").slice(0, -1) : [];
@@ -53,7 +56,10 @@ export class Journal {
   readonly #file: string;
   readonly #backlog: Pick<Backlog, "all" | "characters">;
   readonly #oldestAge: () => Millis;
-  /** Without line ends. Infinite after a failed write, which may have left half a line. */
+  /**
+   * The file's size without line ends. Infinite after a failed write, which may have left half a line: that forces a
+   * rewrite.
+   */
   #characters = Number.POSITIVE_INFINITY;
 
   constructor(file: string, backlog: Pick<Backlog, "all" | "characters">, oldestAge: () => Millis = () => millis(0)) {
@@ -96,7 +102,8 @@ export class Journal {
     try {
       utimesSync(this.#file, new Date(), new Date(Date.now() - this.#oldestAge()));
     } catch {
-      // Some network volumes refuse this. The purges are stored, and only their age after a restart is too low.
+      // Some network volumes refuse to set file times. The purges are stored, and only their age after a restart is too
+      // low.
     }
   }
 }

@@ -7,18 +7,17 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { PURGE_METHODS } from "./purge-forms.ts";
 import { type ReadHead, readHead } from "./request-head.ts";
 
-/** Open connections. Each may hold one request's head. */
+/** The most open connections. Each may buffer one request's head. */
 const MAX_CONNECTIONS = 1_024;
 /** How long a silent connection stays open. */
 const IDLE_MILLIS = 60_000;
 
-/** An address to listen on. */
 export interface ListenAddress {
   readonly host: string;
   readonly port: number;
 }
 
-/** A status, and one line for people. */
+/** The relay's response: a status, and a body of one line. */
 export interface RelayResponse {
   readonly status: number;
   readonly text: string;
@@ -26,7 +25,7 @@ export interface RelayResponse {
   readonly type?: "application/json";
 }
 
-/** A request, or why the connection's bytes are none. */
+/** A parsed request, or the reason why it is unreadable. */
 export type Received = Exclude<ReadHead, { kind: "incomplete" }>;
 
 /** Handles a request. It must not reject. */
@@ -57,7 +56,7 @@ export async function listen(at: ListenAddress, handle: Handler, onError: (error
 }
 
 function serve(socket: Socket, handle: Handler): void {
-  /** Undefined after the connection's last request. */
+  /** The input that is not parsed yet; undefined after the connection's last request. */
   let received: string | undefined = "";
   let responded = Promise.resolve();
   const end = (): void => {

@@ -7,10 +7,10 @@ import type { Receipt } from "../client/messages.ts";
 import { textOf } from "../purge/scope.ts";
 import type { Purge } from "./purge-forms.ts";
 
-/** Characters of a line, and of a request's part in it. */
+/** The most characters of an event's text in a log line. */
 const LINE_CHARACTERS = 1_000;
 const QUOTED_CHARACTERS = 200;
-/** Scopes that a line names. The receipt has all of them. */
+/** The most scopes that a log line names. The receipt has all of them. */
 const NAMED_SCOPES = 3;
 
 /** `refused`: the relay has refused a request. `failed`: an accepted purge has not been carried out. */
@@ -24,16 +24,16 @@ export type RelayLog = (event: RelayEvent) => void;
 
 const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
-/** A part of a request, short enough to leave room for the rest of a line. */
+/** Truncates text from a request, to leave room for the rest of a log line. */
 export const quoted = (text: string): string => cut(text, QUOTED_CHARACTERS);
 
-/** One line for people or, with the whole receipt, for programs. `at`: an instant in ISO 8601. */
+/** Formats an event as a log line. The JSON format includes the whole receipt. `at`: an instant in ISO 8601. */
 export function lineOf(event: RelayEvent, at: string, format: "text" | "json"): string {
   const text = cut(event.text, LINE_CHARACTERS).replaceAll("\n", " ");
   return printable(format === "json" ? JSON.stringify({ at, ...event, text }) : `${at} ${event.kind}: ${text}`);
 }
 
-/** Such as `tag a, tag b, tag c and 4 more`. */
+/** Summarizes purges for the log, as in `tag a, tag b, tag c and 4 more`. */
 export function summaryOf(purges: readonly Purge[]): string {
   const named = purges.slice(0, NAMED_SCOPES).map(({ scope }) => {
     const kind = scope.kind === "url" || scope.kind === "everything" ? "" : `${scope.kind} `;

@@ -46,9 +46,9 @@ function endpointOf(api = process.env.MERIDIAN_API ?? "", token = process.env.ME
   return { api: new URL(api).origin, token, access, proxy: proxyGlobalFetch(api) };
 }
 
-/** Undefined if the user asks for help. Throws for a usage error. */
+/** Parses the command line; undefined for `--help`. Throws for a usage error. */
 function readOptions(): RelayOptions | undefined {
-  // The full package's command line works unchanged.
+  // A leading `relay` is skipped, so that the arguments of `meridian relay` work unchanged.
   const { values } = parseArgs({ args: process.argv.slice(process.argv[2] === "relay" ? 3 : 2), options: OPTIONS });
   if (values.help) return undefined;
   return {
@@ -66,7 +66,7 @@ try {
   process.exitCode = 1;
   if (options === undefined) console.log(USAGE);
   else {
-    // The site relies on the relay, even if nobody reads its log.
+    // Write errors are ignored: the relay must keep running even if nobody reads its log.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     const interrupted = new Promise((resolve) => process.once("SIGINT", resolve).once("SIGTERM", resolve));
     const relay = await startRelay(options);

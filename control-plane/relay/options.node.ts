@@ -9,7 +9,6 @@ import type { ListenAddress } from "./listener.node.ts";
 /** Varnish's usual port. */
 export const DEFAULT_LISTEN = "127.0.0.1:6081";
 
-/** For `--help`. */
 export const RELAY_HELP = {
   summary: "forward the PURGE and BAN requests that a site sends to its Varnish",
   listen: `where the site sends its purges (default: ${DEFAULT_LISTEN})`,
@@ -36,6 +35,9 @@ export function readSite(text: string): string {
   return url.host;
 }
 
-/** The default folder. It does not depend on the working folder, so that every start finds the unsent purges. */
+/**
+ * The default folder for the relay's journal. It does not depend on the working folder, so that every start finds the
+ * unsent purges.
+ */
 export const defaultState = (environment: Readonly<Record<string, string | undefined>>): string =>
   join(environment.XDG_STATE_HOME || join(homedir(), ".local", "state"), "meridian");

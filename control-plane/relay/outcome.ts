@@ -7,7 +7,10 @@ import type { Problem, Receipt } from "../client/messages.ts";
 import type { Batch } from "./backlog.ts";
 import type { Purge } from "./purge-forms.ts";
 
-/** A response as far as it is read here. `diversion` explains one that is not the API's. */
+/**
+ * A response to a call of the control API. `diversion` explains one that came from elsewhere, such as Cloudflare
+ * Access.
+ */
 export interface ApiReply {
   readonly status: number;
   readonly json: unknown;
@@ -19,7 +22,7 @@ export type Outcome =
   | { readonly kind: "refused"; readonly culprits: ReadonlySet<Purge>; readonly detail: string }
   | { readonly kind: "unavailable" | "suspect"; readonly detail: string };
 
-/** Problems that are about a request's scopes. */
+/** The API's error codes that blame a request's scopes. */
 const OF_SCOPES: readonly string[] = ["host-not-allowed", "invalid-body", "too-many-scopes", "body-too-large"];
 
 /** Whether a value is an object with these members. */

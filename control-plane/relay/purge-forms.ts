@@ -25,12 +25,12 @@ export const PURGE_METHODS: readonly string[] = ["PURGE", "BAN", "PURGEKEYS", "P
 
 /** Headers with plain lists of tags. */
 const LIST_HEADERS: readonly string[] = ["xkey", "xkey-purge", "xkey-softpurge", "surrogate-key"];
-/** Headers with regular expressions, except with PURGETAGS. */
+/** Headers that list tags as a regular expression. With the method PURGETAGS, they hold plain lists. */
 const PATTERN_HEADERS: readonly string[] = [
   ...["cache-tags", "purge-cache-tags", "x-cache-tags", "x-cache-tags-pattern"],
   ...["apiplatform-ban-regex", "x-magento-tags-pattern"],
 ];
-/** Other headers with such a name select responses in a way that the relay does not know. */
+/** Matches header names that seem to select responses. A request with an unknown one is refused. */
 const SELECTING_NAME = /\btags?\b|regex|pattern|xkey|surrogate-key|\bban\b/;
 /** The pattern that matches all responses. */
 const ALL = ".*";
@@ -47,7 +47,7 @@ const hard = (scopes: readonly Scope[]): Translation => ({
 /** The purges that a request calls for, or why it is refused. */
 export function translate(head: RequestHead, sites: Sites): Translation {
   const { method, headers } = head;
-  // Browsers add `Origin` to all of these methods, even if a page's own host name resolves to this machine.
+  // Browsers send `Origin` with every purge method, even if a page's own host name resolves to this machine.
   if (headers.has("origin") || headers.has("sec-fetch-site")) return refused("web pages may not purge", 403);
   if (method === "CONNECT") {
     return refused("the relay reads only plain HTTP. In MediaWiki, set $wgInternalServer to an http:// URL", 405);
@@ -62,7 +62,7 @@ export function translate(head: RequestHead, sites: Sites): Translation {
     const pattern = headers.get(name) ?? ALL;
     if (method === "BAN" && pattern !== ALL) return unknownPattern(name, pattern);
   }
-  // Magento's deployments purge all pages of a pool of servers. Responses are not stored by pool, so any may be meant.
+  // Magento's deployments purge all pages of a pool of servers. Meridian knows no pools, so it purges the whole cache.
   if (method === "PURGE" && partsOf(head.target).path === "/" && headers.has("x-pool")) return hard(wholeCache(sites));
   const lists = [...headers].filter(([name]) => isKnown(name));
   if (lists.length > 0) return byTags(method, lists, sites);
@@ -97,7 +97,10 @@ function byHosts(pattern: string, sites: Sites): Translation {
   return named === undefined ? unknownPattern("x-host", pattern) : onHosts(named, sites, "/", parsePrefixScope);
 }
 
-/** A client of a proxy sends the whole URL. Its host, `proxied`, overrides `Host` (RFC 9112 section 3.2.2). */
+/**
+ * Splits a request target. Clients of a proxy send a whole URL, whose host (`proxied`) overrides `Host` (RFC 9112
+ * section 3.2.2).
+ */
 function partsOf(target: string): { readonly proxied: string | undefined; readonly path: string } {
   const [, proxied, rest = target] = /^https?:\/\/([^/?]+)(.*)$/i.exec(target) ?? [];
   return { proxied, path: proxied !== undefined && !rest.startsWith("/") ? `/${rest}` : rest };

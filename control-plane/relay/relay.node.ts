@@ -1,7 +1,7 @@
 // The relay: it stands where a site expects its Varnish, and passes the site's purges on to the control API.
 // Invariant: a request gets 200 only after its purges are on the disk. Requests that arrive together share one write.
-// The journal is named after the relay's address, so the socket also keeps a second relay away from the file.
-// The token is checked before the journal is opened, so a start with a wrong one leaves the file as it is.
+// The journal's file is named after the listening address, so two relays cannot share it. The token is checked before
+// the journal is opened, so a start with a wrong one leaves the file as it is.
 
 import { join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
@@ -24,7 +24,7 @@ import { probeOf, type TokenVerdict, unchecked, verdictOf } from "./token-check.
 const CHECK_MILLIS = 3_000;
 /** How long a relay that is being stopped continues to send. */
 const STOP_MILLIS = 3_000;
-/** Lines about single requests. A web page could otherwise fill the disk through the log. */
+/** The rate limit for log lines about single requests. A web page could otherwise fill the disk through the log. */
 const REQUEST_LINES = { burst: 100, perSecond: 1 };
 
 export interface RelayOptions {
@@ -89,7 +89,7 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   const way = withProxy(`It purges URLs on ${hosts}${also}, through ${options.endpoint.api}`, options.endpoint);
   const text = `The relay is ready at http://${hostAndPort(address)}. ${way}. ${relay.unsent} unsent in ${file}`;
   log({ kind: "listening", text, address: hostAndPort(address) });
-  // Scripts read the address from the first line.
+  // This warning comes after the address, which scripts read from the first line.
   if (verdict.kind !== "accepted") log({ kind: "warning", text: verdict.text });
   const stop = async (): Promise<void> => {
     await relay.stop();
@@ -172,7 +172,7 @@ class Relay {
     return { status: 503, text: "The purge cannot be written to the disk. It is sent unless the relay stops first." };
   }
 
-  /** Logs something about a single request. */
+  /** Logs an event about a single request, subject to `REQUEST_LINES`. */
   note(event: RelayEvent): void {
     const { kind, bucket } = takeFrom(this.#lines, REQUEST_LINES, now());
     this.#lines = bucket;
@@ -221,7 +221,7 @@ class Relay {
     return this.#writing.isStored;
   }
 
-  /** Returns whether the write has succeeded. */
+  /** Runs a write to the journal, logs any failure, and returns whether it succeeded. */
   #onDisk(write: () => void): boolean {
     try {
       write();

@@ -73,7 +73,7 @@ export class Sender {
       const text = `Not purged yet: ${summaryOf(batch)}. ${backlog.unsent} unsent in all. Reason: ${outcome.detail}`;
       log({ kind: "failed", text });
       if (outcome.kind === "suspect") backlog.split(batch, now());
-      // A single suspect has a pause of its own, which does not delay the others.
+      // The backlog postpones a single failing purge, so the others need not wait.
       if (outcome.kind === "suspect" && batch.length === 1) return;
       // A site has one relay, so its pauses need not be random.
       await pause(pauseAfter({ retryAfterMillis }, ++this.#failures, 1));

@@ -11,7 +11,10 @@ export interface Sites {
   readonly given: readonly string[];
   /** The host of the local run, if the relay purges that. */
   readonly frontDoor?: string | undefined;
-  /** Whether the control API is on this machine. A deployment is never visited by an address or a name without dots. */
+  /**
+   * Whether the control API is on this machine. If it is deployed, an IP address or a name without dots cannot be the
+   * site's host.
+   */
   readonly api: "local" | "deployed";
   /** The port on which the relay listens. */
   readonly port: number;
@@ -36,14 +39,14 @@ function mayBeSite({ api, port }: Sites, url: URL): boolean {
 /** The prefix of all URLs of a host. */
 export const wholeSite = (host: string): string => `//${host}/`;
 
-/** All of a host. A token that is limited to the host or to this prefix may purge it. */
+/** The scope for all URLs of a host. It is a prefix, so that tokens limited by host or by prefix may both purge it. */
 const wholeHost = (host: string): Scope => ({ kind: "prefix", prefix: wholeSite(host) });
 
-/** What a program means when it empties its proxy without naming a host. */
+/** The scopes for a request to empty the whole cache: the hosts of `--site`, or else everything. */
 export const wholeCache = ({ given }: Sites): readonly Scope[] =>
   given.length > 0 ? given.map(wholeHost) : [EVERYTHING];
 
-/** All of the host of a URL or prefix. Undefined for other scopes, which may match on any host. */
+/** The scope for the whole host of a URL or prefix. Undefined for other scopes, which may match on any host. */
 export function siteOf(scope: Scope): Scope | undefined {
   if (scope.kind !== "url" && scope.kind !== "prefix") return undefined;
   return wholeHost(textOf(scope).split("/")[2] as string);
@@ -53,13 +56,13 @@ export function siteOf(scope: Scope): Scope | undefined {
 export const isWide = (scope: Scope): boolean =>
   scope.kind === "everything" || (scope.kind === "prefix" && /^\/\/[^/]+\/$/.test(scope.prefix));
 
-/** Scopes that cover this one. There are only a few of them for each host. */
+/** The wider scopes that replace this one in a full backlog: its whole host, or the whole cache. */
 export function widened(sites: Sites, scope: Scope): readonly Scope[] {
   const site = siteOf(scope);
   return site === undefined ? wholeCache(sites) : [site];
 }
 
-/** A scope that an earlier run has left, on this run's sites. That run may have lacked `--site`. */
+/** Maps a scope from an earlier run's journal to this run's sites. The earlier run may have lacked `--site`. */
 export function onSites(sites: Sites, scope: Scope): readonly Scope[] {
   if (scope.kind === "everything") return wholeCache(sites);
   if (sites.given.length === 0 || (scope.kind !== "url" && scope.kind !== "prefix")) return [scope];

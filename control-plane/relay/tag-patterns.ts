@@ -1,13 +1,13 @@
 // Reads lists of tags that programs write as regular expressions for Varnish. It recognizes the shapes that these
-// programs generate, and never runs an expression. Any other expression is no list. Drupal and Magento do not escape
-// their tags, so a dot is a dot.
+// programs generate, and never runs an expression. Any other expression is refused. Drupal and Magento do not escape
+// their tags, so a dot is taken literally.
 
 /** One tag: escaped punctuation, and characters without a meaning in a regular expression. */
 const TAG = String.raw`(?:\\[^0-9A-Za-z]|[^\\^$|?*+()[\]{}])+`;
 const TAGS = String.raw`${TAG}(?:\|${TAG})*`;
-/** `(^|,)` */
+/** Matches `(^|,)`, which precedes a tag. */
 const START = String.raw`\(\^\|\\?,\)`;
-/** `(,|$)`, `($|\,)` or `(,.+)?$` */
+/** Matches what follows a tag: `(,|$)`, `($|\,)` or `(,.+)?$`. */
 const END = String.raw`(?:\(\\?,\|\$\)|\(\$\|\\?,\)|\(,\.\+\)\?\$)`;
 
 /** Drupal's `a|b` and `a b`. */
@@ -21,7 +21,7 @@ const DELIMITED = new RegExp(String.raw`(?:\(${START}(${TAG})${END}\)|${START}($
 export function tagsOfPattern(pattern: string): readonly string[] | undefined {
   const list = (BARE.exec(pattern) ?? GROUPED.exec(pattern))?.[1];
   const written = list === undefined ? delimitedTags(pattern) : list.match(new RegExp(TAG, "g"));
-  // Dots alone match every response.
+  // A pattern of only dots would match every response, so it is no tag.
   if (!written || written.some((tag) => /^\.+$/.test(tag))) return undefined;
   return written.flatMap((tag) => tagsOfList(tag.replace(/\\(.)/g, "$1")));
 }

@@ -6,16 +6,21 @@ import type { Problem, PurgeRequest } from "../client/messages.ts";
 import { type ApiReply, detailOf, foreignDetailOf, has } from "./outcome.ts";
 import { wholeSite } from "./sites.ts";
 
-/** `text` is for the operator. */
+/** The result of checking the relay's token. `text` is a message for the operator. */
 export type TokenVerdict =
   | { readonly kind: "accepted" }
   | { readonly kind: "refused" | "limited" | "unchecked"; readonly text: string };
 
 const OF_TOKEN: readonly string[] = ["token-missing", "token-unknown", "token-expired", "scope-missing"];
-/** How the API lists limits that are all hosts. Prefixes have a slash, and tags a space. */
+/**
+ * Matches the API's message for a token that is limited to hosts only. Prefixes would have a slash, and tags a space.
+ */
 const ONLY_HOSTS = /^the token is limited to [^\s/]+(?:, [^\s/]+)*$/;
 
-/** The request's body. Without sites it has no scope, and the API says so only after it has admitted the token. */
+/**
+ * The dry run that tests the token. Without sites it is invalid, but the API reports that only after accepting the
+ * token.
+ */
 export const probeOf = (sites: readonly string[]): PurgeRequest => ({
   dryRun: true,
   ...(sites.length > 0 && { prefixes: sites.map(wholeSite) }),
@@ -40,7 +45,7 @@ export function verdictOf(sites: readonly string[], reply: ApiReply): TokenVerdi
   return json.code === "host-not-allowed" ? verdictOfLimits(sites, json) : unchecked(detailOf(json));
 }
 
-/** A token that may not purge a whole site may still purge another site, a part of this one, or tags. */
+/** The verdict if the token may not purge a whole site. That is fatal only if its limits are all other hosts. */
 function verdictOfLimits(sites: readonly string[], problem: Problem): TokenVerdict {
   const errors = Array.isArray(problem.errors) ? problem.errors : [];
   const outside = sites.filter((_, index) => errors.some((error) => error?.pointer === `/prefixes/${index}`));
