@@ -1,8 +1,7 @@
-// Lists the URLs and groups that the region's shards in this isolate have allowed edges to copy.
-// Only a change to one of these has to be recalled from the edges (copy-recall.ts), so most unsafe requests wait for
-// nothing. An isolate may be unable to know, because a shard has come from another one or the list was too long. It
-// then recalls by name whatever changes, each URL once. A quiet shard's isolate ends after a few changes. A busy one
-// soon recalls everything instead, and knows its copies from then on.
+// Lists the URLs and groups that the region's shards in this isolate have allowed edges to copy. Only a change to a
+// listed one needs a recall (copy-recall.ts), so most unsafe requests do not wait. The list is incomplete after it
+// overflows, or after a shard moves here from another isolate. Each URL or group that changes is then recalled once, in
+// case it has copies. Beyond `NAMED_RECALLS` of those, all copies are recalled, which makes the list complete again.
 
 import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -13,19 +12,24 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { Entry } from "../store/entry.ts";
 import type { Change } from "../tier/wire.ts";
 
-/** URLs that are remembered as recently changed, and therefore not copied. */
+/** The limit on the number of URLs that are remembered as just changed, and therefore not copied. */
 const CHANGED_URLS = 1_024;
 
-/** URLs and groups that are recalled by name while copies are unlisted. Each may make its request wait for edges. */
+/**
+ * How many URLs and groups are recalled one by one while the list is incomplete. After that, all copies are recalled.
+ */
 export const NAMED_RECALLS = 16;
 
-/** What has changed while it may have had copies, up to a moment of this isolate. */
+/**
+ * The changed URLs and groups whose copies must be recalled. `upTo`: the list's counter of grants and changes at the
+ * time.
+ */
 export interface Recall {
   readonly changed: Changed;
   readonly upTo: number;
 }
 
-/** Stands for the copies that are not listed. No scope has this hash. */
+/** A placeholder hash for all copies that the list may be missing. No URL or group has this hash. */
 const UNLISTED = -1;
 
 interface ListLimits {
@@ -39,14 +43,17 @@ export class CopyList {
   #moment = 0;
   /** By the hash of a URL or group, the moment of its latest grant. */
   readonly #granted = new Map<number, number>();
-  /** The same for changes whose copies have not been recalled yet. */
+  /** By the hash of a URL or group, the moment of its latest change that the hub has not recorded yet. */
   readonly #owed = new Map<number, number>();
-  /** While copies are unlisted: the URLs and groups that have changed since. Their copies are listed. */
+  /** The URLs and groups that have been recalled one by one since the list became incomplete. */
   readonly #named = new Set<number>();
   /** When URLs have last changed. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
-  /** What has just changed is not copied: it probably changes again, and would wait for edges. */
+  /**
+   * Whether a URL has just changed. It is then not copied: it will probably change again, and that would wait for
+   * edges.
+   */
   isJustChanged(url: string, now: EpochMillis): boolean {
     const changedAt = this.#changedAt.get(scopeHash("url", url));
     return changedAt !== undefined && Math.abs(now - changedAt) < SHARD_LIMITS.changedUncopiedMillis;
@@ -68,7 +75,7 @@ export class CopyList {
     return true;
   }
 
-  /** Edges may have copies of anything. */
+  /** Marks the list as incomplete, so that any URL is assumed to have copies. */
   assumeCopies(): void {
     this.#moment += 1;
     this.#granted.clear();
@@ -86,7 +93,7 @@ export class CopyList {
     return copied.length > 0;
   }
 
-  /** What must be recalled if these change. */
+  /** The hashes to recall when `scopes` change. `UNLISTED` means all copies. */
   #copiedOf(scopes: readonly number[]): readonly number[] {
     // mutant: only-own-grants, with false
     const isUnlisted = this.#granted.has(UNLISTED);
@@ -99,24 +106,24 @@ export class CopyList {
     return scopes.filter((scope) => this.#granted.has(scope));
   }
 
-  /** What the hub has yet to hear of; undefined if nothing. */
+  /** The changes that must still be reported to the hub; undefined if there are none. */
   get owed(): Recall | undefined {
     if (this.#owed.size === 0) return undefined;
     return { changed: this.#owed.has(UNLISTED) ? "everything" : [...this.#owed.keys()], upTo: this.#moment };
   }
 
-  /** The hub has numbered these changes. */
+  /** Notes that the hub has recorded a recall, so that it is not sent again. */
   numbered(recall: Recall): void {
     dropUpTo(this.#owed, recall);
   }
 
-  /** No edge uses a copy from before these changes any more. */
+  /** Removes a recall's copies from the list, once no edge can serve them any more. */
   recalled(recall: Recall): void {
     dropUpTo(this.#granted, recall);
   }
 }
 
-/** Groups are tags to an edge. */
+/** The hashes of URLs and groups. A group is hashed as a tag, because edges match it that way. */
 const scopesOf = ({ urls, groups }: Pick<Change, "urls" | "groups">): number[] => [
   ...urls.map((url) => scopeHash("url", url)),
   ...groups.map((group) => scopeHash("tag", group.toLowerCase())),

@@ -1,6 +1,6 @@
-// Recalls edges' copies of what an unsafe method has changed. The shard that granted them has the change numbered by
-// its hub, from where every later lease brings it to the edges. One message is under way at a time, and the changes of
-// that time share the next, so that clients cannot overload the hub.
+// Recalls edges' copies of what an unsafe method has changed. The shard reports the change to its hub, which gives it a
+// sequence number. Every later lease then carries the change to the edges. Only one message to the hub is in progress
+// at a time, and changes that arrive meanwhile share the next, so clients cannot overload the hub.
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -29,13 +29,14 @@ export class CopyRecall {
   }
 
   /**
-   * Applies a change: `forget` deletes the shard's own entries, under each version of the configuration. Returns what
-   * edges may still do with responses from before. Rejects if `forget` throws, or if the hub does not respond.
+   * Applies a change: `forget` deletes the shard's own entries, under each version of the configuration. Returns
+   * whether edges may have outdated copies, and for how long. Rejects if `forget` throws, or if the hub does not
+   * respond.
    */
   async change(change: ShardChange, forget: () => readonly { readonly isRead: boolean }[]): Promise<EdgesBefore> {
     const { copyList, now } = this.#ports;
     const copied = copyList.change(change, now());
-    // Before the store, which may throw: the edges must learn of the change in any case.
+    // The recall is queued first, because `forget` may throw and the edges must learn of the change anyway.
     const sent = copied ? this.#sendSoon() : millis(0);
     const isRead = forget().some((result) => result.isRead) || undefined;
     const leasedFor = await sent;
@@ -63,13 +64,14 @@ export class CopyRecall {
 
   async #send(): Promise<Millis | undefined> {
     const { copyList, after, tellHub } = this.#ports;
-    // Another shard of the isolate may have sent them. Only the hub knows how long to wait.
+    // If another shard of the isolate has sent the changes, an empty recall is sent: only the hub knows how long to
+    // wait.
     const recall = copyList.owed ?? { changed: [], upTo: 0 };
     const scopes = recall.changed === "everything" ? undefined : recall.changed;
     const response = await tellHub({ v: 1, scopes }).catch(() => undefined);
     if (response === undefined) return undefined;
     copyList.numbered(recall);
-    // Until then, a second change has to wait for the same copies.
+    // The copies stay listed until the recall takes effect, so that a second change waits for them too.
     // mutant: recalled-at-once, with copyList.recalled(recall);
     after(response.appliesIn, () => copyList.recalled(recall));
     return response.appliesIn;

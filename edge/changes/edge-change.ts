@@ -25,13 +25,13 @@ import {
   reportChange,
 } from "./report-change.ts";
 
-/** The messages of the request that has made a change. */
+/** How an edge sends reports and probes for a request that has made a change. */
 export interface ReportPorts extends ProbePorts {
   /** Never rejects. */
   sendReport(to: ShardId, report: ChangeReport): Promise<ReportOutcome>;
 }
 
-/** The edge that has handled it. */
+/** The edge that has handled an unsafe request. */
 export interface ChangingEdge<Ports> {
   readonly now: () => EpochMillis;
   readonly regions: KnownRegions;
@@ -39,7 +39,10 @@ export interface ChangingEdge<Ports> {
   forgetCopies(admitted: Admitted, change: Change, ports: Ports): Promise<void>;
 }
 
-/** Invalidates what a request has changed. Returns why its client may not read the change yet, if so. Never rejects. */
+/**
+ * Invalidates what a request has changed. Returns a failure if its client may still get the old response. Never
+ * rejects.
+ */
 export async function invalidate<Ports extends ReportPorts>(
   { admitted, headers }: Pick<AdmittedRequest, "admitted" | "headers">,
   made: Omit<MadeChange, "config" | "route">,
@@ -55,8 +58,9 @@ export async function invalidate<Ports extends ReportPorts>(
 }
 
 /**
- * Submits the purge that a response announces, and that of the site's pages after an edit. Returns why it is not
- * accepted yet, if so. Only the edge does this, whichever tier has contacted the origin. Never rejects.
+ * Submits the purge that a response's headers announce, and the purge of the site's pages after an edit. Returns a
+ * failure unless a hub has accepted it. Only the edge does this, whichever tier has contacted the origin. Never
+ * rejects.
  */
 export async function purgeAnnounced<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -73,15 +77,15 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   const purging = purgingRouteOf(completed, serving.admitted);
   const groups = purging === undefined ? [] : editedHosts(serving.admitted, purging).map(pagesTag);
   if (purge === undefined && groups.length === 0) return undefined;
-  // Announced URLs are bound by the residency of the request's own route.
+  // A purge with announced URLs must obey the residency of the request's own route.
   const requester = purge === undefined && purging !== undefined ? purging : route;
   const made = { site: `${new URL(url).origin}/`, groups, config, route: requester };
   return reportAnnounced(purge ?? { urls: [], prefixes: [] }, made, reportingEdge(serving, edge, ports));
 }
 
 /**
- * The same for a link that has passed a shard. A redirect from a cache has changed nothing. The response does not wait,
- * because it may have to be released under a lease.
+ * Runs `purgeAnnounced` if the origin, not a cache, has redirected a request that went through a shard: following a
+ * link may have edited the site. The purge runs in the background, because the response's lease may be running out.
  */
 export function purgeAfterLink<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -121,8 +125,8 @@ function reportingEdge<Ports extends ReportPorts>(
 }
 
 /**
- * Both for a request that has passed a shard, which has notified only its region and one shield. Returns the response,
- * whose `Cache-Status` names a delay.
+ * Runs `invalidate` and `purgeAnnounced` for a request that a shard has forwarded. That shard has notified only its
+ * region and one shield. Returns the response, with any delay or failure in `Cache-Status`.
  */
 export async function afterInvalidation<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -135,7 +139,7 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   // mutant: passed-changes-unreported, with undefined
   const change = extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config, headers);
   const stored = { url: keyOfAdmitted(admitted, headers).url, regions: meta?.keptIn ?? [] };
-  // If the route says `everywhere`, the tier that contacted the origin has seen to that.
+  // "region" is enough: on an `everywhere` route, the tier that contacted the origin has submitted the purge.
   const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));
   const detail = (await purgeAnnounced(serving, response, edge, ports)) ?? failure;
   if (detail === undefined || meta === undefined) return response;

@@ -1,7 +1,7 @@
-// Notifies the shards of a region of a change by an unsafe method. While responses may move between shards, it does so
-// twice (control-plane/hub/region-ring.ts explains why). A shard that has been idle may know an old ring, and would
-// miss new shards. So it queries its hub first. If the hub's last response is older than a lease after that, or came
-// too late to notify all shards that it names, this is a failure, and the change is sent as a purge.
+// Notifies all shards of a region of a change by an unsafe method. While the ring is changing, they are notified twice
+// (control-plane/hub/region-ring.ts explains why). The sender first queries its hub, because an outdated ring would
+// miss new shards. The notification fails if the hub's last response is older than a lease, or if the ring has grown
+// meanwhile. The change is then sent as a purge.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
@@ -9,7 +9,7 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { OwnRing } from "../ring/own-ring.ts";
 import type { EdgesBefore, ShardChange } from "../tier/wire.ts";
 
-/** Whether all shards have confirmed a change, and what edges may still do with responses from before. */
+/** Whether all shards have confirmed a change, and what each reports about edges' outdated copies. */
 export interface Notified {
   readonly outcome: "done" | "failed";
   readonly edges: readonly EdgesBefore[];
@@ -54,10 +54,10 @@ export async function forgetInRegion(
 
 /** How long a change must wait until no edge serves a response from before it. */
 function waitForEdges(edgesBefore: readonly EdgesBefore[]): Millis {
-  // A shard of an earlier release names its leases whether it has granted copies or not.
+  // `copied` is checked first, because a shard of an earlier release reports `leasedFor` even without copies.
   if (!edgesBefore.some(({ copied }) => copied)) return millis(0);
   return millis(Math.max(...edgesBefore.map(({ leasedFor }) => leasedFor)));
 }
 
-/** Whether a shard may have given an older response to one that had already heard of the change. */
+/** Whether a shard may have passed an outdated response to another shard that had already applied the change. */
 const wasRead = ({ edges }: Notified): boolean => edges.some(({ isRead }) => isRead === true);

@@ -26,7 +26,8 @@ import type { Forgotten } from "./forget-in-region.ts";
 import type { Unshielding } from "./unshielding.ts";
 
 /**
- * What a response to a request for `url` (normalized, absolute) invalidates; undefined if nothing that may be stored.
+ * The URLs and groups that a response to a request for `url` (normalized, absolute) invalidates; undefined if none can
+ * be in a cache.
  */
 export function changeOf(
   method: string,
@@ -44,7 +45,7 @@ export function changeOf(
     if (endpoint !== purgeSpelling(url)) changed.push(endpoint);
   }
   const isStored = mayBeStored(routes);
-  // Also as they are written: another version of the configuration may keep other parameters of the query.
+  // Each URL is also listed with its whole query: another version of the configuration may key on other parameters.
   const stored = changed.filter(isStored).flatMap((each) => [...canonicalUrls(routes)(each), ...asWritten(each)]);
   const urls = [...stored, ...changed.flatMap(earlierUrls(routes))];
   const groups = invalidatedGroups(method, response.status, response.headers);
@@ -72,7 +73,7 @@ export interface ChangePorts {
    * rejects.
    */
   readonly invalidate: (change: ShardChange) => Promise<Forgotten>;
-  /** Absent if the shields are always notified first. */
+  /** Lets the region bypass its shields for changed URLs. Absent if the shields are always notified first. */
   readonly unshielding?: Pick<Unshielding, "begin" | "end">;
   /** Hands changes to the region's hub. Never rejects. */
   readonly purgeEverywhere: (owed: OwedChange) => Promise<HandedOver>;
@@ -80,7 +81,7 @@ export interface ChangePorts {
 
 export type HandedOver = OwedResponse["state"] | "failed";
 
-/** How far a change is sent. */
+/** Whether a change applies in the client's regions or everywhere. */
 export type ChangeExtent = Exclude<Route["invalidation"], "never" | "site">;
 
 /**
@@ -93,7 +94,10 @@ export function extentOf(method: string, { invalidation, safePost }: Route): Cha
   return invalidation === "site" ? "region" : invalidation;
 }
 
-/** Marks a change that replicas may lack, which shards must remember across a restart. */
+/**
+ * Sets `isReplicated` on a change if any origin has replicas. These may lag, so shards must remember the change across
+ * a restart.
+ */
 export const underConfig = (change: ShardChange, config: Pick<Config, "origins">): ShardChange =>
   hasReplicas(config) ? { ...change, isReplicated: true } : change;
 
@@ -103,18 +107,29 @@ export interface ChangeReport extends Change {
   /** Name of the route of the request that made the change. */
   readonly route: string;
   readonly extent: ChangeExtent;
-  /** The shard only hands the change to its hub. The edge has notified the regions that it could reach. */
+  /**
+   * If present, the shard only forwards the change to its hub, to become a purge. The edge has notified the regions
+   * that it could reach.
+   */
   readonly owed?: OwedReport | undefined;
-  /** The region's shields do not have the change yet. A shard of an earlier release ignores that, and the next member. */
+  /**
+   * The region must fetch these URLs from the origin, because its shields lack the change. Earlier releases ignore this
+   * and `reshield`.
+   */
   readonly unshield?: true | undefined;
-  /** The shields have confirmed the change with this mark, which the region has had before. */
+  /**
+   * The mark that the region returned for `unshield`. Sending it back says that the shields have applied the change.
+   */
   readonly reshield?: ChangeCount | undefined;
 }
 
 /** `POST /forget`. A shard passes an edge's `report` on to the region's other shards as a `notice`, which ends there. */
 export type Forget = ({ readonly kind: "report" } & ChangeReport) | ({ readonly kind: "notice" } & ShardChange);
 
-/** Releases up to 0.15.0 send no `kind`, and only their reports have a route. The first ones send no groups. */
+/**
+ * Decodes a `/forget` message. Releases up to 0.15.0 send no `kind`, and only their reports have a route. The earliest
+ * send no groups.
+ */
 export function forgetOf(sent: Pick<Change, "urls"> & Partial<ShardChange & ChangeReport>): Forget {
   if ("kind" in sent) return sent as Forget;
   const { site = "", groups = [], route, extent = "region" } = sent;
@@ -124,19 +139,19 @@ export function forgetOf(sent: Pick<Change, "urls"> & Partial<ShardChange & Chan
 
 /** What a shard tells its hub about a change. */
 export interface OwedReport extends Pick<OwedChange, "extent" | "missed" | "isAnnounced"> {
-  /** An announced purge may have these besides its URLs. Shards of releases up to 0.7.0 ignore them. */
+  /** The URL prefixes of a purge that a response has announced. Shards of releases up to 0.7.0 ignore them. */
   readonly prefixes?: readonly string[] | undefined;
 }
 
-/** The shard's response: a failure is a word for `Cache-Status`. */
+/** A shard's reply to `/forget`. `failure` is a detail for `Cache-Status`. */
 export interface ChangeReply {
   readonly v: 1;
   readonly failure?: string | undefined;
   /** Regions that accept no clients. The region that serves them instead needs the change, too. */
   readonly drained?: readonly RegionId[] | undefined;
-  /** For `unshield`. Unless it is in force, the region needs the change again after its shields. */
+  /** The result of `unshield`. If `isInForce` is false, the edge must notify the shields, and then the region again. */
   readonly unshielded?: Omit<UnshieldResponse, "v"> | undefined;
-  /** From a shard that was only notified. */
+  /** In the reply to a `notice`: whether edges may have outdated copies, and for how long. */
   readonly edges?: EdgesBefore;
 }
 
@@ -148,13 +163,10 @@ interface Batch {
 
 const FAILURE_WORDS = { accepted: undefined, deferred: "invalidation-delayed", failed: "invalidation-failed" } as const;
 
-/** Applies changes at one shard. */
 export class Changes {
   readonly #ports: ChangePorts;
   readonly #routes: readonly Route[];
-  /**
-   * By the message without its scopes: the latest one, until its response arrives, and the one that waits to be sent.
-   */
+  /** The latest unfinished message to the hub, for each kind of message (see `#handOver`). */
   readonly #latest = new Map<string, Promise<HandedOver>>();
   readonly #unsent = new Map<string, Batch>();
 
@@ -163,10 +175,11 @@ export class Changes {
     this.#routes = routes;
   }
 
-  /** Applies an edge's report, which may come before or after those to the shields. Never rejects. */
+  /** Applies an edge's report of a change, including `unshield` and `reshield`. Never rejects. */
   async take({ unshield, reshield, ...report }: Omit<ChangeReport, "v">): Promise<Omit<ChangeReply, "v">> {
     const { unshielding } = this.#ports;
-    // If the hub has lost its list, a shard may have fetched the old response again.
+    // If the hub has lost its list of unshielded URLs, a shard may have refetched the old response, so the change is
+    // applied again.
     if (reshield !== undefined && (await unshielding?.end(reshield))) return {};
     if (unshield === undefined || unshielding === undefined) return { failure: await this.apply(report) };
     const { mark, isInForce } = await unshielding.begin(report.urls);
@@ -206,7 +219,7 @@ export class Changes {
   #handOver(changed: readonly Scope[], kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
     const key = JSON.stringify([kind.by, kind.extent, kind.missed, kind.isAnnounced]);
     const batch = this.#unsent.get(key) ?? this.#begin(key, kind);
-    // A route that says `everywhere` has chosen to publish its URLs.
+    // A route with `invalidation: "everywhere"` lets all regions see its URLs, even under residency.
     const isPublic = kind.extent === "everywhere" && kind.isAnnounced === undefined;
     const scopes = isPublic ? changed : changed.map((scope) => concealed(scope, this.#routes));
     batch.scopes = widened([...batch.scopes, ...scopes]);
@@ -239,7 +252,8 @@ const scopesOf = ({ urls, groups }: Change, prefixes: readonly string[] = []): S
 ];
 
 /**
- * A purge reaches every region. So a URL with residency is replaced by its longest prefix that the configuration names.
+ * Hides a URL with residency from other regions, which all see a purge: it is replaced by its longest prefix that the
+ * configuration names.
  */
 function concealed(scope: Scope, routes: readonly Route[]): Scope {
   if (scope.kind !== "url" && scope.kind !== "prefix") return scope;

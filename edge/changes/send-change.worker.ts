@@ -1,5 +1,5 @@
-// What an unsafe request has changed, sent from the shard that handled it to whoever stores responses from before: to
-// the region's other shards, or as a purge to the hub and thus to all regions.
+// Sends an unsafe request's change from the shard that handled it to the region's other shards, or to the hub, which
+// makes it a purge for all regions.
 
 import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -11,7 +11,6 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { EdgesBefore, ShardChange } from "../tier/wire.ts";
 import type { ChangeReply, HandedOver } from "./invalidation.ts";
 
-/** The shard that reports a change. */
 interface ShardSender {
   readonly env: Environment;
   readonly region: RegionId;
@@ -19,8 +18,8 @@ interface ShardSender {
 }
 
 /**
- * Notifies shards of the sender's region, because entries of one URL may have several keys. `failed`: not all have
- * confirmed it.
+ * Notifies these shards of the sender's region of a change. Any may store the URL, because it can have several keys.
+ * `failed`: not all have confirmed the change.
  */
 export async function notifyShards(
   { env, region, after }: ShardSender,

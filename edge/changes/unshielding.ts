@@ -13,14 +13,17 @@ import type {
   UnshieldResponse,
 } from "../../control-plane/purge/wire.ts";
 
-/** Each change costs the hub two rows, and two messages to each lease holder. Further POSTs wait for the shields. */
+/**
+ * How many changes a shard may unshield; further POSTs wait for the shields. Each costs the hub two rows, and two
+ * messages to each lease holder.
+ */
 export const UNSHIELD_RATE = { burst: 20, perSecond: 10 } as const;
 
 export interface UnshieldingPorts {
   readonly now: () => EpochMillis;
   /** A URL's canonical forms under other versions of the configuration. */
   readonly otherUrls: (url: string) => readonly string[];
-  /** Both reject if the hub does not respond in time, or is of a release that lacks the list. */
+  /** Calls the hub. Like `reshield`, it rejects if the hub does not respond in time, or its release lacks this call. */
   readonly unshield: (request: UnshieldRequest) => Promise<UnshieldResponse>;
   readonly reshield: (request: ReshieldRequest) => Promise<ReshieldResponse>;
 }
@@ -35,7 +38,7 @@ export class Unshielding {
     this.#ports = ports;
   }
 
-  /** Has the hub list these canonical URLs. Never rejects. */
+  /** Has the hub list these canonical URLs as unshielded. Never rejects. */
   async begin(urls: readonly string[]): Promise<UnshieldResponse> {
     const { now, otherUrls, unshield } = this.#ports;
     const { kind, bucket } = takeFrom(this.#budget, UNSHIELD_RATE, now());
@@ -45,7 +48,10 @@ export class Unshielding {
     return unshield({ v: 1, scopes: [...scopes] }).catch(() => NOT_LISTED);
   }
 
-  /** The shields have the change. Returns whether its URLs are known to have been listed until now. Never rejects. */
+  /**
+   * Tells the hub that the shields have applied a change. Returns whether the hub confirms that its URLs stayed
+   * unshielded until now. Never rejects.
+   */
   async end(mark: ChangeCount): Promise<boolean> {
     const response = await this.#ports.reshield({ v: 1, mark }).catch(() => undefined);
     return response?.wasListed === true;
