@@ -1,6 +1,7 @@
-// The bytes of copies, on their way in and out. A short body is read whole before it is sent on. A longer one is
-// collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a reservation in
-// both directions (body/memory-pool.ts): a slow client would otherwise keep a copy in memory long after its eviction.
+// Reads a response's body into a copy, and sends a copy's body to a client. A short body is read whole before it is
+// forwarded. A longer one is collected while its client reads it, so that its first byte does not wait for its last.
+// Both collecting and sending a longer body reserve memory (body/memory-pool.ts): a slow client can keep a copy in
+// memory long after its eviction.
 
 import { KiB } from "../../config/runtime/units.ts";
 import { readAhead } from "../../origin/read-ahead.ts";
@@ -43,7 +44,7 @@ export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promis
   return { kind: "stream", length, open: () => collecting(body.open(), reservation, keep) };
 }
 
-/** Whether a request may use a copy with these bytes. */
+/** Whether there is enough memory to send a copy with this body. */
 export const hasRoomFor = (bytes: Uint8Array, now: Holder["now"]): boolean =>
   isShort(bytes.byteLength) || bodyMemory.hasRoom(bytes, now());
 
@@ -51,7 +52,10 @@ export const hasRoomFor = (bytes: Uint8Array, now: Holder["now"]): boolean =>
 export const whileConfirming = (bytes: Uint8Array, holder: Holder): Reservation<unknown> | undefined =>
   isShort(bytes.byteLength) ? undefined : bodyMemory.reserveFor(bytes, undefined, holder);
 
-/** `content`, which consists of parts of a copy's `bytes`, as the body for a client. */
+/**
+ * Prepares `content`, which is all or part of a copy's `bytes`, for a client. A long body reserves memory while it is
+ * sent.
+ */
 export function sentBody(content: Body, bytes: Uint8Array, holder: Holder): Body {
   if (content.kind === "none" || isShort(bytes.byteLength)) return content;
   if (content.kind === "bytes" && isShort(content.bytes.byteLength))

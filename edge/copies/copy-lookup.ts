@@ -16,7 +16,7 @@ export interface LookupPorts extends CopyPorts {
   readonly mustConfirm: boolean;
 }
 
-/** The part of copies in one request to a shard. */
+/** What one request to a shard says about the edge's lease and copy, and the handler for the reply. */
 export interface CopyExchange {
   readonly context: Pick<RequestContext, "lease" | "has">;
   /** See `EdgeCache.take`. */
@@ -43,7 +43,7 @@ export class CopyLookup {
     return found && this.#leaseStore() === undefined ? this.#serveFrom(found) : undefined;
   }
 
-  /** The response with the help of the store, which has copies that memory lacks, and long leases. */
+  /** The response from a copy, after reading a missing copy or a long lease from the data centre's store. */
   async inStore(): Promise<Content | undefined> {
     const [cache, request] = [this.#cache, this.#request];
     const stored = this.#held === undefined ? this.#keep(await cache.inStore(request, this.#ports)) : undefined;
@@ -61,8 +61,8 @@ export class CopyLookup {
   }
 
   /**
-   * Call it right before a request is sent to `region`. `isRepeated`: its last response came too late. If the body took
-   * that time, it is a copy by now, and must not be sent again.
+   * Prepares a request to `region`; call it right before sending. `isRepeated`: the previous response outlived its
+   * lease. Its body may be a copy by now, which the shard then only has to confirm.
    */
   exchangeWith(region: RegionId, isRepeated: boolean): CopyExchange {
     const request = { ...this.#request, region };

@@ -30,11 +30,14 @@ import { type Copy, type CopyPorts, type CopyRequest, copyOf, variantOf } from "
 import { Leases } from "./leases.ts";
 import { deleteStoredCopy, readStoredCopy, segmentsName, writeStoredCopy } from "./stored-copies.ts";
 
-/** After a response that could not be copied, requests for its URL do not wait for the store for this time. */
+/** How long the data centre's store is skipped for a URL whose response could not be copied. */
 const UNSTORED_MILLIS = 10_000;
-/** The same after a change through this isolate: until no lease from before it is left. */
+/**
+ * How long the data centre's store is skipped for a URL that this isolate has changed: until all older leases have
+ * expired.
+ */
 export const CHANGED_UNSTORED_MILLIS = 300_000;
-/** URLs that are remembered for either. */
+/** The limit on the number of URLs in `#unstored`, and in `#changedAt`. */
 const UNSTORED_URLS = 4_096;
 
 /** A fresh copy that suits a request. It may have been invalidated. */
@@ -45,7 +48,6 @@ export interface FoundCopy {
 
 type CopyContent = Pick<UpstreamResponse, "status" | "headers" | "body" | "segmentsName">;
 
-/** The counters that an edge uses for a region. */
 export type CountersOf = (region: RegionId) => Counters;
 
 export class EdgeCache {
@@ -57,11 +59,11 @@ export class EdgeCache {
    * outdated.
    */
   readonly #unstored = new Map<number, number>();
-  /** By the same hash, when a request through this isolate has last changed it. */
+  /** By the hash of a URL, when a request through this isolate last changed it. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
   constructor(now: () => EpochMillis, eviction: Config["eviction"], countersOf?: CountersOf) {
-    // Copies are listed under their region.
+    // The store's `shard` key holds a copy's region here.
     this.#copies = new EntryStore<Copy>(
       bytes(EDGE_LIMITS.copiesBytes),
       undefined,
@@ -103,7 +105,8 @@ export class EdgeCache {
   }
 
   /**
-   * The response from a copy that was found in this task of the event loop; undefined if its shard has to be contacted.
+   * Makes the response from a copy; undefined if the shard must be contacted first. The copy must have been found in
+   * this task of the event loop.
    */
   serve({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamResponse | undefined {
     const { serving, region, key } = request;
@@ -135,8 +138,8 @@ export class EdgeCache {
   }
 
   /**
-   * Takes over what a shard's reply brings, and puts the copy in place of a confirmation. `held`: the copy that the
-   * shard was to confirm. Undefined if the body failed.
+   * Processes a shard's reply: accepts its lease, and copies its response if allowed. If the reply confirms the copy
+   * `held`, returns that copy's content. Undefined if the body failed.
    */
   async take(
     reply: Reply,
@@ -146,7 +149,7 @@ export class EdgeCache {
   ): Promise<Content | Referral | undefined> {
     const { response } = reply;
     const { meta, requestAt, status, headers } = response;
-    // Leases and copies under a version that this edge should no longer use are void.
+    // `meta.version` means that this edge's configuration is outdated, so the reply's lease and grant are ignored.
     const isValid = meta !== undefined && meta.version === undefined;
     const { admitted } = request.serving;
     if (isValid && meta.lease !== undefined)
@@ -216,7 +219,7 @@ export class EdgeCache {
     if (!suits(copy.response, visitor, policy)) return false;
     const reuse = decideReuse(copy.response, serving, this.#now(), { verdict: "alive", mayServeStale: false, policy });
     if (reuse.kind === "fresh") return true;
-    // After a reload, the client would otherwise get the older response again.
+    // A reload deletes the copy from the store too, or the client would get the older response again.
     this.#drop(copy, request, reuse.kind === "revalidate" && reuse.reason === "request" ? ports : undefined);
     return false;
   }
@@ -225,7 +228,7 @@ export class EdgeCache {
     const wasAlive = this.leases.of(request.region).isAlive(held);
     const { stamp, cleared } = grant;
     const copy = { ...held, seen: stamp.vector, changes: stamp.changes, cleared, checkedVersion: -1 };
-    // Other isolates need the new record only if the old one is of no use.
+    // The copy is rewritten to the data centre's store only if its old stamp or clearance is outdated.
     const shouldShare = !wasAlive || !isAsCleared(held.cleared, cleared);
     if (this.#remember(copy, request, requestedAt) && shouldShare) this.#share(copy, request, ports);
   }

@@ -16,24 +16,29 @@ import { type Lease, timeLeft } from "../tier/lease.ts";
 import type { CopyStamp, LeaseGrant, LeaseRequest } from "../tier/wire.ts";
 import type { Copy } from "./copy.ts";
 
-/** A long lease that is older than the usual one lasts is replaced at the next hit. */
+/** The age at which a hit starts to renew a long lease. It equals the length of an ordinary lease. */
 export const RECENT_LEASE_MILLIS = SHARD_LIMITS.sentValidMillis;
 
-/** What leases have brought. */
+/** The purges and changes that came with a region's leases. Copies are checked against them. */
 export interface LeaseState {
   readonly purges: RecentPurges;
   readonly changes: RegionChanges;
-  /** Another one for each other state of the two. */
+  /** Increases whenever `purges` or `changes` is replaced. */
   readonly version: number;
 }
 
-/** A long lease as the isolate that has requested it passes it on. `requestedAt` is by that isolate's clock. */
+/**
+ * A long lease as one isolate shares it with others. `requestedAt` is by the clock of the isolate that requested it.
+ */
 export interface SharedLease extends Pick<LeaseState, "purges" | "changes"> {
   readonly requestedAt: EpochMillis;
   readonly length: Millis;
 }
 
-/** `requestedAt` is later than `from` if the clock of the isolate that has requested it may be ahead. */
+/**
+ * A long lease. For another isolate's lease, `from` is earlier than `requestedAt`, because that isolate's clock may be
+ * ahead.
+ */
 interface LongLease extends Lease {
   readonly requestedAt: EpochMillis;
 }
@@ -43,7 +48,7 @@ type Leasing = Pick<Route, "edgeLeaseSeconds" | "whenCutOff">;
 export class EdgeLease {
   readonly #now: () => EpochMillis;
   #state: LeaseState | undefined;
-  /** A provisional lease is only for routes that serve while cut off. */
+  /** The latest short leases. A provisional one is only for routes that serve while cut off. */
   #short: { full?: Lease; provisional?: Lease } = {};
   /** When the latest request was sent that may bring a lease soon. */
   #requestedAt = epochMillis(0);
@@ -51,14 +56,14 @@ export class EdgeLease {
   #readAt = epochMillis(0);
   /** The latest long lease. */
   #long: LongLease | undefined;
-  /** Long leases that were requested until then are void. */
+  /** When `endLong` was last called. Long leases that were requested before that are void. */
   #endedAt = epochMillis(0);
 
   constructor(now: () => EpochMillis) {
     this.#now = now;
   }
 
-  /** What a route's copies are checked against, while a lease is valid for them. */
+  /** The purges and changes to check a route's copies against; undefined without a valid lease. */
   stateFor(route: Leasing): LeaseState | undefined {
     // mutant: long-lease-for-ever
     if (this.#isValid(this.#longFor(route))) return this.#state;
@@ -68,15 +73,18 @@ export class EdgeLease {
     return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#state : undefined;
   }
 
-  /** Whether a hit should renew the lease: no recent long one is left, and none was requested in half of a short one. */
+  /**
+   * Whether a hit should renew the lease: there is no recent long lease, and the last request is at least half a short
+   * lease ago.
+   */
   isDue(route: Leasing): boolean {
     const isRecent = this.#isValid(this.#longFor(route)) && !this.#isOld;
     return !isRecent && Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
   }
 
   /**
-   * Whether the data centre may have a better lease for a route. If this one is only old, that is checked once a
-   * second.
+   * Whether to look for a better lease in the data centre's store: always without a valid lease, and once a second with
+   * an old one.
    */
   wantsShared(route: Leasing): boolean {
     if (longLeaseOf(route) === undefined) return false;
@@ -84,20 +92,23 @@ export class EdgeLease {
     return this.#isOld && Math.abs(this.#now() - this.#readAt) >= RECENT_LEASE_MILLIS;
   }
 
-  /** The data centre's lease is being read. */
+  /** Records that the lease in the data centre's store is being read. */
   reading(): void {
     this.#readAt = this.#now();
   }
 
-  /** What a request that is sent now says about this edge. */
+  /** The lease request to send to a shard now. It names the purges and changes that this edge knows. */
   request(): LeaseRequest {
     this.#requestedAt = this.#now();
     return { known: this.#state && stampOf(this.#state) };
   }
 
-  /** Takes over the lease in the response to a request that was sent at `requestedAt`, unless it is of no use. */
+  /**
+   * Accepts the lease in the response to a request that was sent at `requestedAt`. Undefined if the lease is unusable.
+   */
   take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseState | undefined {
-    // What this edge knew when it sent the request may have been replaced since.
+    // The grant omits the purges and changes that this edge knew at the request, and those may have been replaced
+    // since.
     if (!this.#learn(grant)) return undefined;
     // mutant: edge-lease-from-the-response, with addMillis(this.#now(), grant.validFor)
     const until = addMillis(requestedAt, grant.validFor);
@@ -110,7 +121,7 @@ export class EdgeLease {
     return this.#state;
   }
 
-  /** Takes over another isolate's long lease, unless it has expired. */
+  /** Accepts another isolate's long lease, unless it has expired. */
   takeShared(shared: SharedLease): void {
     // mutant: shared-lease-from-the-read, with this.#now()
     const requestedAt = shared.requestedAt;
@@ -152,7 +163,7 @@ export class EdgeLease {
     return lease !== undefined && timeLeft(lease, this.#now()) > 0;
   }
 
-  /** Adds what a lease must be used with. False if some of it is neither known nor given. */
+  /** Adopts the purges and changes that a lease requires. False if some are neither known nor included. */
   #learn(given: Pick<LeaseGrant, "requires" | "purges" | "changes">): boolean {
     const before = this.#state;
     const { vector, changes: count } = given.requires;
@@ -160,7 +171,7 @@ export class EdgeLease {
     const changes = before && includesChanges(before.changes, count) ? before.changes : given.changes;
     if (purges === undefined || changes === undefined) return false;
     if (purges === before?.purges && changes === before.changes) return true;
-    // The earlier lease holds only with all that it brought.
+    // Earlier leases stay valid only if the new state includes all their purges and changes.
     const mayKeep =
       before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
     // mutant: earlier-lease-without-its-purges
@@ -170,7 +181,8 @@ export class EdgeLease {
   }
 
   #takeLong(lease: LongLease): void {
-    // A later response may have arrived before. Instants after now are from another clock, or one that has been set back.
+    // Responses may arrive out of order, so a newer lease is kept. A future instant comes from a wrong clock, and is
+    // ignored.
     const isSince = (at: EpochMillis | undefined, since: EpochMillis): boolean =>
       at !== undefined && at >= since && at <= this.#now();
     if (!isSince(this.#long?.requestedAt, lease.requestedAt) && !isSince(this.#endedAt, lease.from)) this.#long = lease;

@@ -1,11 +1,12 @@
-// An isolate's leases from all regions, and their way through the data centre's store. An isolate stores each long
-// lease that a shard grants it, with its purges and changes, so that the others can serve copies without a lease of
-// their own. A record says when its lease was requested. So one that is lost, late or resurrected costs a round trip at
-// most: it can only be an earlier lease, which ends earlier (control-plane/purge/README.md, on long leases). Its reader
-// deducts `dataCentreSkewMillis`, so hubs permit that much more than the routes specify, up to the minute.
-// After a change by an unsafe method, the lease is withdrawn. Deleting the copy would miss its variants, and other isolates' memory.
-// **Decided: the lease of a second is not shared.** The assumed difference of clocks is longer than that lease, and
-// every purge would wait for it.
+// Holds an isolate's leases from all regions, and shares the long ones. The isolate writes each long lease, with its
+// purges and changes, to the data centre's store, so that other isolates can serve copies under it. The record says
+// when the lease was requested. So a lost, late or resurrected record costs at most a round trip: an older lease only
+// ends earlier (control-plane/purge/README.md, on long leases). Readers deduct `dataCentreSkewMillis`, so hubs permit
+// that much more than the routes specify, up to one minute in all.
+// After a change by an unsafe method, the lease is withdrawn. Deleting the copy would miss its variants, and other
+// isolates' memory.
+// **Decided: short leases are not shared.** The assumed clock skew is longer than they are, and every purge would have
+// to wait for it.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -17,10 +18,13 @@ import type { LeaseGrant } from "../tier/wire.ts";
 import type { CopyPorts } from "./copy.ts";
 import { EdgeLease, RECENT_LEASE_MILLIS, type SharedLease } from "./edge-lease.ts";
 
-/** Pairs of a host and a region whose last record is remembered. For others, every exchange writes one. */
+/**
+ * For how many pairs of host and region the last write to the store is remembered. A forgotten pair costs one more
+ * write.
+ */
 const WRITTEN_LEASES = 256;
 
-/** The shortest time for which the store takes a record. One that withdraws a lease only has to replace it. */
+/** The TTL of the record that withdraws a lease: the store's minimum, because it only has to overwrite the lease. */
 const WITHDRAWN_MILLIS = millis(1_000);
 
 /** A request, and the region whose lease it uses. */
@@ -54,7 +58,7 @@ export class Leases {
     return lease;
   }
 
-  /** Takes over the lease in the response to a request that was sent at `requestedAt`, and shares it if it is long. */
+  /** Accepts the lease in the response to a request that was sent at `requestedAt`, and shares it if it is long. */
   take(leaseKey: LeaseKey, grant: LeaseGrant, requestedAt: EpochMillis, { store, waitUntil }: CopyPorts): void {
     const state = this.of(leaseKey.region).take(grant, requestedAt);
     const length = grant.longFor;
@@ -65,7 +69,7 @@ export class Leases {
     waitUntil(store.put(nameOf(leaseKey), recordOf({ requestedAt, length, purges, changes }), length));
   }
 
-  /** Takes over the data centre's lease, if the store has one. */
+  /** Accepts the data centre's lease, if the store has one. */
   async read(leaseKey: LeaseKey, store: DataCentreStore): Promise<void> {
     const lease = this.of(leaseKey.region);
     lease.reading();
@@ -80,7 +84,7 @@ export class Leases {
     await store.put(nameOf(leaseKey), recordOf(null), WITHDRAWN_MILLIS);
   }
 
-  /** A lease replaces an earlier record if it has other purges or changes, and otherwise once a second. */
+  /** Whether to write a lease to the store: at once if its purges or changes are new, and otherwise once a second. */
   #isWorthWriting(leaseKey: LeaseKey, { at, version }: Written): boolean {
     const last = this.#written.get(storeOf(leaseKey));
     // An instant after now is from a clock that has been set back.
@@ -95,12 +99,15 @@ export class Leases {
 
 const storeOf = ({ admitted, region }: LeaseKey): string => `${admitted.alias ?? admitted.host} ${region}`;
 
-/** A shard has checked the version of the configuration under which it granted a lease, and no other. */
+/**
+ * A lease's name in the store. It includes the configuration's version, because the shard granted the lease only for
+ * that version.
+ */
 function nameOf({ admitted, region }: LeaseKey): string {
   // mutant: shared-lease-of-any-version, with COMPILED
   const version = admitted.config.handledUnder?.version ?? COMPILED;
   return `lease\n${version}\n${region}`;
 }
 
-/** Only edges of one deployment read it, so it has no version. */
+/** A lease's record in the store. It needs no format version, because only edges of one deployment read it. */
 const recordOf = (lease: SharedLease | null): StoreRecord => ({ head: JSON.stringify(lease), body: new Uint8Array() });
