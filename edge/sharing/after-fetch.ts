@@ -42,25 +42,27 @@ export interface Unstored {
   /** Whether it is an error that other waiting requests may get. Then `madeFor` is present. */
   readonly shared: boolean;
   readonly madeFor?: ErrorMadeFor;
-  /** Present if it belongs to one client only because it varies by one of these headers. */
+  /** The request headers that the response varies by, if they are the only reason that it belongs to one client. */
   readonly vary?: readonly string[] | undefined;
-  /** The next fill may not get this error: the previous fill succeeded, or a shield has declined a spare fill. */
+  /** The error may be a passing one: the previous fill succeeded, or a shield has declined a spare fill. */
   readonly isFirstError?: boolean;
 }
 
 /** A request that has waited for a fetch. */
 export interface Waiter extends Visit {
   readonly request: Pick<TierRequest, "method" | "headers">;
-  /** Its client's address. */
   readonly sender: string;
   /** Whether this request started the fetch, and whether the fetch was a whole request instead of a fill. */
   readonly isLeader: boolean;
   readonly isWhole: boolean;
   /** What the response shows about sharing its URL with this visitor. */
   readonly shareability: Shareability["kind"];
-  /** The `sender` of the last error that this request did not take. */
+  /** The address of the client whose fill got the last error that this request declined to share. */
   readonly failedFor: string | undefined;
-  /** It is a shard's fill at a shield, and that shard discards a response which differs from what its visitors got. */
+  /**
+   * The request is a shard's fill at a shield, and that shard will discard a response that differs from what its
+   * visitors got.
+   */
   readonly discardsDifferent: boolean;
 }
 
@@ -111,8 +113,8 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
 }
 
 /**
- * Whether a fill's response shows that `sameForAll` is wrong for this visitor. A guest may take a private one, but its
- * new session would log a member out.
+ * Whether a fill's response shows that `sameForAll` is wrong for this visitor. A private response is acceptable for a
+ * guest, but the new session in it would log out a logged-in visitor.
  */
 function contradictsWord({ visitor, policy }: Waiter, { response, shared, reason }: Unstored): boolean {
   if (!visitor.isVouchedFor || shared) return false;
@@ -127,8 +129,8 @@ function contradictsWord({ visitor, policy }: Waiter, { response, shared, reason
 }
 
 /**
- * Whether a shared error may be a 429 for fills alone. They have no client's address, so an origin that limits each
- * client counts them all as one. Scouts must show that visitors get a 429 too.
+ * Whether a shared error may be a 429 that only fills get. Fills carry no client address, so a per-client rate limit
+ * counts them all as one client. Scouts must first show that visitors get a 429 too.
  */
 export function mayBeLimitOfFills(known: Known, { visitor }: Visit, { response, shared, madeFor }: Unstored): boolean {
   // A visitor with credentials never takes a fill's 429 (recipient.ts).
@@ -162,8 +164,8 @@ function insteadOfResponse(
   if (differs && !isLeader && discardsDifferent) return { kind: "take-header" };
   // With `Vary: X-Tenant`, the response was the leader's own. This request may have no X-Tenant, and can then share.
   if (vary !== undefined) return { kind: "retry", learned: vary };
-  // Fills that waited at a shield share one more fill, because the page may just have changed. So do requests that equal
-  // a fill after an error, so that a failing origin does not get each of them.
+  // After a fill that differed, two kinds of waiters share another. Other shards' fills do, because the page may just
+  // have changed. After an error, so do requests that equal a fill, to spare the failing origin.
   const isOwnError = isOriginError(response.status) && isLikeFill;
   const sharesAgain = (visitor.isFill && waits.length === 0) || (isOwnError && mayWaitFor(waits, "fill"));
   if (differs && sharesAgain) return DECIDE_AGAIN;
@@ -181,7 +183,7 @@ export const afterFailedScout = ({ policy }: Pick<Visit, "policy">, error: Head 
     ? "shared-fill"
     : "own-request";
 
-/** Whether the clients that wait behind a request at its edge may also get the response that it has taken. */
+/** Whether the requests that wait at an edge for this one may also get its unstored response. */
 export function isForFollowers(
   { shared, isFirstError, madeFor }: Unstored,
   { isSharedFill, failedFor }: Pick<Waiter, "failedFor"> & { readonly isSharedFill: boolean },
@@ -197,7 +199,7 @@ export function isForFollowers(
 
 /**
  * Why a request was forwarded whole although its response is cacheable, as a detail of `Cache-Status`. `above`: the
- * shield's members of that header, since another region's fill may have got the 429.
+ * shield's `Cache-Status` members, which show whether another region's fill was rate-limited.
  */
 export function whyForwardedWhole(
   { fills, limitEndsAt }: Known,

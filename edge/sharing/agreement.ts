@@ -19,7 +19,10 @@ import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN } from "./traits.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** The responses of which a fill must match one. If a guest's is known, only that counts: a fill is like a guest. */
+/**
+ * The visitors' responses, one of which a fill must match. If a guest's is known, only that counts: a fill is like a
+ * guest.
+ */
 export function expectationOf(known: Known): readonly ResponseOutline[] {
   const expected = expectedOf(known);
   if (expected?.isGuests) return [expected];
@@ -53,7 +56,10 @@ export function evaluateFill(
   return verdicts.includes("same") ? "same" : verdicts.includes("unknown") ? "unknown" : "different";
 }
 
-/** Whether tags leave open that two responses differ. A scout from before a purge has lost its tag, and shows nothing. */
+/**
+ * Whether the ETags suggest that a fill may differ from its scout. A scout without an ETag, as after a purge, is no
+ * evidence of that.
+ */
 const mayDiffer = (fill: ResponseOutline, scout: ResponseOutline): boolean =>
   fill.etag === undefined || (scout.etag !== undefined && !equalsWeakly(fill.etag, scout.etag));
 

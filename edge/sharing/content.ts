@@ -7,16 +7,16 @@ import type { HeadersList } from "../http/headers-list.ts";
 /** Takes a body in one encoding, chunk by chunk. It never throws. */
 export interface Digester {
   write(chunk: Uint8Array): void;
-  /** `last`: a chunk to write first. Undefined if the body is too large or cannot be decoded. */
+  /** Writes the chunk `last`, and returns the digest; undefined if the body is too large or cannot be decoded. */
   end(last?: Uint8Array): string | undefined;
   /** Frees its memory without a digest. */
   cancel(): void;
 }
 
-/** `encoding`: the body's Content-Encoding. */
+/** Creates a digester for a body with this Content-Encoding. */
 export type BeginDigest = (encoding: string | undefined) => Digester;
 
-/** By body, so that a response which is revalidated again and again is hashed only once. */
+/** Digests by body, so that a response which is revalidated again and again is hashed only once. */
 const digests = new WeakMap<Uint8Array, string | undefined>();
 
 export function digestOf(begin: BeginDigest, headers: HeadersList, bytes: Uint8Array): string | undefined {
@@ -24,7 +24,7 @@ export function digestOf(begin: BeginDigest, headers: HeadersList, bytes: Uint8A
   return digests.get(bytes);
 }
 
-/** The same source, which also writes its chunks to a digester. */
+/** Wraps a source so that its chunks are also written to a digester. */
 export const digesting = (source: ByteSource, digester: Digester): ByteSource => ({
   async read(max) {
     const chunk = await source.read(max);

@@ -12,13 +12,13 @@ import { flightMemory, type Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { BeginDigest, Digester } from "./content.ts";
 
-/** The longest encoded body that is digested. Decoded, it may have the length of an entry. */
+/** The longest encoded body that is digested. Its decoded size is limited like that of a cache entry. */
 export const ENCODED_BYTES = 2 * MiB;
 /** The most frames of a zstd body that is digested. Each needs a new decoder, and may have only eight bytes. */
 export const DIGESTED_FRAMES = 4_096;
 /** A skippable frame without data (RFC 8878 section 3.1.2). */
 const EMPTY_FRAME = Uint8Array.of(0x50, 0x2a, 0x4d, 0x18, 0, 0, 0, 0);
-/** Of the digest in base64url: 132 bits. */
+/** How many base64url characters of a digest are kept: 132 bits. */
 const DIGEST_CHARACTERS = 22;
 
 /** Returns the content in parts. Throws if the bytes are not in its encoding, or decode to more than an entry. */
@@ -35,7 +35,7 @@ const DECODERS: ReadonlyMap<string, Decoder> = new Map<string, Decoder>([
   ["deflate", unzipped],
 ]);
 
-/** `hold` counts the encoded bytes that wait. */
+/** Makes digesters that report the memory of their buffered, encoded bytes to `hold`. */
 export const digesterWith =
   (hold: Hold): BeginDigest =>
   (given = "") => {
@@ -107,7 +107,7 @@ function decoding(decode: Decoder, hold: Hold): Digester {
   };
 }
 
-/** Undefined if the bytes are not in this encoding, or decode to too many. */
+/** The digest of the decoded bytes; undefined if decoding fails, or the result is too large. */
 function digestOf(decode: Decoder, encoded: Uint8Array): string | undefined {
   const digester = hashing("");
   let last: Uint8Array | undefined;
@@ -122,13 +122,16 @@ function digestOf(decode: Decoder, encoded: Uint8Array): string | undefined {
   return digester.end(last);
 }
 
-/** The runtime decodes only the first frame, so pages that differ after it would count as equal. */
+/**
+ * Decodes zstd frame by frame. The runtime decodes only the first frame, so pages that differ after it would count as
+ * equal.
+ */
 function* decodedFrames(encoded: Uint8Array): Generator<Uint8Array> {
   const frames = new ZstdFrames();
   let count = 0;
   let room: number = EDGE_LIMITS.entryBytes;
   for (const frame of frames.cut(encoded)) {
-    // If the content fills workerd's buffer exactly, the decoder requires another frame.
+    // An empty frame is appended: if the content fills workerd's buffer exactly, the decoder requires another frame.
     const part = zstdDecompressSync(concat(frame, EMPTY_FRAME), { maxOutputLength: room + 1 });
     count += 1;
     room -= part.length;

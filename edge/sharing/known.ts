@@ -12,8 +12,8 @@
 //                                             │                                                       │
 //                                             └── any other cacheable scout leads back to scouted ────┘
 //
-// Invariant: apart from `spareFills`, a fill is sent only in place of the request of a visitor who can use it. So the
-// origin gets no more requests than without a CDN, except in these cases:
+// Invariant: apart from *spare fills*, for which no visitor waits, a fill is sent only in place of the request of a
+// visitor who can use it. So the origin gets no more requests than without a CDN, except in these cases:
 // - A new URL has spare fills. It is new in each variant, after a purge if its content has changed or it had hits, and
 //   when predictor.ts has forgotten it.
 // - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
@@ -34,7 +34,10 @@ import type { Disagreement } from "./reasons.ts";
 /** The states of the diagram. `scout` is the visitor's response that a fill has to match. */
 export type Fills =
   | { readonly kind: "unknown" }
-  /** The flags record that one fill has already failed or differed. A second such fill leads to `refused`. */
+  /**
+   * A scout was cacheable, so a fill may follow. The flags record that one fill has failed or differed; a second leads
+   * to `refused`.
+   */
   | {
       readonly kind: "scouted";
       readonly scout: ResponseOutline;
@@ -67,7 +70,7 @@ export interface Known {
   readonly isFillDue: boolean;
   /** The URL has had a hit since its last spare fill, so it is worth another after a purge. */
   readonly hasHit: boolean;
-  /** Cacheable responses in a row that were not shared, and after how many of them a fill is tried again. */
+  /** How many cacheable responses in a row were not shared. When this reaches `retryAfter`, a fill is tried again. */
   readonly passed: number;
   readonly retryAfter: number;
   /** Present if the last fill got a 429: when the next may be sent. */
@@ -78,11 +81,12 @@ export interface Known {
   readonly triedAt: EpochMillis;
 }
 
-/** A new URL's fill, and its one repetition. */
+/** How many background fills a new URL may have: the first, and one retry. */
 export const SPARE_FILLS = 2;
 /**
- * If a URL's fills were refused, or all its visitors have uncleared cookies, no request becomes a fill. One is then
- * tried after 100 visitors and five minutes. If that does not help, the next comes after 1,000 visitors, and so on.
+ * How many visitors pass before a fill is retried for a URL that gets none, because its fills were refused or all its
+ * visitors have uncleared cookies. Five minutes must have passed too. The next retry comes after 1,000 visitors, and so
+ * on.
  */
 export const RETRY_VISITORS = 100;
 export const RETRY_MILLIS = 300_000;

@@ -40,7 +40,7 @@ import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN, isCookie } from "./traits.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** The most visitors' responses that wait to be compared with a fill. So many clear a trait after a difference. */
+/** The most visitors' responses that wait to be compared with a fill. It takes this many to clear a suspect trait. */
 const MAX_SAMPLES = 10;
 /** How long fills pause after a second 429 without `Retry-After`. Most rate limits count by the minute. */
 const LIMITED_MILLIS = 60_000;
@@ -53,7 +53,7 @@ export type Observation =
       readonly outline: ResponseOutline;
       readonly mayBeOneOff?: boolean;
     }
-  /** The body of that response has ended. The sample has its digest, if one could be computed. */
+  /** The body of a visitor's own cacheable response has ended. The sample has its digest, if one could be computed. */
   | { readonly kind: "content"; readonly sample: Sample }
   /** A visitor's own response is private. `blamed`: the traits that may be the reason. */
   | {
@@ -76,7 +76,7 @@ export type Observation =
   | { readonly kind: "hit" }
   /** A spare fill is sent: one in the background, for which no visitor waits. */
   | { readonly kind: "spare-fill" }
-  /** That fill found no free connection, so the origin never got it. */
+  /** A spare fill found no free connection, so the origin never got it. */
   | { readonly kind: "spare-fill-unsent" }
   /**
    * A response can be shared with all visitors. This is observed when its headers arrive (`isArriving`), and again with
@@ -94,7 +94,10 @@ export type Observation =
   | { readonly kind: "confirmed" }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
-  /** A fill has got an error. For a 429, with the end of its `Retry-After`, or else its own time. */
+  /**
+   * A fill has got an error. `limitEndsAt`, for a 429: when its `Retry-After` ends, or without that header, when the
+   * 429 arrived.
+   */
   | { readonly kind: "fill-fails"; readonly limitEndsAt?: EpochMillis | undefined }
   /** The cache that this one fetches from has stopped sending fills for this URL. */
   | { readonly kind: "refused"; readonly reason: Disagreement }
@@ -124,7 +127,8 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
     case "spare-fill":
       return { ...known, spareFills: Math.max(0, known.spareFills - 1), isFillDue: false, hasHit: false, triedAt: now };
     case "spare-fill-unsent":
-      // A crowd with an unknown cookie sends only comparisons, so no other fill would follow.
+      // The unsent fill becomes due again: visitors with an unknown cookie send only comparisons, so none would cause a
+      // fill.
       if (fills.kind !== "scouted") return known;
       return { ...known, spareFills: Math.min(SPARE_FILLS, known.spareFills + 1), isFillDue: true };
     case "shared":
@@ -209,8 +213,9 @@ function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseO
 }
 
 /**
- * The first scout got a 200, say, and the fill a redirect. If the second scout gets a 200, the origin treats fills
- * differently, and they are refused. If it gets the redirect, the page has changed, and another fill is tried.
+ * Decides why a fill differed. Say that the first scout got a 200, and the fill a redirect. If the second scout gets a
+ * 200, the origin treats fills differently, and they are refused. If it gets the redirect, the page has changed, and
+ * another fill is tried.
  */
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
@@ -224,7 +229,7 @@ function afterSecondScout(
     if (!isLikeGuest) return doubt;
     return agrees(second, first) ? refused(first, "fill-differs") : { ...doubt, scout: second };
   }
-  // Three requests with three tags may be a webcam's image or a captcha. Only a TTL says that it is for everybody.
+  // A new ETag on each of three requests may mean a webcam's image or a captcha. Without a TTL, it is not shared.
   if (mayBeOneOff && haveOtherTags(first, fill) && haveOtherTags(second, fill)) return refused(first, "fill-differs");
   if (!first.isGuests || !agrees(first, fill) || !haveOtherTags(first, fill) || second.etag === fill.etag) return again;
   if (!second.isGuests) return doubt;
@@ -250,8 +255,9 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
 }
 
 /**
- * Blames a sample's traits. But once a site has shown that `Origin` does not change the content, further sites are
- * compared only by their headers. Their clearance ends with that site's, or they could prolong each other's for ever.
+ * Records that a sample differs from the shared page, which makes its traits suspect. `Origin` is an exception once one
+ * site is cleared: further sites need only matching response headers. Their clearance expires with the first site's, or
+ * sites could renew each other's for ever.
  */
 function afterDifference(known: Known, { outline, traits, sentAt }: Sample, now: EpochMillis): Known {
   const { page, comparisons } = known;
@@ -301,14 +307,18 @@ function afterShared(known: Known, observed: Observed<"shared">, now: EpochMilli
     passed: 0,
     retryAfter: isWanted ? RETRY_VISITORS : known.retryAfter,
   };
-  // A visitor's error does not show that their cookies change the page, and other visitors have the same cookies.
+  // Samples that were errors are dropped. They do not show that a cookie changes the page, and would make it suspect
+  // for everybody.
   const samples = known.samples.filter(
     (sample) => isOriginError(outline.status) || !isOriginError(sample.outline.status),
   );
   return samples.reduce((so, sample) => afterContent(so, sample, now), shared);
 }
 
-/** Traits stay cleared after a refresh only if the body is unchanged. While the body arrives, none counts as cleared. */
+/**
+ * The comparisons after a new shared response. Traits stay cleared after a refresh only if the body is unchanged. While
+ * the body arrives, none counts as cleared.
+ */
 function agreementAfter(
   known: Known,
   { outline, isArriving }: Observed<"shared">,
@@ -333,14 +343,15 @@ function afterDifferentFill(known: Known, fill: ResponseOutline | undefined): Fi
   if (scout === undefined || fills.kind === "refused") return fills;
   // mutant: one-fill-decides, with true
   if (fills.kind === "scouted" && fills.hasDiffered) return refused(scout, "fill-differs");
-  // A second scout in the fill's language would clear the doubt, and then all visitors would get that language.
+  // A fill in another language is refused at once. Otherwise a second scout in that language would let all visitors get
+  // it.
   const isTranslated = scout.isGuests && fill !== undefined && agrees(scout, fill) && haveOtherLanguages(scout, fill);
   return fills.kind === "scouted" && isTranslated ? refused(scout, "fill-differs") : { kind: "doubted", scout, fill };
 }
 
 const isPaused = ({ limitEndsAt }: Known, now: EpochMillis): boolean => limitEndsAt !== undefined && now < limitEndsAt;
 
-/** A failed fill is repeated once, unless its 429 has said how long to wait. */
+/** Records a failed fill. It is retried once, unless its 429 has said how long to wait. */
 function afterFailedFill(known: Known, now: EpochMillis): Known {
   const { fills } = known;
   const limitEndsAt =
@@ -356,7 +367,8 @@ function afterFailedFill(known: Known, now: EpochMillis): Known {
 }
 
 /**
- * A purge keeps the expected status and type, so no new scout is needed. Cookies that made a difference stay suspect.
+ * The record after a purge. It keeps the expected status and type, so no new scout is needed. Cookies that made a
+ * difference stay suspect.
  */
 function afterPurge(known: Known): Known {
   const { fills, page } = known;

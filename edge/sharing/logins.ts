@@ -20,18 +20,22 @@ import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
-/** Names and values that an isolate remembers, as hashes, and for how long after it last saw the evidence. */
+/** How many cookie names an isolate remembers, as hashes. */
 const MAX_NAMES = 256;
 const MAX_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
-/** The cookies that are read of one request or response. */
+/** The most cookies that are examined in one request or response. */
 const MAX_COOKIES = 32;
-/** A value is common once so many addresses have sent it, or were given it. One phone may have a few in a day. */
+/**
+ * A cookie value counts as common, and so not as a login, once this many addresses have used it. One phone may have a
+ * few addresses in a day.
+ */
 export const COMMON_VALUE_CLIENTS = 8;
 
 /**
- * How an `HttpOnly` cookie was set; each overrides those before it. `hidden`: in no telling way. `issued`: by a form or
- * a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a form changed its value.
+ * How an `HttpOnly` cookie was set; each overrides those before it. `hidden`: no evidence of its purpose. `issued`: by
+ * a form or a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a form changed
+ * its value.
  */
 const COOKIE_STATUSES = ["hidden", "issued", "guest", "replaced"] as const;
 type CookieStatus = (typeof COOKIE_STATUSES)[number];
@@ -64,7 +68,7 @@ export class KnownLogins {
     if (!isForm && lines.length === 0) return;
     const sent = unknownIn(site, request.headers).slice(0, MAX_COOKIES);
     for (const cookie of isForm ? sent : []) {
-      // With "ignore", the owner has decided about all cookies but logins.
+      // With `unknownCookies: "ignore"`, only login cookies must be compared again after a form.
       if (site.route.unknownCookies !== "ignore" || this.#isLogin(site, cookie, now)) this.#void(site, cookie, now);
     }
     for (const cookie of lines.map((line) => cookieSetBy(line, now))) {

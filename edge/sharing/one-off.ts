@@ -14,7 +14,7 @@ import { streamPartOf } from "../http/stream-parts.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { wholeStatus } from "./outline.ts";
 
-/** A fill that begins this soon after another should bring the same version. Edits are further apart. */
+/** Two fills within this time count as consecutive, and should bring the same version. Edits are further apart. */
 const IN_A_ROW_MILLIS = 1_000;
 
 /** A URL's last fill, which the origin has not confirmed. */
@@ -26,7 +26,7 @@ export interface Unconfirmed {
   readonly keepsChanging?: boolean;
 }
 
-/** Whether nothing in a cacheable response or its route says that it is for more than one request. */
+/** Whether a cacheable response may be a one-off: neither its headers nor its route show that it is meant for reuse. */
 export function mayBeOneOff(
   { status, headers, responseAt }: Pick<StoreResponse, "status" | "headers"> & { readonly responseAt: EpochMillis },
   { policy, url }: { readonly policy: Policy; readonly url: string },
@@ -34,15 +34,16 @@ export function mayBeOneOff(
   const response = { status: wholeStatus(status), headers, bornAt: responseAt };
   const selected = selectDirectives(headers, policy.targets);
   const { noCache, staleIfError, staleWhileRevalidate = policy.staleWhileRevalidateSeconds } = selected.directives;
-  // With the owner's word, a TTL that is only assumed counts too.
+  // With `sameForAll`, even a heuristic or default TTL shows that the response may be reused.
   if (policy.sameForAll && !noCache && lifetimeOf(response, selected, policy, url).freshFor > 0) return false;
-  // `assetSeconds` is for files, and whether this is one is the question.
+  // `assetSeconds` is ignored: it assumes that the response is a static file, which is in doubt here.
   const { freshFor, source } = lifetimeOf(response, selected, { ...policy, assetSeconds: undefined }, url);
   if (freshFor > 0 && source !== "heuristic" && !noCache) return false;
   if (isOriginError(status) || predatesRequest(response) || streamPartOf(headers, url) !== undefined) return false;
   const mayBeServedStale = !noCache && source !== "silent" && Boolean(staleWhileRevalidate || staleIfError);
   if (!mayBeServedStale) return true;
-  // The origin's own window is its word for any type. A route's also covers captchas.
+  // The origin's own stale-while-revalidate permits reuse of any type. A window from the route does not for images and
+  // other files, which may be captchas.
   return isStaticFile(headers) && !selected.directives.staleWhileRevalidate;
 }
 

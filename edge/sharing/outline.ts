@@ -13,7 +13,9 @@ import { targetWithout } from "./redirects.ts";
 
 export type ContentVerdict = "same" | "different" | "unknown";
 
-/** Enough for a few language tags. An outline travels in a header. */
+/**
+ * How many characters of `Content-Language` an outline keeps. Outlines travel in a header, and a few language tags fit.
+ */
 const LANGUAGE_LENGTH = 64;
 
 interface Outlined {

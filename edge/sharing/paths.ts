@@ -16,7 +16,10 @@ export const PRIVATE_URLS_OF_PATH = 3;
 
 export type KnownPath = { readonly at: EpochMillis } & (
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly urls: number; readonly isHtml: boolean }
-  /** A cacheable long poll with these parameter names. It skips the scout, which would double each wait. */
+  /**
+   * The path's URLs with these query parameter names are cacheable long polls. They skip the scout, which would double
+   * each wait.
+   */
   | { readonly kind: "held"; readonly names: string; readonly outline: ResponseOutline }
   | { readonly kind: "cacheable" }
 );
@@ -34,7 +37,8 @@ export function guessFrom(
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
-  // A crawler with a browser's headers and cookies looks like a member (limited.ts). As a scout, it waits at the limiter.
+  // This may be a crawler with cookies, which would skip the limiter as a private request (limited.ts). As a scout, it
+  // waits there.
   if (path.isHtml && hasOwnCookie && headers.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at, isHtml } = path;
   return {

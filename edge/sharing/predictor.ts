@@ -24,11 +24,11 @@ import { guessFrom, type KnownPath, learnOfPath, longPollPath } from "./paths.ts
 import { headOf } from "./suitability.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** Enough for two to five thousand URLs. It is taken from the memory for entries. */
+/** The predictor's memory limit, enough for two to five thousand URLs. It is taken from the memory for entries. */
 export const PREDICTOR_BYTES = 4 * MiB;
 /** A URL of which nothing was observed for this long is new again. */
 const KNOWN_MILLIS = 86_400_000;
-/** Variants of one key, as many as the store keeps. */
+/** The most variants that are remembered of one key: as many as the store keeps. */
 const MAX_VARIANTS = 32;
 /** The overhead of one item, including its place in the LRU. */
 const ITEM_BYTES = 400;
@@ -64,14 +64,14 @@ interface Stored<Value> extends Omit<Evidence, "vary"> {
   readonly at: EpochMillis;
 }
 
-/** A URL that waits for its fill. Notes are stored on disk, so later releases must read this form. */
+/** The result of a URL's scouts, saved on disk until its fill. Later releases must be able to read this format. */
 export interface ScoutNote extends Omit<Evidence, "vary">, Pick<Item, "vary" | "selecting"> {
   readonly variant: number;
   readonly scout: ResponseOutline;
   readonly cookies?: readonly string[] | undefined;
 }
 
-/** The records of a key by variant, or the one of a path. */
+/** The JSON records of one cache key, by variant. The item of a path (paths.ts) has only one record. */
 interface Item {
   /** What the last response varied by. */
   readonly vary: readonly string[];
@@ -216,7 +216,7 @@ const sizeOf = (text: string): number => 32 + text.length * (/[\u0100-\uffff]/.t
 
 const idOf = ({ key }: Predicted, { shard }: Present): string => `${shard} key ${key}`;
 
-/** Undefined for a URL without a query. */
+/** The id of the item for a URL's path; undefined for a URL without a query. */
 function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): string | undefined {
   const query = url.indexOf("?");
   return query < 0 ? undefined : `${shard} path ${visitorGroupOf(visitor)} ${route.name} ${url.slice(0, query)}`;
@@ -225,11 +225,14 @@ function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): strin
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>
   hash32(variantKey([...ownNames(route), ...selecting], request.headers));
 
-/** Compares the vectors first, because building a purge target is costly. */
+/** Whether a purge has matched a record. The vectors are compared first, because building a purge target is costly. */
 const isPurged = ({ seen, tags }: Stored<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 
-/** Applies the purges since a record was made. A save purges by tags that Meridian adds to those of the origin. */
+/**
+ * Applies the purges since a record was made. An editor's save is told apart, because it matches only tags that
+ * Meridian has added.
+ */
 function afterPurges(stored: Stored<Known>, request: Predicted, present: Present): Known {
   const known = stored.value;
   if (coversAll(stored.seen, present.purges.heard)) return known;

@@ -8,7 +8,7 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { visitorGroupOf } from "./hit-for-pass.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** The exceptions that an isolate remembers, as hashes. */
+/** How many pairs of cache key and visitor group an isolate remembers as exceptions to the default prediction. */
 const MAX_EXCEPTIONS = 4_096;
 
 type Sharing = "private" | "shared";
@@ -23,7 +23,7 @@ const nameOf = (key: string, visitor: VisitorInfo): number => hash32(`${key}\n${
 export class PrivateRequests {
   readonly #exceptions = new Map<number, Sharing>();
 
-  /** Notes what a shard's reply for a cache key was. */
+  /** Records whether a shard's reply for this key and visitor was private or shared. */
   learn(key: string, visitor: VisitorInfo, sharing: Sharing): void {
     if (sharing !== usualFor(visitor)) setLatest(this.#exceptions, nameOf(key, visitor), sharing, MAX_EXCEPTIONS);
     else if (this.#exceptions.size > 0) this.#exceptions.delete(nameOf(key, visitor));

@@ -14,15 +14,18 @@ import type { ResponseOutline } from "../tier/wire.ts";
 import { isStrong } from "./outline.ts";
 import type { PrivateReason } from "./reasons.ts";
 
-/** The cache tags travel in a header of each request for a segment, so their length is limited. */
+/**
+ * The most characters of cache tags that a segmented file may have. They travel in a header of each request for a
+ * segment.
+ */
 export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
 
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
 const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;
 
 /**
- * An origin without `Accept-Ranges` may still support ranges (RFC 9110 section 14.3); if it does not, it sends the
- * whole object.
+ * Whether an origin may support byte ranges. One without `Accept-Ranges` still may (RFC 9110 section 14.3); if it does
+ * not, it sends the whole object.
  */
 const mayHaveRanges = (acceptRanges: string | undefined): boolean =>
   acceptRanges === undefined || membersOf(acceptRanges).some((unit) => unit.toLowerCase() === "bytes");

@@ -20,7 +20,10 @@ export interface MadeFor {
 }
 
 export interface OfferedResponse extends Pick<StoredResponse, "status" | "headers"> {
-  /** The names of its guest cookies, if its headers may lack them, as those of a 304 do. */
+  /**
+   * The cookies that were removed from the stored response (guest-cookies.ts). Given if `headers` may not list them, as
+   * in a 304.
+   */
   readonly guestCookies?: readonly string[] | undefined;
 }
 
@@ -34,9 +37,9 @@ export interface Pairing {
 export type Mismatch =
   /** The request has other values of the headers in `Vary`. */
   | "other-variant"
-  /** It has `Vary: *`, or varies by a header that Meridian sets for each client, such as X-Real-IP. */
+  /** The response has `Vary: *`, or varies by a header that Meridian sets for each client, such as X-Real-IP. */
   | "vary"
-  /** It was made without the visitor's cookie or credential, and varies by that. */
+  /** The response was made without the visitor's cookie or credential, and varies by that. */
   | "cookie"
   | "authorization"
   /** The visitor lacks a cookie that the origin would set, or has one that it would delete. */
@@ -82,7 +85,10 @@ export const isUnvetted = ({ forward }: Route, meta: ResponseMeta): boolean =>
 const isSameVariant = ({ requestHeaders, madeFor }: Pairing): boolean =>
   variantKey(madeFor.vary, requestHeaders) === madeFor.variant;
 
-/** `Vary: Authorization` is taken to cover the other ways to log in, too. */
+/**
+ * Whether the header `name` is one of the visitor's credentials. `Vary: Authorization` is taken to cover other ways to
+ * log in, too.
+ */
 const isCredentialOf = ({ credentials, unkeyed, traits }: VisitorInfo, name: string): boolean =>
   credentials.includes(name) ||
   (name === "authorization" &&

@@ -24,7 +24,10 @@ export interface ReferredRequest extends Pick<Finding, "isAtShield"> {
   readonly region: RegionId;
 }
 
-/** What to report to `home`, which has handed the request over. Undefined unless a fill would be a hit at the shield. */
+/**
+ * The request to report to the region `home`, which handed it over to the shield. Undefined unless a fill would now be
+ * a hit there.
+ */
 export function referredToShield(
   serving: AdmittedRequest,
   home: RegionId,

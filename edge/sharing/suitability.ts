@@ -88,7 +88,7 @@ export function objectionByHead(response: Head, visitor: VisitorInfo): PrivateRe
 
 /** What a response shows about its URL. */
 export type Shareability =
-  /** An error of the origin, or a response to the client's own range or condition. */
+  /** The response shows nothing: it is an origin's error, or is due to the client's own range or condition. */
   | { readonly kind: "nothing" }
   | { readonly kind: "shareable" }
   /** `unless`: it is private for setting these cookies, so visitors who already have them may still share. */
@@ -119,7 +119,8 @@ function shareabilityOfContent(received: StoreResponse, visitor: VisitorInfo, po
     return isOfGuests ? { kind: "private", reason, unless } : { kind: "private", reason };
   }
   const stored = { ...response, freshness: decision.freshness };
-  // `Vary: Meridian-Country` does not make the URL private here. request/withheld.ts handles it, and counts its cost.
+  // Varying by a per-client header such as Meridian-Country makes a URL private only if fills send it.
+  // request/withheld.ts handles the other case.
   const clientHeaders = visitor.isForwarded ? visitor.clientHeaders : [];
   const reason =
     objectionTo(stored, { ...visitor, parameters: [], clientHeaders }, policy) ??
@@ -132,8 +133,9 @@ export const isForBrowsers = (response: StoredResponse, visitor: VisitorInfo, po
   (isFileFor(visitor, response) && !hasRenderedTag(response.headers)) || isMeantForCaches(response, policy);
 
 /**
- * RFC 9111 lets a cache store a page that has only a validator. But servers add an entity tag to every personal page,
- * so a page is shared only if it has a lifetime or a stale window, or is a public file on the origin's disk.
+ * Whether the origin intends a response to be shared. RFC 9111 lets a cache store a page that has only a validator. But
+ * servers add an entity tag to every personal page, so a page is shared only if it has a lifetime or a stale window, or
+ * is a public file on the origin's disk.
  */
 function isMeantForCaches({ headers, freshness }: StoredResponse, policy: Policy): boolean {
   if (hasLifetime(freshness)) return true;
@@ -141,7 +143,10 @@ function isMeantForCaches({ headers, freshness }: StoredResponse, policy: Policy
   return directives.staleIfError !== undefined || (directives.public && headers.has("last-modified"));
 }
 
-/** RFC 9111 section 3.5, or the route overrides the origin. */
+/**
+ * Whether a request with Authorization may get this response: the origin allows it (RFC 9111 section 3.5), or the route
+ * sets `edgeSeconds`.
+ */
 const isPublic = ({ headers }: StoredResponse, policy: Policy): boolean =>
   policy.edgeSeconds !== undefined || allowsOthers(selectDirectives(headers, policy.targets));
 
