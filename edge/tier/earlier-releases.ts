@@ -1,4 +1,4 @@
-// Reads and writes what nodes of earlier releases have in another form, so that no decision needs to know those forms.
+// Translates messages from and to the formats of earlier releases, so that no other code needs to know those formats.
 
 import { NO_BODY } from "../body/source.ts";
 import { HeadersList } from "../http/headers-list.ts";
@@ -15,7 +15,9 @@ export function withTypedMeta(meta: ResponseMeta): ResponseMeta {
 
 type ReportingContext = RequestContext & { readonly cacheable?: ResponseOutline; readonly longPoll?: ResponseOutline };
 
-/** The report that such a node has sent as a client's request; undefined for a real request. */
+/**
+ * The sharing report that an earlier release has sent in the form of a client's request; undefined for a real request.
+ */
 export function reportIn(request: TierRequest): SharingReport | undefined {
   const sent: ReportingContext = request.context;
   const outline = sent.longPoll ?? sent.cacheable;
@@ -24,7 +26,10 @@ export function reportIn(request: TierRequest): SharingReport | undefined {
   return { request: { ...request, context }, kind: longPoll === undefined ? "cacheable" : "long-poll", outline };
 }
 
-/** The response that a report's sender expects. After any other, an edge would send the request again. */
+/**
+ * The acknowledgement of an earlier release's sharing report. After any other response, its edge would send the report
+ * again.
+ */
 export const reportTaken = (): TierResponse => ({
   status: 204,
   headers: new HeadersList(),
@@ -32,7 +37,10 @@ export const reportTaken = (): TierResponse => ({
   meta: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
 });
 
-/** Without this mark, releases up to 0.18.0 assume that the sender normalizes URLs, and declare shared responses private. */
+/**
+ * Sets `exactFor` on a request. Without it, releases up to 0.18.0 assume that the sender normalizes URLs, and declare
+ * shared responses private.
+ */
 export function markedExact(request: TierRequest): TierRequest {
   const { askedAs, tier } = request.context;
   return { ...request, context: { ...request.context, exactFor: askedAs === "earlier-owner" ? askedAs : tier } };

@@ -14,7 +14,10 @@ import { type EpochMillis, epochMillis, type Millis } from "../../config/runtime
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import type { UpstreamResponse } from "./tier.ts";
 
-/** The least that this node's clock measures for a time, positive or negative, that another node has measured. */
+/**
+ * A lower bound, by this node's clock, for a duration that another node has measured. It allows for clock drift, and
+ * may be negative.
+ */
 export const atLeast = (time: Millis): number => Math.floor(time - 2 * PURGE_LIMITS.driftMargin * Math.abs(time));
 
 /**

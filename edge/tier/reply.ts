@@ -9,7 +9,7 @@ export type ManifestResponse = UpstreamResponse & { readonly meta: ResponseMeta 
 
 /** What the receiver may do with a reply besides sending it to its client. */
 interface Grants {
-  /** The origin made it for one client. It needs no lease, and no other request may get it. */
+  /** The origin made the response for one client. It needs no lease, and no other request may get it. */
   readonly isOwn: boolean;
   readonly copy: CopyGrant | undefined;
   readonly share: ShareGrant | undefined;
@@ -34,7 +34,6 @@ type Confirmation = Grants & { readonly kind: "confirmation"; readonly response:
 
 export type Reply = Content | Referral | Confirmation;
 
-/** Decodes a shard's response. */
 export function replyOf(response: UpstreamResponse): Reply {
   const content = contentOf(response);
   const { referred: reason, confirmed } = response.meta ?? {};

@@ -9,12 +9,11 @@ import type { PrimaryReason } from "../http/cache-status.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import { type Finding, type Handover, type RequestContext, type ResponseMeta, timeSpent } from "./wire.ts";
 
-/** A request that a tier receives. */
 export interface TierRequest {
   readonly method: string;
   readonly headers: HeadersList;
   readonly context: RequestContext;
-  /** An upload, in the shell's own form; forwarded, never read. */
+  /** The body of an upload, in the platform's own type. It is forwarded, never read. */
   readonly upload?: unknown;
   /** The content that `context.content` describes. It can be sent any number of times. */
   readonly content?: Uint8Array | undefined;
@@ -31,16 +30,16 @@ export interface TierResponse {
   readonly headers: HeadersList;
   readonly body: Body;
   readonly meta: ResponseMeta;
-  /** A WebSocket or similar connection that came with the response, in the shell's own form. */
+  /** A WebSocket or similar connection that came with the response, in the platform's own type. */
   readonly upgrade?: unknown;
 }
 
 export interface CacheKey {
-  /** Namespace, URL and everything else that the rules name. */
+  /** The full cache key: the namespace, the URL, and whatever else the route's key rules include. */
   readonly key: string;
   /**
-   * The purge spelling of the URL, with the query parameters that the route's rules keep. Purges of URLs, prefixes and
-   * hosts match it.
+   * The URL in the coarse normal form that purges of URLs, prefixes and hosts match. It has only the query parameters
+   * that the route keeps.
    */
   readonly url: string;
   /** Path and query sent to the origin on a cached `forward: "key"` route. */
@@ -66,9 +65,12 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly isOwn?: boolean;
   /** The request shares no fetch with requests in other encodings, because its page has a token for each visitor. */
   readonly isAlone?: true | undefined;
-  /** An edge sends it under a shard's slot, and needs to know for how long the origin is `busy`. */
+  /**
+   * An edge sends the request under a limiter slot that a shard has lent, so the response must report how long the
+   * origin is `busy`.
+   */
   readonly hasLentSlot?: boolean;
-  /** See `OriginRequest`. */
+  /** How the request competes for a connection (see `OriginRequest`). */
   readonly urgency?: (() => Urgency) | undefined;
 }
 
@@ -86,27 +88,30 @@ export interface UpstreamResponse {
    * image's original.
    */
   readonly madeOf?: "stored" | "under-way" | "dropped" | "header" | "image";
-  /** Its length is unknown, and the last response for its key was too large to be stored. */
+  /** The body's length is unknown, and the last response for its key was too large to be stored. */
   readonly wasTooLarge?: true;
   /** When the request was sent, and when the response's headers arrived. */
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
   readonly timings: ResponseMeta["timings"];
   readonly upgrade?: unknown;
-  /** See `OriginResponse`. */
+  /** Settles when the request's slot at the origin's limiter is released (see `OriginResponse`). */
   readonly busy?: Promise<unknown> | undefined;
   /** The origin that sent it, if it is not the route's own or the site has replicas. */
   readonly origin?: string;
   readonly whyPrimary?: PrimaryReason | undefined;
   /** For the manifest of a large object that the edge has copied: its segments' name in the data centre's store. */
   readonly segmentsName?: string | undefined;
-  /** For such a manifest that no shard has released: checks lease and purges again, once the first bytes are there. */
+  /**
+   * For a manifest that the edge serves from its copy: checks the lease and purges again, once the first bytes have
+   * arrived.
+   */
   readonly mayRelease?: () => boolean;
 }
 
 /**
- * The time until the response's headers, without what the tier reports as spent there and beyond. Undefined if it
- * reports nothing.
+ * The time that a request spent in transit and in queues: the wait for the headers, less the time that the tiers
+ * report. Undefined for an origin's response.
  */
 export const timeOnTheWay = ({ meta, requestAt, responseAt }: UpstreamResponse): Millis | undefined =>
   meta && millis(Math.max(0, responseAt - requestAt - timeSpent(meta.timings)));
@@ -138,14 +143,14 @@ export type CallResult<RegionResponse> =
     }
   /** The region did not respond within the request's time, or the client disconnected before. */
   | { readonly kind: "late" }
-  /** It refused the request because it is overloaded. */
+  /** The region refused the request because it is overloaded. */
   | { readonly kind: "overloaded" }
   /**
    * No connection, or no response to a probe. Unless `unsent`, the region may have started to process the request.
    * `storage`: it runs, but cannot use its storage.
    */
   | { readonly kind: "lost"; readonly unsent?: true; readonly storage?: true }
-  /** It runs another release, which cannot handle the request. */
+  /** The region runs another release, which cannot handle the request. */
   | { readonly kind: "other-release" }
   /**
    * The region is alive, but aborted the request, or its response is not a tier's. The request itself may be the cause.
