@@ -24,7 +24,7 @@ export function withDemand<Demanded extends { readonly request: TierRequest }>(
 /** The use count that a new response starts with: popularity outlasts one response, but fades. */
 export const inheritedUses = (demand: Demand | undefined): number => Math.floor((demand?.uses ?? 0) / 2);
 
-/** Puts a visitor before a crawler, and after every response that was used more. */
+/** The rank that a visitor's request has over a crawler's. It is less than 1, so popularity counts first. */
 const VISITOR_RANK = 0.25;
 
 /**
@@ -43,11 +43,12 @@ export function rankOf(request: UpstreamRequest): number {
 /** The kind of a fetch at its origin's limiter. */
 export function wantedBy({ headers, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
   if (context.passes) return undefined;
-  // Crawlers avoid the whole site while they cannot read this file (RFC 9309 section 2.3.1.4).
+  // robots.txt is not ranked as a crawl: crawlers avoid the whole site while they cannot read it (RFC 9309 section
+  // 2.3.1.4).
   if (deviceOf(headers) === "bot") return context.url.endsWith("/robots.txt") ? "file" : "crawl";
   const purpose = purposeOf(context.url, headers);
   if (purpose !== "page" && purpose !== "events") return "file";
-  // A fill lacks the browser's headers.
+  // The expected media type is checked first, because a fill lacks the browser's `Sec-Fetch-Mode`.
   const type = context.fill?.like?.type ?? stored?.get("content-type");
   return (type === undefined ? headers.get("sec-fetch-mode") === "navigate" : /html/i.test(type)) ? "page" : "data";
 }

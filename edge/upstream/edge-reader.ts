@@ -1,6 +1,6 @@
-// What an edge takes from a replica when it contacts the origin itself (replicas.ts). An edge does not know when
-// something was purged, so it takes only private responses. It requests a cacheable one again from the primary.
-// After a handover, the edge contacts the server whose slot the shard has lent.
+// Decides which responses an edge accepts from an origin's replica when it contacts the origin itself (replicas.ts). An
+// edge does not know when something was purged, so it takes only private responses. It requests a cacheable one again
+// from the primary. After a handover, the edge contacts the server whose slot the shard has lent.
 
 import { parseHttpDate } from "../http/http-date.ts";
 import { policyOf, targetsOf } from "../http/stored-response.ts";
@@ -13,7 +13,10 @@ import type { Doubt, Reader } from "./replicas.ts";
 
 const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
 
-/** An edge measures from its visitor, or from its data centre if the visitor's place is unknown. */
+/**
+ * The `Reader` for an edge's own request to the origin. Replicas are ranked by distance from the visitor, or from the
+ * data centre if the visitor's place is unknown.
+ */
 export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader {
   const { config, route, fallback } = admitted;
   // During a deployment, the shard may have other replicas than this edge.
@@ -38,11 +41,11 @@ function isCacheable(
   { headers, context }: UpstreamRequest,
   { route, config }: Admitted,
 ): boolean {
-  // A renewed session adds a cookie to the same page that guests get from the cache.
+  // Set-Cookie is ignored: a response that renews a session may be the same page that guests get from the cache.
   const given = received.headers.only((name) => name !== "set-cookie");
   const response = { ...received, headers: given, bornAt: received.responseAt, receivedAt: received.responseAt };
   const own = visitorOf(headers, context, route);
-  // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may cache it.
+  // A page with an explicit lifetime counts as cacheable even for a logged-in visitor, whose browser may cache it.
   const { sMaxAge, maxAge } = selectDirectives(received.headers, targetsOf(route)).directives;
   const expiresLater = (parseHttpDate(given.get("expires")) ?? 0) > received.responseAt;
   const visitor = (sMaxAge ?? maxAge ?? expiresLater) ? asFill(own) : own;

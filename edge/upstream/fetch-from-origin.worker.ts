@@ -1,7 +1,7 @@
-// Sends a request to its origin, or to another one of the same site, and counts it: what is sent, and what the outcome
-// means for the calling tier. Shields use it for fetches, and edges for requests in which no cache takes part. Limiter,
-// breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided in
-// origin/failover.ts. A visitor on plain HTTP passes none of them (request/plain-http.ts).
+// Sends a request to its origin, or to another one of the same site. It builds the request, counts the outcome, and
+// converts that for the calling tier. Shields use it for fetches, and edges for requests in which no cache takes part.
+// Limiter, breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided
+// in origin/failover.ts. A visitor on plain HTTP passes none of them (request/plain-http.ts).
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
@@ -60,7 +60,8 @@ export async function fetchFromOrigin(
 ): Promise<UpstreamResult> {
   const own = access.config.origins[route.origin];
   if (own === undefined) throw new Error(`origin ${route.origin} is not configured`);
-  // A challenge has shown no password, and the route's rewrites could lead it to any object of a bucket.
+  // A certificate challenge skips the route's password. So it must not reach a bucket, where rewrites could lead it to
+  // any object.
   const skippedPassword = route.actions?.password && isCertificateChallenge(request.method, request.context.url);
   if (request.context.privateBy === PLAIN_HTTP && (skippedPassword || !isBoundBucket(access.env, route.origin)))
     return fetchOverPlainHttp(request, route, own, access);
@@ -76,8 +77,8 @@ export async function fetchFromOrigin(
 }
 
 /**
- * The response of the port 80 of one origin, or why there is none. Its failures are not counted as the origin's. A
- * team's `fetchOrigin` may add a key or remove private content, so a page is requested neither with it nor without it.
+ * Fetches from an origin's port 80. Failures there are not counted as the origin's. If the site has its own
+ * `fetchOrigin`, only certificate challenges are sent, because that hook may add a key or remove private content.
  */
 async function fetchOverPlainHttp(
   original: UpstreamRequest,
@@ -91,7 +92,8 @@ async function fetchOverPlainHttp(
   const origin = atPort80(config.origins[name] as Origin);
   if (origin === undefined || !(isChallenge || (allowsPort80(route) && aroundOrigin() === undefined)))
     return originFailed(originFailure("not-configured"), name);
-  // The route's rules do not apply to a challenge, so its client must not send the headers that they would replace.
+  // A certificate challenge skips the route's header rules, so only its User-Agent is forwarded: its client could forge
+  // the others.
   const request = isChallenge
     ? { ...original, headers: original.headers.only((header) => header === "user-agent") }
     : original;
@@ -166,14 +168,14 @@ async function fetchInTurn(
     {
       kind: isSafe ? "safe" : upload === undefined || reopen !== undefined ? "resendable" : "upload",
       hasTime: () => Date.now() < until && signal?.aborted !== true,
-      // An edge that takes the request over may get a better response than an earlier origin's error page.
+      // A handover counts as a response: the edge may then get a better one than an earlier origin's error page.
       isResponse: (result) => result.kind === "response" || lacksConnection(result),
       discard: discardResult,
       waitUntil,
     },
   );
   const [first = by] = names;
-  // If all of them fail, the breakers and the client's error report that.
+  // Only a successful failover is counted. If all origins fail, the breakers and the client's error show that.
   if (by !== first && result.kind === "response") {
     counters.count("meridian_origin_failovers_total", { origin: first });
     log("warn", "a request went to another origin", { requestId: context.requestId, origin: first, instead: by });
@@ -185,7 +187,7 @@ function discardResult(result: UpstreamResult): void {
   if (result.kind === "response") discard(result.body);
 }
 
-/** The headers of a check: as on a shared fill, nothing in them comes from a client. */
+/** The headers of a health check. As on a shared fill, none of them comes from a client. */
 export const CHECK_HEADERS = [
   ["user-agent", FILL_AGENT],
   ["cdn-loop", PSEUDONYM],
@@ -218,7 +220,7 @@ async function attempt(
   return { result, elsewhere: isUnusable ? "safe" : "none" };
 }
 
-/** The request as the origin of this name gets it, and the names in it. */
+/** Builds the request for the origin `name`. `named` is what `nameSite` needs to rewrite the response's headers. */
 function addressed(
   name: string,
   origin: Origin,
@@ -259,7 +261,9 @@ function addressed(
   return { sent, named };
 }
 
-/** An origin's response under the site's name. */
+/**
+ * Converts an origin's response for the tiers, and rewrites the URLs and cookies in its headers for the site's clients.
+ */
 function responseOf(
   response: OriginResponse<WebSocket>,
   { context, isOwn }: UpstreamRequest,
@@ -336,10 +340,10 @@ function headersFor(request: UpstreamRequest, input: ForwardInput): HeadersList 
   const headers = forwardedHeaders(input);
   for (const name of ["if-none-match", "if-modified-since", "range", "if-range"]) {
     const value = request.headers.get(name);
-    // To a POST whose entity tag has not changed, an origin would respond with 412 instead of 304 (RFC 9110 section
-    // 13.1.2).
+    // A POST gets no conditions: if its entity tag has not changed, an origin would respond with 412 instead of 304
+    // (RFC 9110 section 13.1.2).
     if (value === undefined || content?.method === "POST") headers.delete(name);
-    // A stored tag has the mark if a team's `fetchOrigin` has decoded the body.
+    // Meridian's mark is removed from ETags. A stored ETag has it if a team's `fetchOrigin` has decoded the body.
     else headers.set(name, unmarked(value));
   }
   return headers;

@@ -20,11 +20,12 @@ import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
 import { knownNodes } from "./known-nodes.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 
-/** How a request is sent. */
 export interface ShardCall extends Pick<NodeRequest, "usesSlowProbe" | "onSilent" | "signal" | "after"> {
   /** Counts refusals because of overload. */
   readonly counters: Counters;
-  /** Many clients wait for this one request, so refusing it would spare the shard next to nothing. */
+  /**
+   * Exempts the request from shedding. Many clients wait for it, so refusing it would spare the shard next to nothing.
+   */
   readonly isForAll?: boolean | undefined;
 }
 
@@ -39,7 +40,8 @@ export async function fetchFromShard(
   const { budgetMillis, segment, demand } = request.context;
   const requestAt = now();
   const load = knownNodes.shedding.of(`${region}:${shard}`);
-  // Each download waits for its segment before it requests another, and refusing one would waste all before it.
+  // A segment for a waiting client is never shed: that would waste the download so far, and each requests only one at a
+  // time.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, counters);
   const { init, arrived } = sendAlong(shardId, toNodeInit(markedExact(request)));
@@ -80,7 +82,7 @@ export async function fetchFromShard(
   return { kind: "refused" };
 }
 
-/** Tells a shard what a request has shown. Never rejects: a lost report costs a scout. */
+/** Sends a finding to a shard. Never rejects: a lost report costs a scout. */
 export async function reportSharing(
   env: Environment,
   { region, shard }: ShardId,

@@ -1,5 +1,5 @@
-// What this isolate knows of other nodes. Its edge and all its shards share that, so that a silent region costs only one
-// request its two seconds instead of one request of each.
+// This isolate's knowledge of other nodes: their health, rings and load. Its edge and all its shards share it, so only
+// one request has to wait two seconds to find out that a region is silent.
 
 import { KnownRings } from "../ring/known-rings.ts";
 import { RegionHealth } from "../route/region-health.ts";

@@ -24,7 +24,8 @@ export function originOrder(name: string, { origins }: Pick<Config, "origins">, 
 const uniform = (key: string, origin: string): number => (hash32(key, hash32(origin)) + 0.5) / 2 ** 32;
 
 /**
- * What selects the origin of a request: the object for a fill that clients share, else what the origin is `sticky` by.
+ * The key by which `originOrder` balances a request: a shared fill's cache key, or else the `sticky` address or cookie,
+ * or else the request's id.
  */
 export function orderKey(
   { context, headers, keyed, isOwn }: Pick<UpstreamRequest, "context" | "headers" | "keyed" | "isOwn">,

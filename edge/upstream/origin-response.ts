@@ -2,12 +2,13 @@
 // next hop does not know the `Connection` that named them (RFC 9110 section 7.6.1, RFC 9111 section 3.1). A missing
 // Date is set to the time of receipt, which a tier that serves the response from its store could not know (RFC 9110
 // section 6.6.1). A shield's responses are already normalized.
-// **Decided: a response that does not fit the request is a 502.** A browser would take a 304 to a GET without
-// conditions for nothing, and a 206 to a GET without Range for the whole object (RFC 9110 sections 15.3.7, 15.4.5).
-// Only a bypassed route passes such a 304, which an updater reads as "no update". A 206 that covers the whole object
-// becomes the 200 that it should have been.
-// **Decided: a challenge of a cache's fetch is a failure, not a response.** It is about the shard, so it is never
-// stored or shared, and shows nothing about its URL. The edge then contacts the origin itself (serve/fallback.ts).
+// **Decided: a response that does not fit the request is a 502.** A browser can do nothing with a 304 to an
+// unconditional GET, and would mistake a 206 to a GET without Range for the whole object (RFC 9110 sections 15.3.7,
+// 15.4.5). Only a bypassed route passes such a 304, which an updater reads as "no update". A 206 that covers the whole
+// object becomes the 200 that it should have been.
+// **Decided: Cloudflare's challenge page for a cache's fetch is a failure, not a response.** It is aimed at the shard,
+// so it is never stored or shared, and shows nothing about its URL. The edge then contacts the origin itself
+// (serve/fallback.ts).
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -48,7 +49,7 @@ export const normalizeResponses =
 /** Whether Cloudflare has responded with a challenge, instead of the origin ("Detect a Challenge Page response"). */
 export const isChallenge = (headers: HeadersList): boolean => headers.get("cf-mitigated") === "challenge";
 
-/** The response, if it fits this request. */
+/** Checks that a response fits its request, and returns a failure if not. A 206 with the whole object becomes a 200. */
 function fitting(
   { method, headers, context }: UpstreamRequest,
   response: UpstreamResponse,
@@ -59,7 +60,7 @@ function fitting(
   const isRead = method === "GET" || method === "HEAD";
   const isConditional = headers.has("if-none-match") || headers.has("if-modified-since");
   if (response.status === 304 && isRead && !isConditional) {
-    // Requests on a cached route pass too, but the rules of sharing would count their 304 as a cacheable 200.
+    // `passes` is not enough: on a cached route, the rules of sharing would count the 304 as a cacheable 200.
     const isBypassed = context.passes && routeNamed(config, context.route)?.mode === "bypass";
     return isBypassed ? response : rejected(response, ORIGIN_FAILURES.unsolicitedNotModified);
   }

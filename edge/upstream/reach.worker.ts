@@ -37,7 +37,7 @@ export interface NodeRequest extends ProbeOptions {
   readonly init: RequestInit;
   /** Limits the wait for the response's headers. If it is 0, nothing is sent. */
   readonly budgetMillis: number;
-  /** If it fires first, the result is `late`, because that says nothing against the node. */
+  /** Cancels the call. The result is then `late`, because a cancellation says nothing against the node. */
   readonly signal?: CancelSignal | undefined;
   readonly after: After;
   /** Whether the node has just responded to another request. */
@@ -45,7 +45,8 @@ export interface NodeRequest extends ProbeOptions {
 }
 
 /**
- * A node may be lost while its origin is slow, so it is probed again. It has responded before, so it gets more time.
+ * The timing of repeated probes, since a node may be lost while its origin is slow. It has responded before, so it gets
+ * more time.
  */
 const LATER_PROBES = { pause: millis(15_000), timeout: millis(5_000) } as const;
 
@@ -85,7 +86,10 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
   return reached;
 }
 
-/** Only a request that is cached by its content has bytes (wire.ts). */
+/**
+ * Whether a request may be sent again. A body of bytes may: only a request that is cached by its content has one
+ * (wire.ts).
+ */
 const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
   body instanceof Uint8Array || !mustArriveOnce({ method, upload: body ?? undefined });
 
@@ -137,7 +141,7 @@ export async function isAlive(
       return response.ok;
     });
   } catch (cause) {
-    // Any other failure means no.
+    // An overloaded node is alive. After any other failure, the node counts as lost.
     return isOverloaded(cause);
   }
 }

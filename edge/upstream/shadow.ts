@@ -9,8 +9,8 @@ import type { UpstreamResult } from "../tier/tier.ts";
 import type { Tier } from "../tier/wire.ts";
 
 /**
- * Shadow requests under way in one shard. The platform lets an object wait for six responses at once, so more of them
- * to a slow origin would take the slots of clients' requests.
+ * The most shadow requests in progress at one shard. The platform lets an object wait for six responses at once, so
+ * more of them to a slow origin would take the slots of clients' requests.
  */
 const MAX_SHADOWS = 1;
 
@@ -22,7 +22,7 @@ export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId
 export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "limit">, tier: Tier): boolean =>
   running < (tier === "edge" ? limit : Math.min(limit, MAX_SHADOWS));
 
-/** Makes the choice independent of other uses of the id. */
+/** A hash seed that makes the sampling independent of other uses of the request's id. */
 const SEED = 0x73686477;
 
 /**

@@ -1,32 +1,38 @@
-// Which requests are not sent to a node that has more of them than it can process. They would queue before the Durable
-// Object, and after some seconds clients have left before it responds: it works, but for nobody. So once responses are
-// late, each makes room for about one further request, as acknowledgements do in TCP, and the sender refuses the rest
-// at once. Senders need not know of each other. It reads no clock and sends nothing. **Decided: only a queue that grows
-// is an overload.** Refusing does not shorten any other delay, so it would never stop. The node must be busy, and for
-// half a second all its responses must be later than the first late ones. A restart or a slow platform does not cause
-// that.
+// Load shedding: a sender refuses requests for an overloaded node. They would queue before its Durable Object until
+// their clients had left, so the node would work for nobody. During an overload, each response makes room for about one
+// further request, as acknowledgements do in TCP, and the rest are refused at once. Senders need not know of each
+// other. This file reads no clock and sends nothing.
+// **Decided: only a growing queue is an overload.** Refusing does not shorten any other delay, so it would never stop.
+// The node must be busy, and for half a second all its responses must be slower than the first late ones. A restart or
+// a slow platform does not cause that.
 
 import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, type Millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** So many late responses in a row set the usual delay. */
+/** How many late responses in a row set the baseline delay, with which later ones are compared. */
 const FIRST_RESPONSES = 4;
-/** So many responses in a row that are clearly later than usual, over this time, are an overload. */
+/**
+ * An overload begins after this many responses in a row, over `LATE_FOR_MILLIS`, that are clearly slower than the
+ * baseline.
+ */
 export const LATE_RESPONSES = 6;
 const LATE_FOR_MILLIS = 500;
-/** If refusing has not brought one response in time for this long, and the delay does not grow, there was no queue. */
+/**
+ * Shedding stops after this long without a timely response or a growing delay, because the delay was then not due to a
+ * queue.
+ */
 const IN_VAIN_MILLIS = 15_000;
-/** A constant delay varies by less than this. */
+/** How much slower than the baseline a response must be to suggest a growing queue. A constant delay varies less. */
 const LATER_BY_MILLIS = 50;
 /** An isolate with fewer requests a second has no queue: that is a hundredth of what a Durable Object can serve. */
 export const IDLE_PER_SECOND = 10;
 /** The most requests that one response makes room for. */
 const ROOM_MADE = 2;
-/** So much room that no request has used shows that the overload is over. */
+/** Shedding stops once there is unused room for more than this many requests: the overload is over. */
 const ROOM_UNUSED = 20;
 
-/** The requests of one isolate to one node. */
+/** Decides which of one isolate's requests are sent to one node. */
 export class Shedding {
   /** How many requests may be sent; undefined while the node is not overloaded. */
   #room: number | undefined;
@@ -34,15 +40,16 @@ export class Shedding {
   #respondedAt: EpochMillis | undefined;
   /** When the queue last grew, or was short enough. */
   #movedAt = 0;
-  /** Late responses without one in time among them, and the longest delay that is accounted for. */
+  /** How many responses in a row were late. `#usual` is their baseline delay. */
   #late = 0;
   #usual = 0;
-  /** The latest responses, if all of them were clearly later than that. */
+  /** The current run of responses that are clearly slower than the baseline, if there is one. */
   #later: { readonly count: number; readonly since: EpochMillis; readonly longest: number } | undefined;
 
   /** Whether a request may be sent now. If so, it takes the room for it. */
   admits(now: EpochMillis): boolean {
-    // Requests whose clients leave never make room again. So one is sent now and then, even if there is none.
+    // An abandoned request brings no response, and so no room. One request is therefore sent now and then even without
+    // room.
     const isQuiet = this.#sentAt === undefined || between(this.#sentAt, now) >= EDGE_LIMITS.queuedMillis;
     if (this.#room !== undefined && this.#room < 1 && !isQuiet) return false;
     if (this.#room !== undefined) this.#room = Math.max(0, this.#room - 1);
@@ -63,9 +70,10 @@ export class Shedding {
     if (hasGrown) this.#room ??= 0;
     if (hasGrown || took <= EDGE_LIMITS.queuedMillis) this.#movedAt = now;
     if (this.#room === undefined) return;
-    // The queue is held at the length at which a response makes room for exactly one request.
+    // A fast response makes room for more than one request, and a slow one for less. So the delay settles at
+    // `queuedMillis`.
     this.#room += Math.min(ROOM_MADE, EDGE_LIMITS.queuedMillis / Math.max(1, took));
-    // Nobody needs the room any more, so the node can process what it gets. Or refusing does not help.
+    // Shedding stops if the room goes unused, or if it has not shortened the delay.
     if (this.#room > ROOM_UNUSED || now - this.#movedAt > IN_VAIN_MILLIS) this.#room = undefined;
   }
 
@@ -82,7 +90,7 @@ export class Shedding {
   }
 }
 
-/** The requests that the shards of an isolate begin. They share its processor, and so its queue. */
+/** Counts the requests that arrive at an isolate's shards. The shards share its processor, and so its queue. */
 export class Arrivals {
   #second = 0;
   #counts = { before: 0, present: 0 };
@@ -97,7 +105,7 @@ export class Arrivals {
   }
 }
 
-/** The requests of one isolate to each node, by the node's name: at most one record for each configured shard. */
+/** The `Shedding` for each node, by the node's name: at most one for each configured shard. */
 export class SheddingByNode {
   readonly #nodes = new Map<string, Shedding>();
 
