@@ -4,22 +4,23 @@
 import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
 /**
- * In a request to the edge, the id of a version of the script. In the response, a `DeploymentMatch`. In a request to a
- * shard, the `deployment` whose rules the shard should adopt.
+ * The header by which `meridian deploy` checks a new version. A request to the edge carries the version's id, and the
+ * response a `DeploymentMatch`. A request to a shard carries the `deployment` whose rules the shard should adopt.
  */
 export const DEPLOYMENT_HEADER = "meridian-deployment";
 
 /**
- * `same`: the edge and all hubs and shards have the version. `regions-behind`, `regions-silent`: the edge has it, but
- * one of those has another, or does not respond. `unknown`: the script has no binding `VERSION`. A limit: it prevents
- * one of those from responding.
+ * The edge's reply to a check for one version of the script. `same`: the edge and all hubs and shards run that version.
+ * `regions-behind`, `regions-silent`: the edge does, but a hub or shard runs another, or does not respond. `other`: the
+ * edge runs another. `unknown`: the script has no binding `VERSION`. An `ObjectLimit`: a hub or shard has hit that
+ * daily limit.
  */
 export type DeploymentMatch = "same" | "regions-behind" | "regions-silent" | "other" | "unknown" | ObjectLimit;
 
 /** A node's response at `/deployment`. */
 export interface NodeDeployment {
   readonly deployment: string;
-  /** From a shard: how many its region has, with those that were added at run time. */
+  /** The number of shards in the node's region, including those added at run time. Only shards report it. */
   readonly shards?: number;
 }
 

@@ -22,9 +22,9 @@ export interface BuiltEnvironment {
 }
 
 /**
- * Picks the environment of a Worker whose control API is at `ownControlHost`, and which has a request for `host`. `all`
- * begins with the main environment. If several have that control host and none has a route for `host`, only one without
- * routes can be picked, so that the Worker never takes another environment's hosts for its own.
+ * Finds the running Worker's environment in `all`, which begins with the main one. The control host decides. If several
+ * environments share it, the one with a route for the request's `host` is picked, or else one without routes. So a
+ * Worker never mistakes another environment's hosts for its own.
  */
 export function ownEnvironment(
   all: readonly BuiltEnvironment[],

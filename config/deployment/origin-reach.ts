@@ -1,7 +1,7 @@
-// Why a deployed Worker could not reach a server as it is configured. `meridian deploy` and the control API both refuse
-// such a configuration, so a change at run time cannot bring in what a deployment would refuse. A Worker's `Host` is
-// that of the URL that it fetches. `resolveOverride` selects another server, but only if both names are in the Worker's
-// zone; otherwise the platform ignores it silently (Cloudflare's documents, "Request").
+// Finds origin settings with which a deployed Worker could not reach its server. `meridian deploy` and the control API
+// both refuse such a configuration, so a change at run time cannot bring in what a deployment would refuse. A Worker's
+// `Host` is that of the URL that it fetches. `resolveOverride` selects another server, but only if both names are in
+// the Worker's zone; otherwise the platform ignores it silently (Cloudflare's documents, "Request").
 
 import { parseIpAddress } from "../runtime/geo/ip-address.ts";
 import { originBinding } from "../schema/origin-binding.ts";
@@ -12,11 +12,11 @@ import { writtenActions } from "../schema/site-actions.ts";
 import type { BuiltEnvironment, OriginKind } from "./environments.ts";
 import { hostPattern, isWildcardInZoneOf, mayShareZone, type PublicRoute, siteRoutes } from "./public-routes.ts";
 
-/** Where a deployment gets its requests. */
+/** The hosts and routes through which requests reach a deployment. */
 export interface Ingress {
   readonly routes: readonly PublicRoute[];
   readonly controlHost: string | undefined;
-  /** Whether it responds on its workers.dev name. */
+  /** Whether the Worker is served at its workers.dev name. */
   readonly workersDev: boolean;
 }
 
@@ -29,7 +29,6 @@ interface Obstacle {
 /** An error in an origin's settings, with its place in the configuration. */
 export type OriginConfigError = ConfigError & Obstacle;
 
-/** The errors of the origin with this name. */
 export function originConfigErrors(
   name: string,
   origin: Origin,
@@ -51,7 +50,8 @@ function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record
         host: whyHostMisleads(origin, "a client certificate", ingress),
       };
     case "vpc-network":
-      // A fixed name may lead to the same server. A client must not choose among those of a private network.
+      // A fixed `host` may be another name of the same server. With "client", a client could choose any server in the
+      // private network.
       return origin.host === "client" ? { host: whyHostMisleads(origin, "a VPC network", ingress) } : {};
     case "vpc-service":
     case "worker":
@@ -60,7 +60,10 @@ function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record
   }
 }
 
-/** Cloudflare returns 520 if a Worker presents a certificate to one of the `proxied` names (its documents, "mTLS"). */
+/**
+ * Why the origin cannot use a client certificate: its host is among the names that Cloudflare proxies, and those return
+ * 520 (Cloudflare's documents, "mTLS"). Undefined otherwise.
+ */
 export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): Obstacle | undefined {
   if (!proxied.includes(new URL(url).hostname)) return undefined;
   const detail =
@@ -76,7 +79,10 @@ export function sendsOwnHost({ url, host }: Origin, { routes, controlHost }: Ing
   return sent.every((name) => name === own);
 }
 
-/** These bindings connect to the name in `Host`. */
+/**
+ * Why the origin's `host` cannot be used with a certificate or a VPC network, if it cannot. Both bindings connect to
+ * the name in `Host` instead of `url`.
+ */
 function whyHostMisleads(origin: Origin, binding: string, ingress: Ingress): Obstacle | undefined {
   const isClients = origin.host === "client";
   if (sendsOwnHost(origin, ingress) && !(isClients && ingress.workersDev)) return undefined;
@@ -142,7 +148,10 @@ function whyUnreachable(hostname: string): string | undefined {
   return host.includes(".") ? undefined : "a name without a domain";
 }
 
-/** The errors of a version of the configuration in a running deployment. A binding of unknown kind has none. */
+/**
+ * The errors that a configuration would have in the running deployment: unreachable origins and missing rate-limit
+ * bindings. Origins with a binding of unknown kind are skipped.
+ */
 export function deployedConfigErrors(
   config: Config,
   ingress: Ingress,

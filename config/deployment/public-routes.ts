@@ -6,9 +6,12 @@ import { parseJson } from "../runtime/parse-json.ts";
 
 /** A route or a custom domain of the platform. */
 export interface PublicRoute {
-  /** As it is written. */
+  /** The pattern from wrangler.toml, such as `*.example.com/*`. */
   readonly pattern: string;
-  /** A custom domain is its host's DNS record. A route is in front of the record's server. */
+  /**
+   * With a custom `domain`, the host's DNS record points to the Worker. With a `route`, it points to a server behind
+   * the Worker.
+   */
   readonly kind: "route" | "domain";
   /** The zone's name, if it is written. */
   readonly zone?: string | undefined;
@@ -20,7 +23,7 @@ export const ROUTES_VARIABLE = "MERIDIAN_ROUTES";
 /** The variable by which an environment of wrangler.toml replaces `controlHost`. */
 export const CONTROL_HOST_VARIABLE = "MERIDIAN_CONTROL_HOST";
 
-/** The routes in that variable. */
+/** Parses the value of `ROUTES_VARIABLE`. */
 export function routesIn(variable: string): readonly PublicRoute[] {
   const routes = parseJson(variable);
   return Array.isArray(routes) ? routes : [];
@@ -49,11 +52,17 @@ export const isRoutable = (host: string): boolean => !/(?:^|\.)localhost$|\.work
 /** Whether a host is the zone's own name, or a name below it. */
 export const isWithin = (host: string, zone: string): boolean => `.${host}`.endsWith(`.${zone}`);
 
-/** Whether a host may be in the route's zone. Without the zone's name, only the last two labels are certain. */
+/**
+ * Whether a host may be in the route's zone. If the route names no zone, the last two labels of its host are taken as
+ * the zone.
+ */
 export const mayShareZone = (route: PublicRoute, host: string): boolean =>
   isWithin(host, route.zone ?? hostPattern(route).replace(/^\*/, "").split(".").slice(-2).join("."));
 
-/** Whether a route is for subdomains in the zone of `server`. Only the zone's owner decides where such names lead. */
+/**
+ * Whether a route has a wildcard host, such as `*.example.com`, in the same zone as `server`. Only the zone's owner
+ * controls those names.
+ */
 export const isWildcardInZoneOf = (route: PublicRoute, server: string): boolean =>
   hostPattern(route).startsWith("*.") && mayShareZone(route, hostPattern(route)) && mayShareZone(route, server);
 
