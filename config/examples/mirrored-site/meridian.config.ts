@@ -13,7 +13,7 @@ const pages = {
 export default defineConfig({
   origins: {
     site: { url: "https://origin.example.com" },
-    // The same server. The code lets it set cookies only under this name.
+    // The same server as `site`. meridian.worker.ts lets only this origin set cookies.
     forms: { url: "https://origin.example.com" },
     "mirror-1": { url: "https://mirror-1.example.com", failoverStatuses, backups: ["mirror-2", "mirror-3"] },
     "mirror-2": { url: "https://mirror-2.example.com", failoverStatuses },

@@ -41,7 +41,7 @@ function variantOf(request: Request): "A" | "B" | undefined {
 
 function withSiteHeaders(request: Request, variant: string | undefined): Request {
   const headers = new Headers(request.headers);
-  // A visitor could send these too.
+  // A visitor could forge these headers.
   for (const name of ["Account-Session", "Signed-In", "Test-Variant", "Use-Mirror"]) headers.delete(name);
   const session = cookieOf(request, "session");
   if (session) {
@@ -53,7 +53,7 @@ function withSiteHeaders(request: Request, variant: string | undefined): Request
 }
 
 async function fromSiteOrMirror(request: Request, env: Env, ctx: ExecutionContext): Promise<Response> {
-  // If the site fails and a stale page exists, this is that page.
+  // If the site fails, Meridian returns a stale page here if it has one.
   const response = await meridian.fetch(request, env, ctx);
   const { url, method, headers } = request;
   if (response.status < 500 || !["GET", "HEAD"].includes(method) || headers.has("No-Fallback")) return response;

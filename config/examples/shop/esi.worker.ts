@@ -4,9 +4,15 @@
 
 import type { FetchOrigin } from "meridian/worker";
 
-/** Marks a response that may have tags. The hook stores it, because `fetch` never sees Surrogate-Control. */
+/**
+ * The header that marks a response which may contain ESI tags. The `fetchOrigin` hook sets it, because `fetch` never
+ * sees Surrogate-Control.
+ */
 export const HAS_ESI = "Has-Esi";
-/** Further fragments of a page are left out. Nested ones count too, so a fragment that includes itself ends. */
+/**
+ * The most fragments in one page; further ones are left out. Nested ones count too, which stops a fragment that
+ * includes itself.
+ */
 const MAX_FRAGMENTS = 20;
 
 const UNWRAPPED = /<!--esi(.*?)(?:-->|$)/gs;
@@ -36,12 +42,15 @@ export const announceEsi: FetchOrigin = async (request, next) => {
   return response;
 };
 
-/** The response with its fragments. They load in parallel, and the text before one does not wait for it. */
+/**
+ * Fetches a page and inserts its fragments. They load in parallel, and the text before a fragment is sent without
+ * waiting for it.
+ */
 export async function withFragments(request: Request, fromCache: FromCache): Promise<Response> {
   const { url, method } = request;
   const headers = new Headers([...request.headers].filter(([name]) => !NOT_FOR_FRAGMENTS.test(name)));
   let response = await fromCache(request);
-  // An unchanged page may have changed fragments, and a range may end inside a tag.
+  // Fetch the whole page: an unchanged page may have changed fragments, and a range may end inside a tag.
   if (response.headers.has(HAS_ESI) && method === "GET" && [206, 304].includes(response.status)) {
     await response.body?.cancel();
     response = await fromCache(new Request(url, { headers }));

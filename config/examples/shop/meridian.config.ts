@@ -2,7 +2,10 @@
 
 import { defineConfig } from "meridian";
 
-/** Expired responses cover three days of outage, although the shop sends s-maxage. A TTL of 0 covers none. */
+/**
+ * Serves expired responses during an outage of up to three days, although the shop sends s-maxage. This needs a TTL
+ * above 0.
+ */
 const ttl = { staleIfErrorSeconds: 3 * 86_400, forceStaleIfError: true };
 
 export default defineConfig({
@@ -30,7 +33,7 @@ export default defineConfig({
       ttl,
       key: { cookies: ["group"] },
       unknownCookies: "ignore",
-      // A cookie whose name looks like a login must be listed too.
+      // Despite `unknownCookies`, a cookie whose name looks like a login is ignored only if it is listed.
       ignoreCookies: ["session"],
       actions: {
         // No purge reaches a browser's cache.
