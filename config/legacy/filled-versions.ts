@@ -9,9 +9,9 @@ import { EARLIER_DEFAULTS } from "./defaults.ts";
 export interface EarlierDefault {
   readonly setting: string;
   readonly value: unknown;
-  /** The routes or origins that have it. */
+  /** The routes or origins that have this value. */
   readonly names: readonly string[];
-  /** What it risks, if it is unsafe. */
+  /** The danger of this value; absent if it is safe. */
   readonly risk?: string;
 }
 
@@ -20,7 +20,10 @@ const RISKS: Readonly<Record<string, string>> = {
   targets: "a response is stored although its Cloudflare-CDN-Cache-Control forbids that",
 };
 
-/** Each of those releases gave every route all of these. Nobody writes them all by hand. */
+/**
+ * The settings that releases up to 0.4.0 filled in on every route. They identify such a version, since nobody writes
+ * them all by hand.
+ */
 const ALWAYS_FILLED = [
   ...["match", "mode", "ttl", "key", "forward", "variantHeaders", "detectVary", "bypassCookies", "clientCacheControl"],
   ...["storeSetCookie", "storePersonal", "storePost", "safePost", "targets", "notModified", "invalidation", "showKey"],
@@ -29,7 +32,10 @@ const ALWAYS_FILLED = [
 
 type Named = readonly (readonly [name: string, members: JsonMembers])[];
 
-/** The earlier defaults in a version's settings, the unsafe ones first. None if it is stored as it was written. */
+/**
+ * Lists the outdated defaults in a stored version, unsafe ones first. Empty if the version was stored without defaults
+ * filled in.
+ */
 export function earlierDefaultsIn(version: {
   readonly origins: Readonly<Record<string, unknown>>;
   readonly routes: readonly unknown[];
@@ -37,11 +43,11 @@ export function earlierDefaultsIn(version: {
   const origins = Object.entries(version.origins).filter((one): one is [string, JsonMembers] => isJsonObject(one[1]));
   const routes = version.routes.filter(isJsonObject).map((route) => [`${route.name}`, route] as const);
   const allHave = (named: Named, setting: string): boolean => named.every(([, members]) => setting in members);
-  // Release 0.4.0 filled in this one too. None of its defaults has changed.
+  // `edgeLeaseSeconds` on every route identifies release 0.4.0, none of whose defaults has changed.
   if (!ALWAYS_FILLED.every((setting) => allHave(routes, setting)) || allHave(routes, "edgeLeaseSeconds")) return [];
   const { storeSetCookie, targets, websocket } = EARLIER_DEFAULTS.route;
   const cached = routes.filter(([, { mode }]) => mode === "cache");
-  // Only release 35d78f91 had a default for these two.
+  // Only release 35d78f91 filled in `websocket` and `queueTimeoutSeconds`.
   if (!allHave(routes, "websocket") || !allHave(origins, "queueTimeoutSeconds"))
     return defaultsInUse({ targets }, cached);
   return [

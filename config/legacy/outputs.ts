@@ -1,5 +1,5 @@
-// What release 5392365 returned and saved lacks members that are required since. The command line adds them before it
-// checks the shape, with the value that means "none". A member that is there is never replaced.
+// Upgrades the JSON that release 5392365 returned or saved, which lacks members that later releases require. The
+// command line adds them with neutral values before it checks the shape. Existing members are never replaced.
 
 import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
 
@@ -8,7 +8,7 @@ type Additions = Readonly<Record<string, JsonMembers>>;
 
 const COUNTS = { originCacheHits: 0, originFailovers: 0 };
 
-/** By the path of the control API's route. */
+/** The members to add to the control API's responses, by endpoint. */
 const API_RESPONSES: Readonly<Record<string, Additions>> = {
   "/v1/stats": {
     total: COUNTS,
@@ -20,13 +20,15 @@ const API_RESPONSES: Readonly<Record<string, Additions>> = {
   "/v1/explain": { "regions.*": { rttSource: "distance" } },
 };
 
-/** The control API's response on the route with this path. */
+/** Adds the missing members to an old release's response from the control API's endpoint `path`. */
 export const upgradeApiResponse = (path: string, json: unknown): unknown => complete(json, API_RESPONSES[path] ?? {});
 
-/** Any response of a local run's launcher. */
+/** Adds the missing members to a response from an old release's local launcher. */
 export const upgradeLauncherResponse = (json: unknown): unknown => complete(json, { "regions.*": { cut: [] } });
 
-/** The output of `meridian latency --json`, which had percentiles but no single times. */
+/**
+ * Adds the missing members to an old report of `meridian latency --json`, which had percentiles but no single times.
+ */
 export const upgradeLatencyReport = (json: unknown): unknown =>
   complete(json, { "": { machineBusy: 0 }, "places.*.series.*": { times: [] } });
 

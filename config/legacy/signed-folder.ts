@@ -1,5 +1,6 @@
-// Release 5392365 signed a folder with `|` as it is, where the normal form of URLs has its escape. Signatures of whole
-// URLs need no rule: the edge accepts the spelling in the link (edge/action/signed-url.ts).
+// Keeps links valid that release 5392365 signed for a whole folder. That release signed a literal `|`, where the normal
+// form of URLs has `%7C`. Signatures of single URLs need no rule: the edge accepts the spelling in the link
+// (edge/action/signed-url.ts).
 
-/** The spellings in which the folder in a normalized query may have been signed. All name the same folder. */
+/** The spellings of a folder that a link's signature may cover: as given, and with `|` for `%7C`. */
 export const signedFolders = (prefix: string): string[] => [...new Set([prefix, prefix.replaceAll("%7C", "|")])];

@@ -3,11 +3,14 @@
 
 import { type EpochMillis, epochMillis } from "../runtime/units.ts";
 
-/** A list of records, as in the secret API_TOKENS. It is also the tokens' creator in the audit log. */
+/**
+ * The old token file, in the format of the secret API_TOKENS. The audit log names this file as the creator of its
+ * tokens.
+ */
 export const TOKEN_FILE = "tokens.json";
 
-/** These tokens never expired, but hubs need a time. */
+/** The expiry time of imported tokens. They never expire, but hubs require a time. */
 export const NO_EXPIRY: EpochMillis = epochMillis(Date.UTC(9999, 0, 1));
 
-/** Where a local region's control port takes one of them from the launcher. */
+/** The path on a local region's control port to which the launcher sends each old token. */
 export const TOKEN_IMPORT_PATH = "/import-token";
