@@ -1,6 +1,7 @@
-// Bounds the depth of one Durable Object's calls. The platform ends a chain of calls at 16 invocations, and counts an
-// object's call as caused by its newest request, whatever caused it (workerd, `IoContext_IncomingRequest`). Hubs,
-// shards and meters call each other in cycles, so under traffic their depth would add up.
+// Bounds the depth of one Durable Object's calls. The platform ends a chain of calls at 16 invocations, and attributes
+// an object's outgoing call to its newest incoming request, whatever the real cause (workerd,
+// `IoContext_IncomingRequest`). Hubs, shards and meters call each other in cycles, so under traffic their depth would
+// add up.
 // Invariant: an object whose newest request is too deep sends nothing until a shallower one arrives. It sets an alarm
 // for that, which begins a new chain. A call only waits, and none is dropped.
 //
@@ -13,25 +14,27 @@ import { isTooDeep } from "../runtime/platform/object-error.ts";
 import type { After } from "../runtime/time/timers.ts";
 import { millis } from "../runtime/units.ts";
 
-/** Invocations in one chain of calls; the platform refuses the next call (Cloudflare, "Errors and exceptions"). */
+/**
+ * The most invocations in one chain of calls. The platform refuses the next call (Cloudflare, "Errors and exceptions").
+ */
 export const PLATFORM_CALL_DEPTH = 16;
 /** The depth of an alarm, and of an edge: each begins a chain. */
 export const FIRST_DEPTH = 1;
 
 export interface DepthPorts {
   readonly after: After;
-  /** Requests an alarm for now. The object reports it with `arrived(FIRST_DEPTH)`. */
+  /** Sets an alarm to fire at once. When it fires, the object calls `arrived(FIRST_DEPTH)`. */
   wake(): void;
 }
 
-/** Sends a call, which has this depth at its receiver. */
+/** Sends a call to a node. `depth` is the receiver's position in the chain of calls. */
 type NodeCall<Result> = (depth: number) => Promise<Result>;
 
-/** The calls of one object. */
+/** Tracks one object's depth in a chain of calls, and delays its outgoing calls while it is too deep. */
 export class CallDepth {
   readonly #max: number;
   readonly #ports: DepthPorts;
-  /** Of the object's newest request or alarm. */
+  /** The depth of the object's newest request or alarm. */
   #depth = FIRST_DEPTH;
   #held: { readonly calls: (() => void)[]; until: number; readonly cancelTimer: () => void } | undefined;
 
@@ -42,8 +45,8 @@ export class CallDepth {
   }
 
   /**
-   * A request or an alarm has arrived. Held calls are sent before this returns, so they belong to it even on a platform
-   * that follows causes.
+   * Records the depth of an incoming request or alarm. If it is shallow enough, delayed calls are sent synchronously,
+   * so that the platform attributes them to it even if it tracks real causes.
    */
   arrived(depth: number): void {
     this.#depth = depth;
@@ -51,10 +54,12 @@ export class CallDepth {
   }
 
   /**
-   * Sends a call, at once or within `LIMITS.deepCallMillis`. The platform may count more than this object does: an
-   * earlier release reports no depth, and a call leaves only once the object's writes are durable, when a deeper
-   * request may have arrived. A call that the platform refuses has reached nobody, so it is sent once more, unless its
-   * body can be read only once. It waits for the alarm, since the next request may be miscounted too.
+   * Sends a call, at once or within `LIMITS.deepCallMillis`. If the platform refuses it as too deep, it has reached
+   * nobody, so it is retried once, unless its body is a stream. The retry waits for the alarm, since the next request's
+   * depth may be wrong too.
+   *
+   * This object can underestimate the depth: earlier releases report none, and a deeper request may arrive while a call
+   * waits for the object's writes to become durable.
    */
   async send<Result>(call: NodeCall<Result>, body: "repeatable" | "stream"): Promise<Result> {
     try {
@@ -94,10 +99,10 @@ export class CallDepth {
 }
 
 /**
- * A node's URL with the call's depth. That takes the place of the host, which no node reads. A header would reach the
- * origin, if a shard of an earlier release forwarded it with the client's headers.
+ * Encodes a call's depth in the host of a node's URL, which nodes otherwise ignore. A header would not do: a shard of
+ * an earlier release would forward it to the origin.
  */
 export const withDepth = (url: string, depth: number): string => url.replace(/\/\/[^/]*/, `//depth-${depth}.internal`);
 
-/** The depth of a request to a node. Edges report none. */
+/** Reads the depth that `withDepth` has put in a URL. Calls from edges carry none, and have depth 2. */
 export const depthOf = (url: string): number => Number(/^\w+:\/\/depth-(\d+)\./.exec(url)?.[1] ?? FIRST_DEPTH + 1);

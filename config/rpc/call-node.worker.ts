@@ -1,17 +1,17 @@
-// Sends a message to a node and reads the response, both as JSON. Two kinds of requests need more: those of clients,
-// whose bodies stream and which may go to another region (edge/upstream/reach.worker.ts), and those of the control API,
-// which reports why a node refused (control-plane/api/nodes.worker.ts).
+// Sends a message to a node and reads the response, both as JSON. Clients' requests do not use this, because they
+// stream and may go to another region (edge/upstream/reach.worker.ts). Nor does the control API, which reports why a
+// node refused (control-plane/api/nodes.worker.ts).
 
 import type { After } from "../runtime/time/timers.ts";
 import { within } from "../runtime/time/timers.worker.ts";
 import type { Node } from "./ports.worker.ts";
 
-/** The address of every node; the path is the node's own. */
+/** The base URL of calls to any node. Only the path matters. */
 export const NODE_URL = "http://node.internal";
 
 export interface NodeMessage {
   readonly path: string;
-  /** Posted as JSON. Without one the request is a GET. */
+  /** The body, which is posted as JSON. Without it, the request is a GET. */
   readonly message?: unknown;
   readonly timeoutMillis: number;
   readonly after: After;

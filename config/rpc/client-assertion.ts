@@ -1,20 +1,24 @@
-// How the local front door passes a client's address to an edge: one header with the address, a timestamp and a
-// signature with the cluster key. The format is defined here for both sides; signing and verifying need a platform's
-// HMAC and are in their shells. An edge ignores an address that is unsigned or old. Only the door of a run for tests
-// asserts a scheme, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
-// The header may be used more than once, because a team's own code may call Meridian several times for one request.
+// The header in which the local front door passes a client's address to an edge, with a timestamp, signed with the
+// cluster key. This file defines the format; each side signs or verifies with its own platform's HMAC. An edge ignores
+// an address that is unsigned or old. In tests, the front door may also assert a scheme. That never expires, because a
+// busy machine or a wrong clock must not change a request's URL. The header may be reused, because a team's own code
+// may call Meridian several times for one request.
 //
 // Meridian-Internal-Client: v1;<address>;<timestamp in ms>[;<scheme>];<base64url HMAC-SHA256>
 
-/** The header, in lower case. Data ports remove it from clients' requests if it does not verify. */
+/**
+ * The header in which the local front door asserts a client's address. It is removed from a request if it does not
+ * verify.
+ */
 export const CLIENT_HEADER = "meridian-internal-client";
 
 /**
- * The header in which a test tells its front door the scheme of a request. Other doors ignore it, and all remove it.
+ * The header in which a test tells its front door the scheme of a request. Outside tests it is ignored. It is never
+ * forwarded.
  */
 export const SCHEME_HEADER = "meridian-internal-scheme";
 
-/** What an assertion states. */
+/** What the local front door tells an edge about a client, under a signature. */
 export interface ClientAssertion {
   /** IPv4 or IPv6 in text form, without brackets or zone. */
   readonly address: string;
@@ -24,13 +28,13 @@ export interface ClientAssertion {
   readonly scheme?: "http" | "https" | undefined;
 }
 
-/** The scheme of this name; undefined if there is none. */
+/** `name` if it is "http" or "https", otherwise undefined. */
 export const schemeNamed = (name: unknown): ClientAssertion["scheme"] =>
   name === "http" || name === "https" ? name : undefined;
 
 /**
- * The text whose UTF-8 bytes are signed: HMAC-SHA256, keyed by the UTF-8 bytes of the cluster key as written. Its first
- * part makes signatures for other purposes with the same key invalid here.
+ * The text to sign with HMAC-SHA256. Both the text and the cluster key are taken as UTF-8. The prefix keeps signatures
+ * for other purposes from being valid here.
  */
 export const signedText = (assertion: ClientAssertion): string =>
   ["meridian-client-v1", ...partsOf(assertion)].join("|");

@@ -1,5 +1,6 @@
-// What the local launcher tells a region's process about the data centres that it emulates. The front door names the
-// data centre of each request, and a binding says where the edges' calls lead. Deployments read neither.
+// How a local region's process emulates several data centres. The front door names each request's data centre in a
+// header. A variable gives the place behind each binding, so that an edge's calls can be delayed by distance.
+// Deployments read neither.
 
 import type { Coordinates } from "../runtime/geo/regions.ts";
 
@@ -8,11 +9,9 @@ import type { Coordinates } from "../runtime/geo/regions.ts";
  */
 export const DATA_CENTRE_HEADER = "meridian-internal-data-centre";
 
-/** Where one binding leads. */
+/** The target of one of an emulated edge's bindings, and its place. */
 export interface Destination {
-  /**
-   * The binding that the edges call instead. If it is a link, it has the usual link's injected faults but no length.
-   */
+  /** The binding that emulated edges really call. It adds no delay, but injected faults still apply. */
   readonly binding: string;
   readonly place: Coordinates;
 }

@@ -1,7 +1,6 @@
 // The bindings and secrets of every Worker and Durable Object of Meridian. In production, wrangler.toml sets the
 // bindings and `wrangler secret put` the secrets; the local launcher sets everything, including those marked local.
 
-/** Bindings of the deployed script. */
 export interface Environment {
   readonly SHARD: DurableObjectNamespace;
   readonly HUB: DurableObjectNamespace;
@@ -20,15 +19,21 @@ export interface Environment {
   readonly MERIDIAN_CONNECTIONS?: string;
   /** Set by `meridian deploy`: this environment's routes (config/deployment/public-routes.ts). */
   readonly MERIDIAN_ROUTES?: string;
-  /** Set by `meridian deploy` while it adds a host (config/deployment/deployment-check.ts). */
+  /**
+   * The hash and expiry of a temporary API token, which `meridian deploy` sets while it adds a host
+   * (config/deployment/deployment-check.ts).
+   */
   readonly MERIDIAN_DEPLOY_TOKEN?: string;
   /** Local: the configuration (`compiledText` of config/version/compiled.ts), instead of the bundled one. */
   readonly MERIDIAN_CONFIG?: string;
-  /** In a local run: the JSON of its file's `FixedSettings`. */
+  /** Local: the digests of the settings that cannot change at run time, as the JSON of `FixedSettings`. */
   readonly MERIDIAN_FIXED_SETTINGS?: string;
-  /** Local: the name of its routes and origins, which does not depend on the release's defaults. */
+  /** Local: a hash that identifies the configured routes and origins, whatever the release's defaults are. */
   readonly MERIDIAN_SETTINGS_NAME?: string;
-  /** In a local region that has crashed after a reload: the JSON of `LinkedOrigins`. */
+  /**
+   * Local: the bindings that origins got through reloads (the JSON of `LinkedOrigins`). Set when a crashed region is
+   * restarted.
+   */
   readonly MERIDIAN_LINKED_ORIGINS?: string;
   /** Local: the region of this process. Absent in production, where one script serves all regions. */
   readonly MERIDIAN_REGION?: string;
@@ -36,7 +41,7 @@ export interface Environment {
    * Local: when this process was started, in milliseconds since 1970: earlier messages were meant for its predecessor.
    */
   readonly MERIDIAN_STARTED_AT?: string;
-  /** Local: where the bindings lead (`Destinations` of emulated-edges.ts). */
+  /** Local: the place behind each binding, for emulating distances (`Destinations` of emulated-edges.ts). */
   readonly MERIDIAN_DESTINATIONS?: string;
   /** Local: the code of the emulated data centre to which this environment belongs. */
   readonly MERIDIAN_DATA_CENTRE?: string;
@@ -49,9 +54,9 @@ export interface Environment {
 }
 
 /**
- * A binding whose name is computed. Undefined if the environment lacks it.
- * - ORIGIN_SHOP and so on (upper case, `_` for `-`) lead to an origin: another Worker, a client certificate, a Workers VPC
- *   or an R2 bucket. Local: a link, which leads there regardless of the URL's host.
+ * Looks up a binding by name; undefined if the environment lacks it.
+ * - ORIGIN_SHOP and so on (upper case, `_` for `-`) lead to an origin: another Worker, a client certificate, a Workers
+ *   VPC or an R2 bucket. Locally they reach the origin whatever the URL's host is.
  * - PEER_WEUR and so on are local, and lead to the other regions.
  * - The configuration names others, such as a bucket for logs.
  */

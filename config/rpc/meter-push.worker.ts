@@ -9,8 +9,8 @@ import { sleep } from "../runtime/time/timers.worker.ts";
 import type { Node } from "./ports.worker.ts";
 
 /**
- * `refused`: the meter will never accept it (another version, too large), so it is dropped. `unreachable`: retained for
- * a retry.
+ * The outcome of pushing counters to a meter. `refused`: the meter will never accept them (another version, too large),
+ * so they are dropped. `unreachable`: they are kept for a retry.
  */
 export type Pushed = "nothing" | "pushed" | "refused" | "unreachable";
 
@@ -18,8 +18,8 @@ export type Pushed = "nothing" | "pushed" | "refused" | "unreachable";
 const throttleState = new WeakMap<Counters, { pushedAt: number; isSetUp: boolean }>();
 
 /**
- * Pushes at once if there was no push within the last second; otherwise when that second is over, with all counts until
- * then. `waitUntil` keeps the isolate alive for it.
+ * Pushes counters to a meter at most once a second: at once, or else when that second is over, with all counts until
+ * then. `waitUntil` keeps the isolate alive for the push.
  */
 export function pushThrottled(
   counters: Counters,
@@ -45,8 +45,8 @@ export function pushThrottled(
 }
 
 /**
- * Sends the current push of the counters, if there is one, and acknowledges it. `to`: the recipient, which `node`
- * reaches; the meter unless given. `shard`: the shard that sends it, from which the meter collects from now on.
+ * Sends the pending counts to `node`, and marks them as delivered once it accepts them. `to` names the recipient, by
+ * default the meter. A sending shard passes its index as `shard`, so that the meter collects from it in future.
  * `acknowledged` is called with the response.
  */
 export async function pushCounters(

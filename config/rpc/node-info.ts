@@ -4,11 +4,11 @@
 import type { EpochMillis, Millis } from "../runtime/units.ts";
 
 export interface NodeInfo {
-  /** The version of the script that it runs; only a deployment has versions. */
+  /** The version of the script that the node runs. Only a deployment has versions. */
   readonly version?: string;
-  /** Identifies its isolate: nodes with the same one share memory. */
+  /** An id of the node's isolate. Nodes with the same id share memory. */
   readonly isolate: string;
-  /** The data centre that it runs in, by its IATA code; absent if it cannot be determined. */
+  /** The IATA code of the node's data centre; absent if it cannot be determined. */
   readonly colo?: string;
   /**
    * Whether the clock advances during a computation. On the platform, it stands still until the next input or output.
@@ -22,7 +22,6 @@ export interface NodeInfo {
   readonly computationMillis: Millis;
 }
 
-/** A node's clock. */
 export interface NodeTime {
   readonly now: EpochMillis;
 }

@@ -29,7 +29,9 @@ export async function respondWithNodeInfo(path: string, env: Environment, after:
   return path === "/facts" ? Response.json(await nodeInfo(env, after, ROUNDS)) : undefined;
 }
 
-/** A trial's site, and the origins that it reaches through a binding. Undefined for any other CDN. */
+/**
+ * The site's URL in a trial deployment, and the origins that it reaches through a binding. Undefined outside a trial.
+ */
 export function trialInfo(env: Environment): { site: string; boundOrigins: string[] } | undefined {
   if (boundAs(env, TRIAL_BINDING) === undefined) return undefined;
   const isBound = (name: string): boolean => boundAs(env, originBinding(name)) !== undefined;
@@ -40,8 +42,8 @@ export function trialInfo(env: Environment): { site: string; boundOrigins: strin
 }
 
 /**
- * Information about an edge. In a trial the edge computes nothing, because the Free plan gives it 10 ms of processor
- * time.
+ * Information about an edge. In a trial the edge skips the timed computation, because the Free plan gives it 10 ms of
+ * processor time.
  */
 export const edgeInfo = (env: Environment, after: After): Promise<NodeInfo> =>
   nodeInfo(env, after, trialInfo(env) === undefined ? ROUNDS : 0);
@@ -63,7 +65,7 @@ async function nodeInfo(env: Environment, after: After, rounds: number): Promise
   };
 }
 
-/** Rounds of the computation: 10 to 30 ms on an idle processor. */
+/** The iterations of the computation that a node times for its report: 10 to 30 ms on an idle processor. */
 const ROUNDS = 10_000_000;
 
 /** The result of the last computation. It is retained, so that the loop is not optimized away. */
@@ -93,7 +95,7 @@ const CACHE_TIMEOUT_MILLIS = millis(2_000);
 
 type CacheInfo = Pick<NodeInfo, "cacheApi" | "cacheOverwrite">;
 
-/** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other findings. */
+/** Tests the Cache API, with a timeout. Its calls cannot be aborted, and one that hangs must not delay the report. */
 function probeCache(host: string | undefined, after: After): Promise<CacheInfo> {
   return new Promise((resolve) => {
     const stopTimer = after(CACHE_TIMEOUT_MILLIS, () => resolve({ cacheApi: "fails" }));
@@ -101,18 +103,24 @@ function probeCache(host: string | undefined, after: After): Promise<CacheInfo> 
   });
 }
 
-/** The key is on a host of the zone, as the platform advises. It avoids the default cache, which `fetch` shares. */
+/**
+ * Tests the Cache API with a random key on a host of the zone, as the platform advises. It avoids the default cache,
+ * which `fetch` shares.
+ */
 async function tryCache(host = "localhost"): Promise<CacheInfo> {
   const key = `https://${host}/${crypto.randomUUID()}`;
   try {
     return await observeCache(await caches.open("meridian-diagnosis"), key);
   } catch {
-    // The error is the result.
+    // The failure is what the test reports.
     return { cacheApi: "fails" };
   }
 }
 
-/** Writes and overwrites `key`, and reads it after each. The first read lets the cache keep the old response nearby. */
+/**
+ * Tests whether a cache returns a write, and then an overwrite, at once. The first read gives the cache a chance to
+ * keep the old response nearby.
+ */
 export async function observeCache(cache: Pick<Cache, "put" | "match" | "delete">, key: string): Promise<CacheInfo> {
   const isReadBack = async (text: string): Promise<boolean> => {
     await cache.put(key, new Response(text, { headers: { "cache-control": "max-age=60" } }));

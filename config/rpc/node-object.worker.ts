@@ -1,8 +1,8 @@
-// What shards, hubs and meters share as Durable Objects: each knows the depth of its newest request, and all its calls
-// to other nodes are bounded by that (call-depth.ts). The object's `env` carries the bound to `nodesOf`, so an object
-// must use its own `this.env`, and never keep it where other objects of the isolate find it.
-// An object has one set of timers. It takes a request, an alarm or the response to a call only once no timer holds its
-// clock back, so it never dates a message before its arrival (config/runtime/time/timers.ts).
+// The base class of shards, hubs and meters. It limits the depth of an object's calls to other nodes (call-depth.ts).
+// `nodesOf` finds that limiter in the object's `env`, so an object must use its own `this.env`, and never share it with
+// other objects of the isolate.
+// An overdue timer can hold a deployed object's clock back (config/runtime/time/timers.ts). So requests, alarms and
+// responses to calls wait until the clock has caught up, and no message is dated before its arrival.
 
 import { DurableObject } from "cloudflare:workers";
 import type { After, Timers } from "../runtime/time/timers.ts";
@@ -45,12 +45,12 @@ export abstract class NodeObject extends DurableObject<Environment> {
   /** Responds to a request from another node. */
   protected abstract respond(request: Request): Promise<Response>;
 
-  /** Has `work` run at `at` or soon after, even if this instance is gone by then. Replaces an earlier time. */
+  /** Schedules `work` for `at` or soon after, even if this instance is gone by then. Replaces any time set before. */
   protected workAt(at: EpochMillis): void {
     this.#alarm.set(at);
   }
 
-  /** What the object does by its alarm. It may run early, or when there is nothing to do. */
+  /** The task that the object's alarm runs. It may run early, or when there is nothing to do. */
   protected work(): Promise<void> {
     return Promise.resolve();
   }

@@ -23,7 +23,8 @@ let bundled: string | undefined;
 let compiled: (CompiledConfig & { readonly source: string }) | undefined;
 
 /**
- * Takes over the configuration that the script contains (`compiledText`). Its entry calls this before anything else.
+ * Registers the configuration that is built into the script (`compiledText`). The script's entry point calls this
+ * first.
  */
 export function useBundled(text: string): void {
   bundled = text;
@@ -32,7 +33,7 @@ export function useBundled(text: string): void {
 /** The compiled configuration, which is version 0. Throws if there is none, which is a bug. */
 export const configOf = (env: Environment): Config => compiledFor(env).config;
 
-/** The same as it is written, without defaults. */
+/** The compiled configuration as it was written, without defaults. */
 export const writtenConfigOf = (env: Environment): ConfigInput => compiledFor(env).written;
 
 /** The environments of wrangler.toml; none unless the script is built for a deployment. */
@@ -56,9 +57,9 @@ export const ownRegion = (env: Environment): RegionId | undefined =>
 /**
  * The name of a Durable Object, `hub:weur`, `shard:weur:3` or, from the second generation on, `shard:weur:3:g2`; it
  * contains all that the object must know about itself. **Decided: hubs and meters have no generation.** While a
- * deployment spreads, old nodes would use the old hub and new ones the new. Each would wait only for the shards that it
- * leased to itself, and report purges as complete too early. Shards of two generations are safe, because both get their
- * leases and purges from the same hub.
+ * deployment spreads, old nodes would use the old hub and new ones the new. Each hub would wait only for the shards to
+ * which it granted leases, and report purges as complete too early. Shards of two generations are safe, because both
+ * get their leases and purges from the same hub.
  */
 function objectName(kind: Kind, region: RegionId, index: number | undefined, generation: number): string {
   if (index === undefined) return `${kind}:${region}`;
@@ -81,26 +82,35 @@ export const deploymentName = (env: Environment): string =>
 
 const CALLS = Symbol("the calls of an object");
 
-/** An object's own environment: the same bindings, and `calls` for every call to a node that is found with it. */
+/**
+ * A Durable Object's own view of `env`. Calls to nodes that are looked up with it go through `calls`, which limits
+ * their depth.
+ */
 export const withCalls = (env: Environment, calls: Pick<CallDepth, "send">): Environment =>
   Object.create(env, { [CALLS]: { value: calls } });
 
 const PROBE = "probe:";
 
-/** Whether an object of the meters' class is a probe (edge/serve/probe.worker.ts). */
+/** Whether an object's name is that of a probe, which shares the meters' class (edge/serve/probe.worker.ts). */
 export const isProbeName = (name: string | undefined): boolean => name?.startsWith(PROBE) === true;
 
-/** An object of one run of the probes, placed like the region's nodes. Calls to it are not bounded or repeated. */
+/**
+ * A Durable Object for one run of `doctor`'s probes, placed like the region's nodes. Calls to it have no depth limit
+ * and are not retried.
+ */
 export const probeObject = (env: Environment, region: RegionId, index: number, run: string): Node => ({
   fetch: callerOf(env, "meter", region, () => `${PROBE}${region}:${index}:${run}`),
 });
 
 const WARMER = "warmer";
 
-/** Whether an object of the meters' class is a warmer (edge/serve/warmer.worker.ts). */
+/** Whether an object's name is that of a warmer, which shares the meters' class (edge/serve/warmer.worker.ts). */
 export const isWarmerName = (name: string | undefined): boolean => name?.startsWith(`${WARMER}:`) === true;
 
-/** One of a region's warmers, placed like its nodes. Calls to it are not repeated. */
+/**
+ * One of the Durable Objects that refill a region's cache after a purge, placed like its nodes. Calls to it are not
+ * retried.
+ */
 export function warmerOf(env: Environment, region: RegionId, index: number): Node {
   if ((ownRegion(env) ?? region) !== region) return peer(env, WARMER, region, index);
   return { fetch: callerOf(env, "meter", region, () => `${WARMER}:${region}:${index}`) };
@@ -113,7 +123,7 @@ function callerOf(
   named: (generation: number) => string,
 ): Node["fetch"] {
   const namespace = env[NAMESPACES[kind]];
-  // The local run has no places to choose from.
+  // Jurisdictions and generations apply only to deployments.
   const placement = ownRegion(env) === undefined ? configOf(env).regions[region] : undefined;
   const { jurisdiction, generation } = placement ?? { generation: 1 };
   const placed = jurisdiction === undefined ? namespace : within(namespace, jurisdiction as DurableObjectJurisdiction);
@@ -125,7 +135,7 @@ function callerOf(
 
 function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
   const call = callerOf(env, kind, region, (generation) => objectName(kind, region, index, generation));
-  // An edge has no bound: its depth is constant.
+  // Undefined at an edge, whose depth is constant and needs no limit.
   const calls: Pick<CallDepth, "send"> | undefined = Reflect.get(env, CALLS);
   const send = (url: string, init?: RequestInit): Promise<Response> =>
     calls?.send((depth) => call(withDepth(url, depth), init), isStream(init) ? "stream" : "repeatable") ??
@@ -134,8 +144,8 @@ function ownObject(env: Environment, kind: Kind, region: RegionId, index?: numbe
 }
 
 /**
- * Whether a message may be sent again if the object restarts. The sender decides that for clients' requests
- * (edge/upstream/reach.worker.ts). Of our own messages, a second purge is harmless, and all others have no second effect.
+ * Whether a message may be retried if the object restarts. Internal messages may: a repeated purge is harmless, and all
+ * others are idempotent. For clients' requests, the sender decides (edge/upstream/reach.worker.ts).
  */
 const mayArriveTwice = (url: string, init?: RequestInit): boolean => !url.endsWith("/request") && !isStream(init);
 

@@ -6,7 +6,10 @@ import { routesIn } from "../deployment/public-routes.ts";
 import type { Environment } from "./environment.worker.ts";
 import { builtEnvironments } from "./nodes.worker.ts";
 
-/** `host` is that of the client's request. The routes from `meridian deploy` come first, because they need no host. */
+/**
+ * The running deployment's routes and bindings. `host`, from the client's request, helps to pick the environment.
+ * Routes that `meridian deploy` has recorded take precedence, because they do not depend on it.
+ */
 export function deployedAs(env: Environment, host: string | undefined): BuiltEnvironment {
   const own = ownEnvironment(builtEnvironments(env), env.MERIDIAN_CONTROL_HOST, host) ?? { routes: [], bindings: {} };
   return env.MERIDIAN_ROUTES === undefined ? own : { ...own, routes: routesIn(env.MERIDIAN_ROUTES) };

@@ -11,24 +11,25 @@ import { ownCopy } from "../runtime/own-copy.ts";
 import { MiB } from "../runtime/units.ts";
 
 /**
- * Nonces that are remembered for twice a signature's maximum age, with 140 bytes each. Beyond it requests are refused,
- * since a replay must never be accepted.
+ * The most nonces that a process remembers, at 140 bytes each, for twice a signature's maximum age. Further requests
+ * are refused, since a replay must never be accepted.
  */
 export const PEER_NONCES = 65_536;
-/** A message with a signed digest is read whole for the check: the largest purge set fits, an endless body does not. */
+/**
+ * The largest signed body between local processes, which is buffered to check its digest. The largest purge set fits.
+ */
 export const INTERNAL_BODY_BYTES = 16 * MiB;
 
 const HEADER = "meridian-internal-signature";
 /** The version of the signed text; any other is refused, because local processes are started together. */
 const VERSION = "v2";
-/** Replaces the digest of a streamed body. */
+/** Stands in the signature in place of a digest if the body is streamed. */
 const STREAM = "stream";
 /** The one path whose body may stream: a tier's request, with a client's upload. */
 const STREAMING_PATH = "/request";
 const encoder = new TextEncoder();
 const keys = new Map<string, Promise<CryptoKey>>();
 
-/** Why a request from a peer was refused. */
 export type PeerRefusal = "unsigned" | "malformed" | "expired" | "replayed" | "forged" | "undigested" | "too-large";
 
 /** The process that verifies: its region, and its start time in milliseconds since 1970. */
@@ -73,9 +74,9 @@ interface PeerMessage {
   readonly headers: Headers;
 }
 
-/** The parts of a signature that it covers itself. */
+/** The values that travel in the signature header and are themselves signed. */
 interface Seal {
-  /** When it was signed, in milliseconds since 1970. */
+  /** When the request was signed, in milliseconds since 1970. */
   readonly stamp: string;
   readonly nonce: string;
   readonly digest: string;
@@ -123,7 +124,7 @@ export class Nonces {
       this.#seen.delete(old);
     }
     if (this.#seen.has(nonce) || this.#seen.size >= PEER_NONCES) return false;
-    // Otherwise each nonce would keep its message's whole signature in memory.
+    // Without the copy, the substring would keep the whole signature header in memory.
     this.#seen.set(ownCopy(nonce), now);
     return true;
   }

@@ -1,6 +1,6 @@
-// What an edge remembers between requests. Deployed, an isolate has one edge. In the local run it has one more for each
-// emulated data centre (edge/local/data-centres.worker.ts). Each of those has an environment of its own, and its
-// memory ends with that.
+// Keeps an edge's state between requests. A deployed isolate has one edge. In the local run it has one more for each
+// emulated data centre (edge/local/data-centres.worker.ts). Each emulated edge has its own `env`, and its state is
+// freed with that object.
 
 import type { Environment } from "./environment.worker.ts";
 

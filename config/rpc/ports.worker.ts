@@ -1,8 +1,8 @@
-// The one port between nodes: an object that responds to requests. In production a node is a Durable Object stub;
-// locally another region's node is an HTTP service binding to that region's process. Callers do not depend on which. A
-// call that may arrive twice is repeated once if its object was restarting, and never if it is overloaded. Cloudflare
-// itself repeats a call that did not reach its object, for up to ten seconds. A refusing region can therefore look like
-// a silent one, so every caller has its own timeout.
+// The interface for all calls between nodes. In production a node is a Durable Object stub; locally another region's
+// node is an HTTP service binding to that region's process. Callers do not depend on which. A call that is safe to
+// repeat is retried once if its object was restarting, and never if it is overloaded. Cloudflare itself repeats a call
+// that did not reach its object, for up to ten seconds. A refusing region can therefore look like a silent one, so
+// every caller has its own timeout.
 
 import type { RegionId } from "../runtime/geo/regions.ts";
 

@@ -1,6 +1,6 @@
-// The probes of `POST /v1/diagnosis/probes`: what they request, and what they saw. They settle what the platform's
-// documentation leaves open. These are observations only; `meridian doctor` evaluates them.
-// `POST /v1/diagnosis/origins` uses the same objects to time origins.
+// The requests and results of `POST /v1/diagnosis/probes`, which measures behaviour that the platform's documentation
+// leaves open. `meridian doctor` evaluates the results. `POST /v1/diagnosis/origins` uses the same Durable Objects to
+// time origins.
 
 import type { RegionId } from "../runtime/geo/regions.ts";
 
@@ -36,15 +36,15 @@ export const PROBED_HEADERS = [
 
 export interface ProbedResponse {
   readonly status: number;
-  /** By lower-case name. */
+  /** The response's `PROBED_HEADERS`, by lower-case name. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
 export type ProbedReply = ProbedResponse | ProbeError;
 
 /**
- * The requests for each URL, in this order. The command line sends the same ones to the origin itself. Only the last accepts
- * an encoding, because a conversion weakens entity tags. Earlier releases do not send that one.
+ * The requests that a probe sends for each URL, in order. The command line sends the same ones directly to the origin.
+ * Only the last accepts an encoding, because re-encoding weakens ETags. Earlier releases omit the last.
  */
 export const PROBE_REQUESTS = [
   { name: "GET", method: "GET", headers: { "accept-encoding": "identity" } },
@@ -55,64 +55,72 @@ export const PROBE_REQUESTS = [
 ] as const;
 
 export interface UrlProbe {
-  /** One for each of `PROBE_REQUESTS`, up to the first error. */
+  /** One reply for each of `PROBE_REQUESTS`, up to the first error. */
   readonly replies: ProbedReply[];
   /**
-   * Whether a request returned to an edge of this deployment. Absent if the origin is not fetched by a name of
-   * the site, and in earlier releases.
+   * Whether a request for the origin looped back to an edge of this deployment. Absent unless the origin is fetched
+   * under one of the site's names, and in earlier releases.
    */
   readonly returned?: boolean | undefined;
   /**
-   * For an origin whose `host` needs the platform's `resolveOverride`: two GETs with it, and one without. They carry no
-   * secret.
+   * The replies to two GETs with the platform's `resolveOverride` and one without, if the origin's `host` needs that
+   * option. These GETs carry no secret.
    */
   readonly override?: { readonly with: ProbedReply[]; readonly without: ProbedReply } | undefined;
 }
 
-/** How far calls got, and the error that ended them. Without one, the probe stopped by itself. */
+/** How many calls a probe managed, and the error that stopped it. Without an error, the probe reached its own limit. */
 export interface ProbedCalls {
   readonly reached: number;
   readonly error?: string | undefined;
 }
 
-/** What an object's clock showed after a computation had made a timer of 1 ms late. All count from the timer's start. */
+/**
+ * Readings of a Durable Object's clock after a computation has delayed a timer of 1 ms. All count from the timer's
+ * start.
+ */
 export interface ProbedClock {
-  /** In the timer's callback. */
+  /** The clock's reading in the late timer's callback. */
   readonly inTimerMillis: number;
-  /** In the next event, after a second overdue timer was cleared. */
+  /** The clock's reading in the event after the timer's callback, once a second overdue timer is cleared. */
   readonly afterTimerMillis: number;
-  /** After a call to another object, less the time of such a call. */
+  /**
+   * The time that has really passed: the clock's reading after a call to another object, minus the duration of a call.
+   */
   readonly passedMillis: number;
 }
 
 export interface ProbeResults {
-  /** One for each sample. */
+  /** Several samples of how an object's clock behaves when a timer is late. */
   readonly clock: ProbedClock[] | ProbeError;
-  /** Nested calls. It counts invocations, including the Worker's own. */
+  /** How deeply calls could be nested, in invocations, including the Worker's own. */
   readonly chain: ProbedCalls | ProbeError;
-  /** Round trips between two objects, one after another. */
+  /** How many consecutive round trips two objects could make. */
   readonly roundTrips: ProbedCalls | ProbeError;
   /** Of `LIMITS.probeBurst` calls from one object to another, how many arrived before any got a response. */
   readonly callsAtOnce: number | ProbeError;
-  /** When the responses to as many concurrent HEADs for the last URL arrived, in milliseconds. */
+  /** When each response to `LIMITS.probeBurst` concurrent HEADs for the last URL arrived, in milliseconds. */
   readonly fetchMillis: number[] | ProbeError;
-  /** Each of these two bursts was charged to two requests. Releases up to 0.20.0 charge one. */
+  /**
+   * Set if two incoming requests each sent half of the bursts behind `callsAtOnce` and `fetchMillis`. That tells a
+   * limit per request from one per object. Absent up to release 0.20.0.
+   */
   readonly splitsBursts?: true;
-  /** In the order of the request. */
+  /** The result for each probed URL, in the order requested. */
   readonly urls: (UrlProbe | ProbeError)[];
 }
 
 /** How an origin responded to consecutive HEADs. The first, which opens the connection, is not timed. */
 export interface HeadTimes {
   readonly status: number;
-  /** Whether a cache gave one of the responses. It may run on the origin's own machine. */
+  /** Whether any response came from a cache, which may be on the origin's own machine. */
   readonly isCached: boolean;
   readonly headMillis: number[];
 }
 
 export type RegionTimes = { readonly region: RegionId } & (HeadTimes | ProbeError);
 
-/** An origin's times from each region that may be its shield. */
+/** An origin's response times from each region that may be its shield. */
 export interface OriginTimes {
   /** The origin's name in the configuration. */
   readonly origin: string;

@@ -3,13 +3,25 @@
 import type { Environment } from "./environment.worker.ts";
 import { ownRegion } from "./nodes.worker.ts";
 
-/** How long a meter waits before it collects counts from active shards and writes: the most that a crash can lose. */
+/**
+ * How long a meter waits before it collects counts from active shards and saves them. A crash loses at most this
+ * period.
+ */
 const METER_COLLECT_MILLIS = 5_000;
-/** An edge that sent no counts along with a request for this long pushes them. The platform ends it after 30 s. */
+/**
+ * How long an edge waits for a request to carry its counts before it pushes them itself. The platform ends background
+ * work after 30 s.
+ */
 export const EDGE_QUIET_MILLIS = 20_000;
-/** How long the count of a request may take to reach a deployment's meter: both times, and one collection to spare. */
+/**
+ * How long a request's count may take to reach a deployed meter: the edge's wait, the meter's wait, and one collection
+ * to spare.
+ */
 export const COUNTS_DEPLOYED_MILLIS = EDGE_QUIET_MILLIS + 2 * METER_COLLECT_MILLIS;
-/** Both times in the local run, where requests are few and free, and people wait for their counts. */
+/**
+ * How long both edges and meters wait to pass on counts in the local run. Requests are few and free there, and people
+ * are watching.
+ */
 const COUNTS_LOCAL_MILLIS = 1_000;
 
 /** How long a meter waits before it collects counts from shards, in milliseconds. */

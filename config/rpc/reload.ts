@@ -1,13 +1,16 @@
-// What the local launcher tells a running region after a file was saved. Deployments use none of this.
-// A process cannot get new bindings, so it starts with spare links, which the launcher leads to origins that are new or
+// What the local launcher tells a running region after a file was saved. Deployments use none of this. A process cannot
+// get new bindings, so it starts with spare ones, called links. The launcher points these at origins that are new or
 // have moved.
 
-/** The path at which a region's control port takes its `LinkedOrigins`. */
+/** The path on a region's control port to which the launcher posts `LinkedOrigins`. */
 export const LINKS_PATH = "/links";
-/** The path at which a region's edges fetch the version at once. The response is the version that they then use. */
+/**
+ * The path that makes a local region's edges fetch the current version of the configuration at once. The response names
+ * that version.
+ */
 export const RENEW_PATH = "/renew";
 
-/** The binding of each origin's link, by `linkKey`. */
+/** The spare binding that the local launcher has assigned to each origin, by `linkKey`. */
 export type LinkedOrigins = Readonly<Record<string, `ORIGIN_${string}`>>;
 
 interface Address {
@@ -15,17 +18,23 @@ interface Address {
   readonly host?: string | undefined;
 }
 
-/** It includes the address, so that a request under the version before still reaches the origin before. */
+/**
+ * An origin's key in `LinkedOrigins`. It includes the address, so that a request under the previous version still
+ * reaches the previous server.
+ */
 export const linkKey = (name: string, { url, host = "" }: Address): string => `${name} ${url} ${host}`;
 
 let linked: LinkedOrigins | undefined;
 
-/** Replaces the links that this isolate knows. */
+/** Replaces this isolate's table of the origins' bindings. */
 export function setLinkedOrigins(origins: LinkedOrigins): void {
   linked = origins;
 }
 
-/** The binding that an origin got by a reload. `atStart`: the JSON of `LinkedOrigins` that the process started with. */
+/**
+ * The binding that a reload of the configuration has assigned to an origin, if any. `atStart` is the JSON of the
+ * process's initial `LinkedOrigins`.
+ */
 export function linkedBinding(
   atStart: string | undefined,
   name: string,

@@ -1,7 +1,7 @@
-// A Durable Object's only alarm, shared by the object's own work and by calls that wait for a new chain
-// (call-depth.ts). Invariant: while the work is due or running, the platform has an alarm set or a handler running, and
-// so repeats the work after a crash. The platform runs one handler at a time. So a handler whose work is still running
-// returns when calls need an alarm, and the next handler waits for that work instead.
+// Shares a Durable Object's only alarm between its scheduled work and outgoing calls that need an alarm to reset their
+// depth (call-depth.ts). Invariant: while the work is due or running, an alarm is set or a handler is running, so the
+// platform repeats the work after a crash. The platform runs one handler at a time. So when calls need an alarm, the
+// running handler returns early, and the next one waits for the unfinished work.
 
 import { addMillis, type EpochMillis, epochMillis, millis } from "../runtime/units.ts";
 
@@ -9,17 +9,17 @@ export interface AlarmPorts {
   now(): EpochMillis;
   /** Sets the platform's alarm, replacing an earlier one. */
   setAlarm(at: EpochMillis): void;
-  /** The object's own work. It may run early, and must be harmless if there is nothing to do. */
+  /** The object's scheduled task. It may run early, and must be harmless if there is nothing to do. */
   work(): Promise<void>;
 }
 
 export class SharedAlarm {
   readonly #ports: AlarmPorts;
-  /** When the work is due. An earlier instance may have set an alarm for it, so the first alarm runs it. */
+  /** When the work is due. Initially it is due at once, because an earlier instance may have set an alarm for it. */
   #dueAt: EpochMillis | undefined = epochMillis(0);
-  /** The platform's alarm is set for waiting calls. */
+  /** Whether the alarm is currently set for delayed calls rather than for the work. */
   #isBorrowed = false;
-  /** Work whose end no handler has seen. */
+  /** The work in progress, until an alarm handler has seen it finish. */
   #running: Promise<void> | undefined;
   #endHandler = (): void => undefined;
 
@@ -27,13 +27,13 @@ export class SharedAlarm {
     this.#ports = ports;
   }
 
-  /** Has the work run at `at` or soon after, replacing an earlier time. */
+  /** Schedules the work for `at` or soon after. Replaces any time set before. */
   set(at: EpochMillis): void {
     this.#dueAt = at;
     if (!this.#isBorrowed) this.#ports.setAlarm(at);
   }
 
-  /** Has the alarm fire now, without changing when the work runs. */
+  /** Fires the alarm at once, without changing when the work runs. */
   borrow(): void {
     if (this.#isBorrowed) return;
     this.#isBorrowed = true;
@@ -42,7 +42,7 @@ export class SharedAlarm {
     this.#endHandler();
   }
 
-  /** The platform's handler. Rejects if the work does, so that the platform retries it. */
+  /** Handles the alarm. Rejects if the work does, so that the platform retries it. */
   async fired(): Promise<void> {
     const dueAt = this.#dueAt;
     const isDue = !this.#isBorrowed || (dueAt !== undefined && dueAt <= this.#ports.now());

@@ -11,7 +11,7 @@ import { within } from "../runtime/time/timers.worker.ts";
 import type { ReceiverSecret } from "../schema/telemetry-schema.ts";
 import { type Environment, secretNamed } from "./environment.worker.ts";
 
-/** Redirects of a receiver that one delivery follows. */
+/** The most redirects that one delivery follows. */
 const EXPORT_REDIRECTS = 3;
 
 /**
@@ -20,23 +20,25 @@ const EXPORT_REDIRECTS = 3;
  */
 export const gzip = (text: string): Uint8Array => gzipSync(new TextEncoder().encode(text), { level: 1 });
 
-/** What became of a batch. */
+/** The outcome of sending a batch of telemetry. */
 export type Delivery =
   | { readonly kind: "sent"; readonly partly?: PartialSuccess | undefined }
-  /** The receiver will never accept it. */
+  /** The receiver will never accept the batch. */
   | { readonly kind: "dropped"; readonly status: number }
-  /** The receiver may accept it later. */
+  /** The receiver may accept the batch later. */
   | { readonly kind: "failed"; readonly problem: string; readonly retryAfterMillis?: number };
 
 /** How to read the responses of one kind of receiver. */
 export interface ReceiverProtocol {
   /** The statuses after which the same batch may succeed. */
   readonly retried: readonly number[];
-  /** Absent if the body of a success means nothing. */
+  /** Reads from a successful response which items were rejected. Absent if this kind of receiver does not say. */
   readonly partialSuccessOf?: (body: string) => PartialSuccess | undefined;
 }
 
-/** Where the runtime alone would throw for a failed connection, Cloudflare's network responds with one of these. */
+/**
+ * Whether a status is one by which Cloudflare's network reports a failed connection, where workerd alone would throw.
+ */
 const isFailedConnection = (status: number): boolean => status >= 520 && status <= 530;
 
 /** Posts a compressed text, and waits for at most `exportSendMillis`. Never rejects. */
@@ -77,7 +79,7 @@ async function deliveryOf(response: Response, { retried, partialSuccessOf }: Rec
   return { kind: "failed", problem: `the answer has the status ${status}`, retryAfterMillis };
 }
 
-/** As much of a body as may be read, and as arrives. */
+/** Reads a body as text, until it ends, breaks off or exceeds `exportResponseCharacters.read`. */
 async function beginningOf({ body }: Response): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";
