@@ -6,8 +6,8 @@
 import { HOP_BY_HOP, whyReserved } from "./reserved-headers.ts";
 
 /**
- * Names that other software uses for the client's address and host: from clients they are claims, from Meridian they
- * are trustworthy.
+ * Headers in which other software expects the client's address or host. A client could forge them, but an action may
+ * set them.
  */
 const CLIENT_INFO_NAMES: ReadonlySet<string> = new Set([
   "x-host",

@@ -12,13 +12,18 @@ import { whyNotOnResponses, whyNotSent, whyNotTaken } from "./action-headers.ts"
 import { hostPattern } from "./route-parts.ts";
 import { cookieName, countryList, distinctHeaders, headerName, headerNameUnless, rule, secretName } from "./rules.ts";
 
-/** Redirects of paths in one route: all pages of a site that has moved. They are looked up, not tried in turn. */
+/**
+ * The most path redirects in one list: enough for all pages of a site that has moved. They are looked up, not tried in
+ * turn.
+ */
 export const REDIRECT_PATHS = 20_000;
-/** Networks in one list of `access`. They are looked up too, but each instance of the Worker first sorts them. */
+/**
+ * The most networks in one list of `access`. Lookups are fast, but each instance of the Worker first sorts the list.
+ */
 export const ACCESS_NETWORKS = 5_000;
-/** Characters of a header value that an action sets: what common servers accept in one line, with a margin. */
+/** The maximum length of a header value that an action sets: what common servers accept in one line, with a margin. */
 export const ACTION_VALUE_CHARACTERS = 1_024;
-/** One custom error page. It is part of the configuration, so images stay outside. */
+/** The maximum length of one custom error page. It is part of the configuration, so images must be linked. */
 export const ERROR_PAGE_CHARACTERS = 16 * KiB;
 
 const headerValue = z
@@ -27,11 +32,10 @@ const headerValue = z
   .max(ACTION_VALUE_CHARACTERS);
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).min(1).max(LIMITS.actionRules);
 const status = z.int().min(100).max(599);
-/** Headers by name, each with its value. */
 const headerRecord = <Value extends z.ZodType>(whyNot: Parameters<typeof headerNameUnless>[0], value: Value) =>
   z.record(headerNameUnless(whyNot), value).superRefine(distinctHeaders).optional();
 
-/** Headers of the origin's request: a constant, or information about the client that Meridian knows. */
+/** The value that an action gives a request header: a constant, or a property of the client, such as its country. */
 const requestValue = z.union([
   headerValue,
   z.strictObject({ client: z.enum(["country", "device", "address", "scheme", "host"]) }),
@@ -87,7 +91,7 @@ const hasItsStar = rule(
     to.includes("*") && !from.endsWith("*") ? 'must have no "*", since `from` has none' : undefined,
   "to",
 );
-/** Claims that say for whom a token is: RFC 9068 section 2.2, and OpenID Connect Core section 2 for `azp`. */
+/** The JWT claims that name a token's recipient: RFC 9068 section 2.2, and OpenID Connect Core section 2 for `azp`. */
 const RECIPIENT_CLAIMS = ["client_id", "azp", "aud"] as const;
 const namesRecipient = rule(
   ({ audience, claims = {} }: { readonly audience?: string | undefined; readonly claims?: object | undefined }) =>
@@ -126,24 +130,25 @@ export const actionsSchema = z.strictObject({
     })
     .optional(),
   /**
-   * Visitors enter at a rate that the origin bears. The others wait on a page, and enter in the order of their arrival.
+   * Admits visitors at a rate that the origin can handle. The others wait on a page, and enter in the order of their
+   * arrival.
    */
   waitingRoom: z
     .strictObject({
-      /** New visitors in all regions together. */
+      /** How many new visitors may enter each minute, in all regions together. */
       visitorsPerMinute: z.int().min(1).max(1_000_000),
       /** How long a visitor may be idle before it has to wait again. */
       minutes: z.int().min(1).max(1_440).default(15),
-      /** An HTML page; `{{wait}}` becomes "40 seconds" or "12 minutes". */
+      /** The HTML of the waiting page; `{{wait}}` becomes "40 seconds" or "12 minutes". */
       page: z.string().min(1).max(ERROR_PAGE_CHARACTERS).optional(),
     })
     .optional(),
   /** Redirects, sent by the edge without contacting the origin. */
   redirect: z
     .strictObject({
-      /** http:// to https://; ignored in the local run, which has no https. */
+      /** Redirects http:// to https://. The local run has no https, and ignores this. */
       https: z.boolean().default(false),
-      /** From these hosts to the canonical one. */
+      /** Redirects the hosts in `from` to the host `to`. */
       hosts: z
         .strictObject({
           from: list(z.string().regex(new RegExp(`^(?:${HOST})$`), "a lower-case host without scheme, port or path")),
@@ -156,7 +161,9 @@ export const actionsSchema = z.strictObject({
         })
         .refine(({ from, to }) => !from.includes(to), { error: "must not be one of `from`", path: ["to"] })
         .optional(),
-      /** The first that matches: `from` is a path or ends in `*`, whose text takes the place of the `*` in `to`. */
+      /**
+       * Redirects by path; the first match applies. If `from` ends in `*`, the matched text replaces the `*` in `to`.
+       */
       paths: z
         .array(
           z
@@ -181,7 +188,10 @@ export const actionsSchema = z.strictObject({
    */
   cors: z
     .strictObject({
-      /** `https://app.example`, or `https://*.example.com` for its subdomains. */
+      /**
+       * The sites whose scripts may read responses: `https://app.example`, or `https://*.example.com` for its
+       * subdomains.
+       */
       origins: z.union([
         z.literal("any"),
         list(
@@ -217,11 +227,11 @@ export const actionsSchema = z.strictObject({
     .strictObject({
       /** The name of the secret that has the password. While that is not set, nobody gets in. */
       secret: secretName,
-      /** Only these hosts need it: exact, or `*.example.com` for its subdomains. By default all do. */
+      /** The hosts that need the password: exact, or `*.example.com` for its subdomains. By default all do. */
       hosts: list(hostPattern).optional(),
     })
     .optional(),
-  /** Only URLs with a valid signature are served: keys by their ids, each the name of a secret in the environment. */
+  /** Only URLs with a valid signature are served. `keys` maps each key's id to the name of the secret that holds it. */
   signed: z
     .strictObject({
       keys: z
@@ -254,9 +264,14 @@ export const actionsSchema = z.strictObject({
     })
     .superRefine(namesRecipient)
     .optional(),
-  /** Another path for the origin; the first that matches. Keys and purges use the client's path. */
+  /**
+   * Changes the path that the origin receives; the first match applies. Cache keys and purges use the client's path.
+   */
   rewrite: list(z.strictObject({ from: path, to: rewritten }).superRefine(hasItsStar)).optional(),
-  /** Headers of the request: `remove` as if the client had not sent them, `set` and `add` towards the origin. */
+  /**
+   * Changes request headers. `remove` acts as if the client had not sent them. `set` and `add` apply to the origin's
+   * request.
+   */
   request: z
     .strictObject({
       remove: list(headerNameUnless(whyNotTaken)).optional(),
@@ -264,7 +279,9 @@ export const actionsSchema = z.strictObject({
       add: headerRecord(whyNotSent, requestValue),
     })
     .optional(),
-  /** Headers of the response to the client, cached or not, and of Meridian's own redirects and errors. */
+  /**
+   * Changes the headers that clients get, on cached and uncached responses, and on Meridian's own redirects and errors.
+   */
   response: z
     .strictObject({
       remove: list(headerNameUnless((name) => whyNotOnResponses(name, "remove"))).optional(),
@@ -272,18 +289,16 @@ export const actionsSchema = z.strictObject({
       add: headerRecord((name) => whyNotOnResponses(name, "add"), headerValue),
     })
     .optional(),
-  /**
-   * Bodies that replace those of errors, the origin's and Meridian's: `{{status}}` and `{{request-id}}` are filled in.
-   */
+  /** Your own pages for the origin's and Meridian's errors. `{{status}}` and `{{request-id}}` are filled in. */
   errorPages: list(
     z.strictObject({
-      /** Codes from 400, or all of "4xx" or "5xx". */
+      /** The statuses that get this page: codes from 400, "4xx" or "5xx". */
       statuses: list(z.union([status.min(400), z.enum(["4xx", "5xx"])])),
-      /** Its media type. */
+      /** The page's media type. */
       contentType: headerValue
         .regex(/^[a-z]+\/[a-z0-9.+-]+(?:;.*)?$/, 'a media type, such as "text/html; charset=utf-8"')
         .default("text/html; charset=utf-8"),
-      /** The page. */
+      /** The page's content. */
       body: z.string().min(1).max(ERROR_PAGE_CHARACTERS),
     }),
   )
@@ -304,10 +319,13 @@ export const actionsSchema = z.strictObject({
 export type Actions = z.output<typeof actionsSchema>;
 
 type WithSwitches<Of> = { [Name in keyof Of]: Of[Name] | false };
-/** What a route says about actions: its own, and `false` for those of the site that it switches off. */
+/** A route's actions as written: its own, and `false` for each site-wide action that it switches off. */
 export type OwnActions = WithSwitches<Actions>;
 
-/** The type of its output has no switches, because validation takes them out (site-actions.ts). */
+/**
+ * The schema of a route's `actions`, where `false` switches a site-wide action off. The output type omits `false`,
+ * because validation removes it (site-actions.ts).
+ */
 export const ownActionsSchema = z.strictObject(
   Object.fromEntries(
     Object.entries(actionsSchema.shape).map(([name, action]) => [

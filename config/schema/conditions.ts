@@ -8,7 +8,7 @@ import { LIMITS } from "../limits.ts";
 import { whyReserved } from "./reserved-headers.ts";
 import { cookieName, countryList, distinctHeaders, headerNameUnless, name, rule } from "./rules.ts";
 
-/** A pattern of a route's conditions: longer than the texts by which programs name themselves. */
+/** The maximum length of a pattern in a route's conditions: more than programs use to identify themselves. */
 export const CONDITION_CHARACTERS = 256;
 
 /** Classes of devices, by a client's own headers (edge/request/device.ts). */
@@ -21,7 +21,7 @@ const pattern = z
   .regex(/^\*?[^*]*\*?$/, 'a text with a "*" at its beginning or end at most, such as "*GPTBot*"');
 const patterns = z.array(pattern).min(1).max(LIMITS.actionRules);
 
-/** Why a header cannot be a condition. Cookies are compared one by one. */
+/** Why a route's condition cannot test this header; undefined if it can. */
 const whyNoCondition = (header: string): string | undefined =>
   header === "cookie" ? "use `cookies`, which compares each cookie" : whyReserved(header);
 
@@ -29,9 +29,12 @@ const percent = z.number().min(0).max(100);
 
 const shareSchema = z
   .strictObject({
-    /** The name of the test. Each test divides the visitors anew; routes with the same one share its division. */
+    /**
+     * The name of the A/B test. Each test divides visitors independently; routes that name the same test divide them
+     * alike.
+     */
     test: name,
-    /** The cookie that identifies a visitor. A request without it is in no share. */
+    /** The cookie that identifies a visitor. A request without it never matches. */
     cookie: cookieName,
     from: percent.default(0),
     to: percent.default(100),

@@ -2,17 +2,20 @@
 
 import * as z from "zod";
 
-/** Grants in `controlAccess`: each request of a person is compared with them. */
+/** The most grants in `controlAccess`. Each request of a logged-in person is compared with them. */
 export const ACCESS_GRANTS = 256;
 
 /**
- * `purge`: purge, read receipts (only those within its limits, if it has some) and warm URLs; `prefetch`: warm URLs;
- * `read`: read everything except the audit log; `regions`: drain and undrain, and change their shards; `config`: change
- * routes and origins; `tokens`: create, rotate and revoke tokens that may do no more than itself; `audit`: read the
- * audit log; `admin`: all of it.
+ * The permissions that a token or a grant can have. `purge`: purge, read receipts (only those within its limits, if it
+ * has some) and warm URLs; `prefetch`: warm URLs; `read`: read everything except the audit log; `regions`: drain and
+ * undrain, and change their shards; `config`: change routes and origins; `tokens`: create, rotate and revoke tokens
+ * that may do no more than itself; `audit`: read the audit log; `admin`: all of it.
  */
 const GRANTED_SCOPES = ["purge", "read", "regions", "config", "prefetch", "tokens", "audit", "admin"] as const;
-/** `webhook`: purge all that the token's limits name, through an address that contains the token. */
+/**
+ * All scopes of API tokens. A `webhook` token is part of a URL, and calling that URL purges everything that the token
+ * is limited to.
+ */
 export const ACCESS_SCOPES = [...GRANTED_SCOPES, "webhook"] as const;
 export type AccessScope = (typeof ACCESS_SCOPES)[number];
 
@@ -21,7 +24,7 @@ export const controlAccessSchema = z.strictObject({
   team: z.string().regex(/^[a-z0-9-]+(\.[a-z0-9-]+)+$/, "a domain in lower case, without https://"),
   /** The AUD tag of the Access application for `controlHost`. */
   audience: z.string().min(1).max(256),
-  /** The first grant that names the person or service token applies. Whom none names may do nothing. */
+  /** Who may do what. The first grant that names the person or service token applies. Everybody else is refused. */
   grants: z
     .array(
       z.strictObject({

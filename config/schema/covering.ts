@@ -1,6 +1,6 @@
-// Whether some patterns of hosts, paths or methods match every request that others match. Patterns are those of
-// edge/route/match-route.ts. A configuration may have thousands of hosts and 20,000 redirects, so patterns are looked
-// up, and never compared in pairs.
+// Compares patterns of hosts, paths or methods. One covers another if it matches all that the other does: `/a/*` covers
+// `/a/b/*`. Patterns are those of edge/route/match-route.ts. A configuration may have thousands of hosts and 20,000
+// redirects, so patterns are looked up, and never compared in pairs.
 
 import { memoizedFor } from "../runtime/memoized.ts";
 
@@ -8,23 +8,23 @@ import { memoizedFor } from "../runtime/memoized.ts";
 export function patternCovers(wide: string, narrow: string): boolean {
   if (wide === narrow) return true;
   if (wide.endsWith("*")) return !narrow.startsWith("*") && narrow.startsWith(wide.slice(0, -1));
-  // `*.jpg` covers `*.tiny.jpg` and `/a.jpg`, but not patterns with a fixed start and any end.
+  // `*.jpg` covers `*.tiny.jpg` and `/a.jpg`, but not `/a/*`.
   return (
     wide.startsWith("*") && !narrow.endsWith("*") && narrow.endsWith(wide.slice(1)) && narrow.length >= wide.length
   );
 }
 
-/** The same for methods. `GET` includes HEAD. */
+/** Whether the list `wide` has every method of `narrow`. `GET` includes HEAD, and an absent list has all methods. */
 export function methodsCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
   if (wide === undefined) return true;
   const taken = new Set(wide.includes("GET") ? [...wide, "HEAD"] : wide);
   return narrow?.every((method) => taken.has(method)) ?? false;
 }
 
-/** Patterns with what they belong to. */
+/** Maps patterns to values, their owners, and finds the patterns that cover a given one. */
 export class PatternIndex<Owner> {
   readonly #owners = new Map<string, Owner>();
-  /** The lengths of the texts beside a `*`. */
+  /** The lengths of the wildcard patterns, without their `*`. */
   readonly #lengths = new Set<number>();
 
   add(pattern: string, owner: Owner): void {
@@ -41,7 +41,7 @@ export class PatternIndex<Owner> {
     return this.allCovering(pattern)[0];
   }
 
-  /** The owners of all such patterns. */
+  /** The owners of all patterns that match everything that `pattern` matches. */
   allCovering(pattern: string): Owner[] {
     const wider = [...this.#lengths].flatMap((length) => [
       `${pattern.slice(0, length)}*`,

@@ -8,7 +8,7 @@ import { normalHost } from "../runtime/url/normal-host.ts";
 import type { Report } from "./rules.ts";
 import { formatPath } from "./schema-errors.ts";
 
-/** A configuration without old forms, and a notice for each one that it had. `input` is not changed. */
+/** Rewrites outdated settings in their current form, with a notice for each. `input` is not changed. */
 export function upgradeSettings(input: unknown): { readonly upgraded: unknown; readonly notices: readonly string[] } {
   if (!isJsonObject(input)) return { upgraded: input, notices: [] };
   const notices: string[] = [];
@@ -29,7 +29,8 @@ export function upgradeSettings(input: unknown): { readonly upgraded: unknown; r
     at("memoryMiB")(`${memoryMiB} is read as ${min}, the least that an isolate needs; write that instead`);
     upgraded.memoryMiB = min;
   }
-  // The normal form drops a default port, but no port was ever allowed here.
+  // A host with a port is left for the schema to refuse. Normalizing it would drop a default port, which was never
+  // allowed here.
   if (typeof controlHost === "string" && !controlHost.includes(":")) {
     upgraded.controlHost = upgradeHost(controlHost, at("controlHost"));
   }
@@ -72,7 +73,7 @@ function upgradeAliases(aliases: JsonMembers, notice: Report): JsonMembers {
   for (const [alias, site] of Object.entries(aliases)) {
     const from = upgradeHost(alias, notice, alias);
     const to = typeof site === "string" ? upgradeHost(site, notice, alias) : site;
-    // Two spellings of one host that name different sites have no safe reading.
+    // Two spellings of one alias point to different sites. Neither is a safe choice, so the aliases stay as written.
     if (upgraded.has(from) && upgraded.get(from) !== to) return aliases;
     if (from === to) notice("is ignored, because it is its own alias; remove it", alias);
     else upgraded.set(from, to);

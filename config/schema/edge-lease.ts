@@ -1,5 +1,5 @@
-// Which routes have a long lease: one that outlasts the second for which every response of a shard is valid. Hubs, shards
-// and edges read `edgeLeaseSeconds` through this file.
+// Which routes have a long lease, that is, an `edgeLeaseSeconds` above the default of 1. Hubs, shards and edges read
+// that setting through this file.
 
 import { LIMITS } from "../limits.ts";
 import { type Millis, millis } from "../runtime/units.ts";
@@ -9,15 +9,16 @@ interface Leasing {
   readonly edgeLeaseSeconds?: number | undefined;
 }
 
-/** A route's long lease; undefined if it has the usual one. */
+/** The duration of a route's long lease; undefined if the route has the usual lease. */
 export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefined {
   const { min, max } = LIMITS.edgeLeaseSeconds;
   return edgeLeaseSeconds > min ? millis(Math.min(edgeLeaseSeconds, max) * 1_000) : undefined;
 }
 
 /**
- * The length that hubs permit, and so wait for; undefined if no route has a long lease. It is the longest lease and
- * the difference of clocks, which an isolate deducts from another one's lease. The limit for a lease covers both.
+ * The length of long leases that hubs permit, and so must wait for; undefined if no route has one. It is the routes'
+ * longest lease plus the clock skew that an isolate deducts from another's lease, capped at the maximum of
+ * `edgeLeaseSeconds`.
  */
 export function permittedLeaseOf(routes: readonly Leasing[]): Millis | undefined {
   const longest = Math.max(0, ...routes.map((route) => longLeaseOf(route) ?? 0));

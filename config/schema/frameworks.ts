@@ -28,7 +28,7 @@ export const FRAMEWORKS: Readonly<Record<Framework, Preset>> = {
   // Turbo requests single frames of a page, and scripts make requests for which `request.xhr?` is true; neither is in
   // `Vary`.
   rails: { variantHeaders: ["Turbo-Frame", "X-Requested-With"], bypassCookies: [] },
-  // Pages as JSON, also partial ones; `Vary` names only the first of these.
+  // Inertia requests whole or partial pages as JSON. Its `Vary` names only `X-Inertia`.
   inertia: {
     variantHeaders: [
       "X-Inertia",

@@ -6,7 +6,7 @@ import { type ConfigError, formatPath } from "./schema-errors.ts";
 const LOST = "\uFFFD";
 const DETAIL = "has U+FFFD in place of a lost character: save its file as UTF-8, and write that character again";
 
-/** An error for each such text in settings that match the schema. */
+/** Returns an error for each name or value that contains U+FFFD. `settings` must match the schema. */
 export function lostCharacters(settings: object): ConfigError[] {
   const errors: ConfigError[] = [];
   const visit = (parent: object, path: readonly PropertyKey[]): void => {

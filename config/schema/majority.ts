@@ -2,7 +2,7 @@
 // have stored it, and complete once a majority has it (control-plane/membership/majority.ts). So with two regions both
 // hubs are needed. That is a warning, not an error, since two may suffice.
 
-/** Why losing one of so many regions would stop purges, and what to do; undefined if it would not. */
+/** A warning if losing one of this many regions would stop purges; otherwise undefined. */
 export function noMajorityWarning(regions: number): string | undefined {
   if (regions !== 2) return undefined;
   return (

@@ -12,7 +12,7 @@ export interface SiteName {
   readonly host: string;
 }
 
-/** A server that is reached by one of these may call itself by another. */
+/** The names of the local machine. A server that is reached by one of them may call itself by another. */
 export const THIS_MACHINE: readonly string[] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0", "[::]"];
 
 /** The `Host` of requests to an origin. */
@@ -22,7 +22,10 @@ export function hostSeenBy({ url, host }: Origin, siteHost: string): string {
   return host === undefined ? own.host : new URL(`${own.protocol}//${host}`).host;
 }
 
-/** The name in `Origin`, `Referer` and `X-Forwarded-Host` of a form or WebSocket from a page of `site`. */
+/**
+ * The site name that the origin sees in `Origin`, `Referer` and `X-Forwarded-Host` when a page of `site` sends a form
+ * or opens a WebSocket.
+ */
 export function presentedName(origin: Origin, route: Pick<Route, "framework">, site: SiteName): SiteName {
   const isTrial = THIS_MACHINE.includes(withoutPort(site.host));
   const isGuessed = isTrial && !READS_FORWARDED_HOST.has(route.framework);

@@ -1,11 +1,11 @@
-// Which routes are protected: using another route in their place would weaken a restriction on access, rate, place or
-// storing. The edge applies them to every reading of a path (edge/route/protected-route.ts), and `validate` warns of
-// their paths that look like patterns.
+// Defines protected routes: those that restrict access, rate, regions or caching, so that a request must not slip to
+// another route. The edge matches them against other spellings of a path too, such as `//vip/a`
+// (edge/route/protected-route.ts). `validate` warns if their paths look like another tool's patterns.
 
 import type { Actions } from "./action-schema.ts";
 import type { Route } from "./schema.ts";
 
-/** Whether each action keeps clients out. A new action does not compile without an entry. */
+/** Whether each action can keep clients out. A new action does not compile without an entry. */
 const GUARDS: Readonly<Record<keyof Actions, boolean>> = {
   access: true,
   rateLimit: true,
@@ -21,20 +21,23 @@ const GUARDS: Readonly<Record<keyof Actions, boolean>> = {
   errorPages: false,
 };
 
-/** The actions that keep clients out. */
+/** The guards: the actions that can keep clients out. */
 export const GUARDING = (Object.keys(GUARDS) as (keyof Actions)[]).filter((action) => GUARDS[action]);
 
-/** Whether a route has one of those actions, not counting the site's. */
+/** Whether a route has an action that keeps clients out, not counting site-wide ones. */
 export const hasOwnGuard = ({ actions, actionsFrom }: Route): boolean =>
   GUARDING.some((action) => (actionsFrom?.route ?? actions)?.[action]);
 
-/** Whether a route has a protection of its own. The guards of the site are in `hasSiteGuardsOf`. */
+/**
+ * Whether a route bypasses the cache, has a `residency`, or has its own action that keeps clients out.
+ * `hasSiteGuardsOf` checks site-wide actions.
+ */
 export const isProtected = (route: Route): boolean =>
   route.mode === "bypass" || route.residency !== undefined || hasOwnGuard(route);
 
 /**
- * Whether `route` has switched off no guard that `other` has from the site. Its own password may still replace the
- * site's, depending on the host (edge/route/route-password.ts).
+ * Whether `route` keeps every site-wide guard, such as `access` or `password`, that the second route has. Its own
+ * password may still replace the site's, depending on the host (edge/route/route-password.ts).
  */
 export const hasSiteGuardsOf = (route: Route, { actionsFrom }: Route): boolean =>
   actionsFrom === undefined || GUARDING.every((action) => !actionsFrom.site[action] || route.actionsFrom?.site[action]);

@@ -18,8 +18,7 @@ export const HOP_BY_HOP: ReadonlySet<string> = new Set([
 
 /**
  * Headers that an origin may trust for a client's address, host or country, or for the requested path, and that a
- * client could forge. With another path than that of the URL, a request would reach pages for which another route has
- * rules.
+ * client could forge. A forged path would reach pages that another route protects.
  */
 const CLAIMS: ReadonlySet<string> = new Set([
   "forwarded",
@@ -54,7 +53,7 @@ export const readsAs = (name: string, own: string): boolean => asGatewaysRead(na
 /**
  * Whether a header with this lower-case name identifies or locates a client, so that only Meridian may set it. A
  * client's header of this name is not forwarded, in any spelling that an origin's gateway would treat as equal. `Cf-`
- * belongs to the platform, which adds its own; its signed assertion of a user proves itself and may pass.
+ * belongs to the platform, which adds its own; only `Cf-Access-Jwt-Assertion` may pass, because it is signed.
  */
 export function isClaim(name: string): boolean {
   const read = asGatewaysRead(name);

@@ -1,6 +1,6 @@
-// What the order of two routes means: which requests both match, and which protection those requests lose if the other
-// route takes them. Errors and warnings ask this before they advise a move. Invariant: no advised move admits a visitor
-// without credentials who was refused before.
+// Works out what reordering two routes would change: which requests match both, and which protections those would lose.
+// Errors and warnings check this before they advise moving a route. Invariant: no advised move admits a visitor without
+// credentials who was refused before.
 
 import { memoizedFor, remembered } from "../runtime/memoized.ts";
 import { normalizePart } from "../runtime/url/normal-url.ts";
@@ -9,7 +9,7 @@ import { allCovered, methodsCovered, patternCovers } from "./covering.ts";
 import type { Route } from "./schema.ts";
 import { layersOf } from "./site-actions.ts";
 
-/** The guards that keep strangers from a page. The others only slow them down. */
+/** The actions that deny access. Rate limits and waiting rooms only delay visitors. */
 export const CLOSING = ["access", "password", "signed", "jwt"] as const;
 
 type Guard = (typeof CLOSING)[number];
@@ -17,7 +17,7 @@ type Guard = (typeof CLOSING)[number];
 /** A route's paths in their normal form. */
 export const pathsOf = memoizedFor(({ match }: Route): readonly string[] => match.paths?.map(normalizePart) ?? ["/*"]);
 
-/** Whether some text matches both patterns. A beginning and an ending always have one. */
+/** Whether some text matches both patterns. A prefix and a suffix, such as `/a/*` and `*.jpg`, always overlap. */
 export function overlap(one: string, other: string): boolean {
   if ((one[0] === "*" && other.endsWith("*")) || (other[0] === "*" && one.endsWith("*"))) return true;
   return patternCovers(one, other) || patternCovers(other, one);
@@ -30,7 +30,7 @@ export const anyOverlap = (some: readonly string[], others: readonly string[]): 
 const coversAHostOf = (wide: Route, { match: { hosts } }: Route): boolean =>
   hosts?.some((host) => allCovered(wide.match.hosts, [host])) ?? true;
 
-/** Whether both routes match some host and some method. */
+/** Whether the routes have a host and a method in common. */
 export function sharesHostAndMethod(one: Route, other: Route): boolean {
   const sharesMethod = [...(one.match.methods ?? ["GET"]), ...(other.match.methods ?? [])].some((method) =>
     [one, other].every(({ match }) => methodsCovered(match.methods, [method])),
@@ -38,21 +38,27 @@ export function sharesHostAndMethod(one: Route, other: Route): boolean {
   return sharesMethod && (coversAHostOf(one, other) || coversAHostOf(other, one));
 }
 
-/** A route's results of `sharesRequests`. The warning for each route by endings compares the same pairs again. */
+/** Caches a route's results of `sharesRequests`, because the warnings compare the same pairs repeatedly. */
 const sharedWith = memoizedFor((_: Route): Map<Route, boolean> => new Map());
 
 /** Whether a request may match both routes. */
 export const sharesRequests = (one: Route, other: Route): boolean =>
   remembered(sharedWith(one), other, () => sharesHostAndMethod(one, other) && anyOverlap(pathsOf(one), pathsOf(other)));
 
-/** An access rule may have thousands of networks, and is compared with those of all routes. */
+/**
+ * An action as JSON. The text is cached, because an access rule may have thousands of networks and is compared with
+ * every route's.
+ */
 const textOf = memoizedFor((rule: object): string => JSON.stringify(rule));
 
 /** Whether two actions are equal, or both absent. */
 export const isSameRule = (one: object | undefined, other: object | undefined): boolean =>
   (one && textOf(one)) === (other && textOf(other));
 
-/** A route's closing guards, its own and the site's, each under a text that only equal guards share. */
+/**
+ * A route's actions that deny access, including site-wide ones. The key is the action's name and JSON, so equal actions
+ * have equal keys.
+ */
 const guardsOf = memoizedFor((route: Route): ReadonlyMap<string, Guard> => {
   const guardsIn = (actions: Actions) =>
     CLOSING.flatMap((name) => (actions[name] ? [[name + textOf(actions[name]), name] as const] : []));
@@ -63,7 +69,10 @@ const demandsCredentials = memoizedFor((route: Route): boolean =>
   Object.values(layersOf(route)).some(({ jwt, signed, password }) => jwt || signed || (password && !password.hosts)),
 );
 
-/** What a request loses if `to` takes it in place of `from`. One kind of credentials may replace another. */
+/**
+ * The protections that a request loses if the route `to` handles it instead of `from`. One kind of credentials may
+ * replace another.
+ */
 export function lostProtections(from: Route, to: Route): (Guard | "residency")[] {
   const lost = new Set<Guard>();
   for (const [text, name] of guardsOf(from)) {
@@ -78,8 +87,8 @@ export const leavesResidency = ({ residency }: Route, to: Route): boolean =>
   residency !== undefined && !to.residency?.every((region) => residency.includes(region));
 
 /**
- * The end of the advice to put `route` before all `earlier` routes: the protections that it must then take over. Empty
- * if there are none. A guard that `route` switches off is meant to be absent.
+ * The clause that completes the advice to move `route` before the `earlier` routes, such as ", and add the jwt of the
+ * route admin to it". Empty if the move loses no protection. Actions that `route` switches off do not count.
  */
 export function protectionsToKeep(route: Route, earlier: readonly Route[]): string {
   const needed = earlier.flatMap((other) => {

@@ -1,6 +1,6 @@
-// Kinds of fields that several schemas share, and how a schema states a rule that a pattern cannot. A rule asks "why
-// not?": its result is the error's detail, such as `must not be cookie: ...`, or undefined for a value that is right.
-// validate.ts has the rules between fields.
+// Field types that several schemas share, and helpers for custom checks. A check is a `whyNot` function: it returns the
+// error's detail, such as `must not be cookie: ...`, or undefined for a valid value. validate.ts has the rules between
+// fields.
 
 import * as z from "zod";
 import { countryPlace } from "../runtime/geo/country-places.ts";
@@ -10,13 +10,16 @@ import { normalHost } from "../runtime/url/normal-host.ts";
 /** Reports an error in the field at `path`. */
 export type Report = (detail: string, ...path: PropertyKey[]) => void;
 
-/** Reports at paths that begin with `start`. */
+/** Wraps `report` so that every path is prefixed with `start`. */
 export const below =
   (report: Report, ...start: PropertyKey[]): Report =>
   (detail, ...path) =>
     report(detail, ...start, ...path);
 
-/** A rule for one value, for `superRefine`; `path` leads to the invalid field of an object. */
+/**
+ * Turns `whyNot`, which returns an error's text or undefined, into a check for `superRefine`. `path` selects the field
+ * that gets the error.
+ */
 export const rule =
   <Value>(whyNot: (value: Value) => string | undefined, ...path: PropertyKey[]) =>
   (value: Value, context: z.core.$RefinementCtx): void => {
@@ -38,7 +41,7 @@ export const name = z
 
 export const durationSeconds = z.number().min(0).max(31_536_000);
 
-/** Names in the environment that mean something else: bindings, and secrets that sign Meridian's own messages. */
+/** Names that Meridian reserves for its own bindings and secrets. */
 const TAKEN = /^(?:SHARD|HUB|METER|GEO|VERSION|CLUSTER_KEY|API_TOKENS|MERIDIAN_.*|PEER_.*)$/;
 
 /**
@@ -52,7 +55,7 @@ export const secretName = z
     'must be the name of a separate secret in the environment, in capital letters, such as "URL_KEY_2026"',
   );
 
-/** The same where small letters are allowed too. */
+/** The name of a secret, like `secretName`, but with lower-case letters allowed. */
 export const secretNameInAnyCase = z
   .string()
   .refine(
@@ -63,7 +66,10 @@ export const secretNameInAnyCase = z
 /** A header name as the configuration writes it. */
 export const headerName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
-/** Codes that are in common use, but not in ISO 3166. The European Union writes EL, and Cloudflare T1. */
+/**
+ * Country codes that are in common use but not in ISO 3166, each with a correction. The European Union writes EL, and
+ * Cloudflare T1.
+ */
 const MISTAKEN_CODES: ReadonlyMap<string, string> = new Map([
   ["UK", 'the code of the United Kingdom is "GB"'],
   ["EL", 'the code of Greece is "GR"'],
@@ -80,7 +86,6 @@ export const countryText = z
   .string()
   .refine((text) => whyMistaken(text) === undefined, { error: ({ input }) => whyMistaken(String(input)), abort: true });
 
-/** A client's country. */
 const countryCode = countryText
   .regex(/^[A-Z]{2}$/, { message: "a country in two capital letters", abort: true })
   .refine(
@@ -88,13 +93,16 @@ const countryCode = countryText
     'must be a country\'s code (ISO 3166), or "XX" for an unknown one',
   );
 
-/** A list has room for every code of two letters, so lists that overlap can be joined. */
+/** A list of countries. It has room for every two-letter code, so users can join lists that overlap. */
 export const countryList = z
   .array(countryCode)
   .min(1)
   .max(26 * 26);
 
-/** Whether a route's lists accept a cookie's name. Browsers accept more than RFC 6265 does, such as `mybb[lastvisit]`. */
+/**
+ * Whether a cookie's name can be listed in `bypassCookies` or `ignoreCookies`. Browsers accept more than RFC 6265 does,
+ * such as `mybb[lastvisit]`.
+ */
 export const isListable = (name: string): boolean => /^[!-~]+$/.test(name) && !/[=;,*"\\]/.test(name);
 
 /** A cookie's name as the configuration writes it. */
@@ -111,13 +119,13 @@ export const headerNameUnless = (whyNot: (name: string) => string | undefined) =
 
 type Names = readonly (string | number)[] | Readonly<Record<string, unknown>>;
 
-/** The names in a list or an object, each with its place. */
+/** The items of a list or the keys of an object, each with its index or key for an error's path. */
 export const placesOf = (names: Names): (readonly [place: PropertyKey, name: string])[] =>
   Array.isArray(names)
     ? names.map((name, index) => [index, String(name)])
     : Object.keys(names).map((name) => [name, name]);
 
-/** A rule for a list or an object: no name comes twice, in the spelling in which names are compared. */
+/** Makes a check that refuses duplicates in a list or among an object's keys, compared after `normalize`. */
 const distinctAs =
   (normalize: (name: string) => string) =>
   (names: Names, context: z.core.$RefinementCtx): void => {
@@ -130,7 +138,7 @@ const distinctAs =
     }
   };
 export const distinct = distinctAs((name) => name);
-/** The same for header names, in which case does not count. */
+/** Refuses duplicate header names, ignoring case. */
 export const distinctHeaders = distinctAs((name) => name.toLowerCase());
 
 /** Why a text cannot be the control API's host; undefined if it can. */

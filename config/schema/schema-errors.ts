@@ -1,13 +1,12 @@
-// Words the schema's errors about a configuration: the field as in code, and what it must be. The schema library's own
+// Turns the schema's issues into messages that give the field's path and say what it must be. The schema library's own
 // messages list neither the known fields for an unknown one nor the alternatives of a union.
 
 import type { z } from "zod";
 import { expectationOf } from "../runtime/text/expectation.ts";
 import { isSlip } from "../runtime/text/slip.ts";
 
-/** One error. */
 export interface ConfigError {
-  /** The field: `routes[2].key.query`, or "" for the whole. */
+  /** The field's path, such as `routes[2].key.query`, or "" for the whole configuration. */
   readonly path: string;
   /** What is wrong, and what the field must be. */
   readonly detail: string;
@@ -23,7 +22,7 @@ export function describeIssues(issues: readonly Issue[], schema: z.ZodType, inpu
     .flatMap((issue) => describe(issue, issue.path, schema, input));
 }
 
-/** Whether a rule about an object failed because all its fields are unknown, which has an error of its own. */
+/** Whether an issue arises only because all of an object's fields are unknown. Those fields get errors of their own. */
 function followsFromUnknownFields({ code, path }: Issue, issues: readonly Issue[], input: unknown): boolean {
   if (code !== "custom") return false;
   return issues.some(
@@ -59,7 +58,7 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
         : issue.errors.filter((branch) => branch.every((inner) => inner.path.length > 0));
       const only = fitting.length === 1 ? fitting[0] : undefined;
       if (only !== undefined) return only.flatMap((inner) => describe(inner, [...path, ...inner.path], schema, input));
-      // A typo in a field's name makes an object resemble none of them.
+      // A typo in a field's name makes an object resemble no alternative.
       const known = knownFields(schema, path);
       const unknown = issue.errors.flat().flatMap((inner) => (inner.code === "unrecognized_keys" ? inner.keys : []));
       const typos = [...new Set(unknown)].filter((key) => !known.includes(key) && nearest(key, known) !== undefined);
@@ -77,7 +76,7 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
   }
 }
 
-/** Whether the alternative is `false`, which switches an action off. No other value resembles it. */
+/** Whether a union's branch expects the literal `false`, which switches an action off. */
 const isSwitch = ([issue]: readonly Issue[] = []): boolean =>
   issue?.code === "invalid_value" && issue.values.join() === "false";
 
@@ -97,10 +96,10 @@ const unknownField = (key: string, path: Path, known: readonly string[]): Config
   detail: `is unknown; ${nearest(key, known) ?? `known fields are ${known.join(", ")}`}`,
 });
 
-/** The expectation, completing "must be". */
+/** The words that follow "must be" in an issue's message. */
 const expectation = (issue: Issue): string => expectationOf(issue) ?? issue.message;
 
-/** One alternative of a union, derived from its issues. */
+/** Describes what one branch of a union expects, from that branch's issues. */
 function alternative(branch: readonly Issue[]): string {
   const missing = branch.find((issue) => issue.code === "invalid_type" && issue.path.length > 0);
   return missing === undefined ? branch.map(expectation).join(" and ") : `an object with ${formatPath(missing.path)}`;
@@ -140,14 +139,14 @@ interface Definition {
 
 const definitionOf = (schema: z.ZodType): Definition => schema.def as Definition;
 
-/** The definitions behind optional, default and union. */
+/** Unwraps optionals, defaults and unions, and returns the schemas inside. */
 function alternatives(definition: Definition): Definition[] {
   if (definition.innerType !== undefined) return alternatives(definitionOf(definition.innerType));
   if (definition.options !== undefined) return definition.options.map(definitionOf).flatMap(alternatives);
   return [definition];
 }
 
-/** Fields by what other tools call them. */
+/** Maps other tools' names for a field to Meridian's. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ["header", "fields"],
   ["headers", "fields"],
@@ -157,7 +156,7 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ["backends", "origins"],
 ]);
 
-/** A hint for another tool's name, or for a typo of one letter or of case. */
+/** Suggests the known field that `key` probably means, if `key` is a typo or another tool's name for it. */
 function nearest(key: string, known: readonly string[]): string | undefined {
   const match = known.find((field) => isSlip(key.toLowerCase(), field.toLowerCase()));
   if (match !== undefined) return `did you mean ${match}?`;
@@ -165,7 +164,7 @@ function nearest(key: string, known: readonly string[]): string | undefined {
   return own !== undefined && known.includes(own) ? `use ${own}` : undefined;
 }
 
-/** A path from the configuration's top; "" for the top itself. */
+/** Formats a field's path as in code, such as `routes[2].key`. The empty path gives "". */
 export function formatPath(path: readonly PropertyKey[]): string {
   let text = "";
   for (const step of path) {

@@ -10,7 +10,9 @@ export interface SentSecret {
   /** The origin's name in the configuration. */
   readonly origin: string;
   readonly secret: string;
-  /** The origin's address, and the `Host` that it gets if that is another one: many sites may share an address. */
+  /**
+   * The secret's recipient: the origin's URL, plus its `host` setting if any, because many sites may share an address.
+   */
   readonly to: string;
 }
 

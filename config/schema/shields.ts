@@ -10,7 +10,10 @@ import { nearestFirst } from "./origin-group.ts";
 import { configuredShields, originPlace, regionPlace, regionsOf } from "./places.ts";
 import type { Config, Origin } from "./schema.ts";
 
-/** The first shield and one to replace it, unless the origin names more. Each costs every change a message. */
+/**
+ * How many shields an origin has unless it names more: one, and a fallback. Each adds a message to every invalidation
+ * by a POST, PUT or DELETE.
+ */
 const MIN_SHIELDS = 2;
 
 type Places = Pick<Config, "regions" | "origins">;
@@ -35,7 +38,7 @@ export function shieldsBefore(
   return shields.includes(own) ? shields.slice(0, shields.indexOf(own)) : shields;
 }
 
-/** The first shield of each server of an origin with replicas; empty for any other origin. */
+/** The primary shield regions of an origin and of each of its replicas. Empty if it has no replicas. */
 export function shieldsOfServers(origin: Origin, config: Places, allowed?: readonly RegionId[]): RegionId[] {
   if (origin.replicas === undefined) return [];
   return shieldRegions(origin, config, allowed).filter(
@@ -69,9 +72,8 @@ export function shieldsByHealth(
 }
 
 /**
- * The regions that a fetch in region `own` tries: the first of `shields`, at most `attempts`. The last attempt is the
- * region itself, if it may contact the origin. So a region that is cut off from all others still serves what it has not
- * stored.
+ * The regions that a fetch from region `own` tries: the first `attempts` of `shields`. If `own` is further down the
+ * list, it replaces the last of them. So a region that is cut off from all others can still fetch from the origin.
  */
 export function shieldsToTry(shields: readonly RegionId[], own: RegionId, attempts: number): readonly RegionId[] {
   const first = shields.slice(0, attempts);
@@ -90,7 +92,7 @@ export function shieldRegions(
   return orderIn(config)(origin).filter((region) => allowed === undefined || allowed.includes(region));
 }
 
-/** Every fetch needs the order, and a configuration never changes. */
+/** Caches the order of each origin's shields, which every fetch needs. */
 const orderIn = memoizedFor((config: Pick<Config, "regions">) =>
   memoizedFor((origin: Origin) => inOrder(origin, config)),
 );

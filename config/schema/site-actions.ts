@@ -1,7 +1,7 @@
-// Gives every route the actions that stand beside `routes`. docs/reference/routes.md has the table of what it means to have an
-// action in both places, and validate-actions.ts refuses the pairs that have no safe meaning. Invariant: `asOwn` undoes
-// a merge, so settings are stored and sent as they were written, and none is merged twice. A route that has no
-// switch, on a site without actions, stays the same object. The Worker runs this without the schema.
+// Merges the site-wide actions, which are written beside `routes`, into every route. A route can switch one off with
+// `false`. docs/reference/routes.md says what an action in both places means, and validate-actions.ts refuses unsafe
+// pairs. Invariant: `asOwn` undoes a merge, so settings are stored and sent as they were written, and none is merged
+// twice. A route with nothing to merge or switch off stays the same object. The Worker runs this without the schema.
 
 import { isJsonObject } from "../runtime/parse-json.ts";
 import type { Actions, OwnActions } from "./action-schema.ts";
@@ -21,7 +21,7 @@ export function withSiteActions<Of extends Pick<Config, "actions" | "routes">>(c
   return { ...config, routes };
 }
 
-/** The route as its owner wrote it: with only its own actions, and its switches. */
+/** Undoes `withSiteActions`: returns the route with only its own actions, including those set to `false`. */
 export function asOwn<Of>(route: Of): Of {
   // Validation calls this before it has checked the route.
   if (!isJsonObject(route) || !isJsonObject(route.actionsFrom) || !isJsonObject(route.actionsFrom.route)) return route;
@@ -30,22 +30,25 @@ export function asOwn<Of>(route: Of): Of {
   return { ...rest, ...(!isEmpty(actions) && { actions }) } as Of;
 }
 
-/** The actions in force that a route has from the site, and those that it has by itself. */
+/** A route's active actions, split into the site-wide ones and its own. */
 export const layersOf = ({ actions = {}, actionsFrom }: Route): Readonly<Record<"site" | "route", Actions>> =>
   actionsFrom === undefined ? { site: {}, route: actions } : { ...actionsFrom, route: actionsIn(actionsFrom.route) };
 
-/** The redirects of paths that are written in one place. */
+/** One list of path redirects: the site's or a route's. */
 export type RedirectList = Readonly<NonNullable<Both<"redirect">["paths"]>>;
 
 const NO_REDIRECTS: RedirectList = [];
 
-/** A route's redirects, in the order in which they apply. All routes share the site's list, so derive from it only once. */
+/**
+ * A route's own path redirects and the site's, in the order in which they apply. All routes share the site's list, so
+ * callers should index it only once.
+ */
 export function redirectListsOf(route: Route): readonly [own: RedirectList, site: RedirectList] {
   const { site, route: own } = layersOf(route);
   return [own.redirect?.paths ?? NO_REDIRECTS, site.redirect?.paths ?? NO_REDIRECTS];
 }
 
-/** Every `actions` of a configuration once, with the place where it is written. */
+/** The site's `actions` and each route's own, unmerged, each followed by its path in the configuration. */
 export const writtenActions = (config: Pick<Config, "actions" | "routes">): [Actions, ...place: PropertyKey[]][] => [
   [config.actions ?? {}, "actions"],
   ...config.routes.map((route, index): [Actions, ...PropertyKey[]] => [
@@ -56,7 +59,7 @@ export const writtenActions = (config: Pick<Config, "actions" | "routes">): [Act
   ]),
 ];
 
-/** Whether there is no action and no switch. */
+/** Whether `actions` sets nothing, not even `false`. */
 export const isEmpty = (actions: object | undefined): boolean =>
   Object.values(actions ?? {}).every((action) => action === undefined);
 
@@ -65,21 +68,23 @@ const actionsIn = (actions: OwnActions = {}, isOn = (_name: keyof Actions): bool
 
 const ownOnly = <Action>(_site: Action, own: Action): Action => own;
 
-/** How each action is joined if site and route both have it. A route must not be able to weaken a guard that way. */
+/**
+ * How each action is merged if both the site and a route have it. A route must not be able to weaken a guard that way.
+ */
 const JOINS: { readonly [Name in keyof Required<Actions>]: (site: Both<Name>, own: Both<Name>) => Both<Name> } = {
-  // The edge reads these three from the layers, because a request must pass both.
+  // For these three, a request must pass both the site's and the route's, so the edge reads them through `layersOf`.
   access: ownOnly,
   rateLimit: ownOnly,
   waitingRoom: ownOnly,
-  // The edge reads this from the layers too: the site's holds at the hosts that the route's leaves open.
+  // The edge also reads both passwords: the site's applies to hosts that the route's does not cover.
   password: ownOnly,
-  // For these two, validate-actions.ts refuses a route that accepts more than the site.
+  // For `signed` and `jwt`, validate-actions.ts refuses a route that accepts more than the site.
   signed: ownOnly,
   jwt: (site, own) => ({ ...site, ...own, claims: { ...site.claims, ...own.claims } }),
   cors: ownOnly,
   redirect: joinRedirects,
   rewrite: (site, own) => [...own, ...site],
-  // A request's `remove` concerns what the client sent, and a response's `remove` what the client gets.
+  // A route's `remove` cancels the site's values only on responses. On requests, it removes only what the client sent.
   request: (site, own) => joinHeaders(site, own, []),
   response: (site, own) => joinHeaders(site, own, own.remove ?? []) as Both<"response">,
   errorPages: joinErrorPages,
@@ -103,7 +108,10 @@ function joinRedirects(site: Both<"redirect">, own: Both<"redirect">): Both<"red
   };
 }
 
-/** The site's values for the `dropped` names, and for those that the route sets, are left out. */
+/**
+ * Merges the site's header rules with a route's. The site's values are left out for headers that the route sets, and
+ * for those in `dropped`.
+ */
 function joinHeaders(site: HeaderRules, own: HeaderRules, dropped: readonly string[]): HeaderRules {
   const replaced = new Set([...dropped, ...Object.keys(own.set ?? {})].map((name) => name.toLowerCase()));
   const inherited = (values: HeaderRules["set"] = {}) =>

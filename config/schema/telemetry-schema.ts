@@ -14,8 +14,8 @@ const receiverSecret = z.strictObject({
 export type ReceiverSecret = z.output<typeof receiverSecret>;
 
 /**
- * What a line of the log can say. `cause`: why no store served the request; `cache`: the response's Cache-Status;
- * `bytes`: the announced length of its body.
+ * The fields that a line of the request log can have. `cause`: why no store served the request; `cache`: the response's
+ * Cache-Status; `bytes`: the announced length of its body.
  */
 const LOG_FIELDS = [
   "time",
@@ -39,7 +39,7 @@ const LOG_FIELDS = [
 ] as const;
 export type LogField = (typeof LOG_FIELDS)[number];
 
-/** Fields that say nothing of a person beyond what `tailClients` allows. */
+/** The default fields of the request log. They reveal nothing about a person beyond what `tailClients` allows. */
 const USUAL_FIELDS = LOG_FIELDS.filter((name) => name !== "userAgent" && name !== "referer");
 
 /** A log of all requests: a line of JSON for each, in compressed batches. */
@@ -54,11 +54,14 @@ export const requestLogSchema = z.strictObject({
       bucket: z.string().regex(/^[A-Z][A-Z0-9_]{0,63}$/, 'a binding in capital letters, such as "LOGS"'),
     }),
   ]),
-  /** A header for the receiver, such as `Authorization`; its value is the environment's secret of this name. */
+  /** A header for the receiver, such as `Authorization`. `secret` names the secret that holds its value. */
   secretHeader: receiverSecret.optional(),
-  /** How many of the requests are logged, chosen at random. */
+  /** The percentage of requests that are logged, chosen at random. */
   percent: z.number().gt(0).max(100).default(100),
-  /** What is logged of each. Signatures of URLs never are, and clients only as `tailClients` says. */
+  /**
+   * The fields that are logged for each request. Signatures of URLs are never logged, and clients' addresses only as
+   * `tailClients` allows.
+   */
   fields: z.array(z.enum(LOG_FIELDS)).min(1).default(USUAL_FIELDS),
 });
 
@@ -71,10 +74,10 @@ export const tracesSchema = z.strictObject({
    * JSON.
    */
   to: z.url({ protocol: /^https?$/ }).max(2_048),
-  /** A header for the collector, such as `Authorization`; its value is the environment's secret of this name. */
+  /** A header for the collector, such as `Authorization`. `secret` names the secret that holds its value. */
   secretHeader: receiverSecret.optional(),
   /**
-   * How many of the requests are traced, chosen at random. If a client sends a valid `traceparent`, that decides
+   * The percentage of requests that are traced, chosen at random. If a client sends a valid `traceparent`, that decides
    * instead.
    */
   percent: z.number().gt(0).max(100).default(1),
@@ -89,7 +92,7 @@ export const metricsSchema = z.strictObject({
    * accept JSON.
    */
   to: z.url({ protocol: /^https?$/ }).max(2_048),
-  /** A header for the collector, such as `Authorization`; its value is the environment's secret of this name. */
+  /** A header for the collector, such as `Authorization`. `secret` names the secret that holds its value. */
   secretHeader: receiverSecret.optional(),
   /** How often each region sends its metrics while it has requests. */
   everySeconds: z.int().min(5).max(3_600).default(60),

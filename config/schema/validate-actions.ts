@@ -11,10 +11,12 @@ import { below, placesOf, type Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
 import { layersOf, writtenActions } from "./site-actions.ts";
 
-/** All custom error pages together: every isolate has them in memory, as part of the configuration. */
+/**
+ * The maximum total length of all custom error pages. Every isolate holds them in memory, as part of the configuration.
+ */
 export const ERROR_PAGES_CHARACTERS = 128 * KiB;
 
-/** Reports all errors in the actions. Those of the site are merged into the routes. */
+/** Reports all errors in the actions. `config` must have the site's actions merged into its routes. */
 export function checkActions(config: Config, report: Report): void {
   for (const [{ redirect }, ...place] of writtenActions(config)) {
     for (const [index, host] of (redirect?.hosts?.from ?? []).entries()) {
@@ -94,7 +96,7 @@ function checkBoth(site: Actions, own: Actions, { match }: Route, report: Report
   }
 }
 
-/** Checks the rules for headers that a route has from one place. */
+/** Checks one set of header actions, the site's or the route's own, against the route's other settings. */
 function checkHeaders({ request, response }: Actions, route: Route, config: Config, report: Report): void {
   const { cors, request: inForce } = route.actions ?? {};
   for (const [kind, headers] of Object.entries(cors === undefined ? {} : (response ?? {}))) {
@@ -144,7 +146,7 @@ function whyUnkeyed({ mode, forward, key }: Route, property: string): string | u
   return 'must not be the client\'s address, because clients share responses; use mode: "bypass" or forward: "all"';
 }
 
-/** The limit for all pages together: the configuration is sent as one text. */
+/** Reports if all error pages together are too long. The configuration is sent as one text. */
 function checkErrorPagesTogether(config: Config, report: Report): void {
   const total = writtenActions(config)
     .flatMap(([{ errorPages = [] }]) => errorPages)

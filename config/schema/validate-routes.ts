@@ -1,5 +1,5 @@
-// Rules between the fields of routes, and between routes and the rest: references exist, lifetimes fit the retention,
-// and no route is hidden by an earlier one.
+// Rules between the fields of routes, and between routes and the rest: references exist, TTLs are within
+// `maxRetentionSeconds`, and no route is hidden by an earlier one.
 
 import { normalizePart } from "../runtime/url/normal-url.ts";
 import { allCovered, methodsCovered } from "./covering.ts";
@@ -137,10 +137,13 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
   for (const [status, seconds] of Object.entries(ttl.byStatus)) check(seconds, "byStatus", status);
 }
 
-// Detects routes that can never match, because an earlier route matches all their requests. It reports only certain
+// Detects routes that can never match, because an earlier route matches all their requests. It reports only definite
 // cases, one earlier route at a time: two that together cover a third are not detected.
 
-/** A route with its paths spelt once. Its hosts are a copy, so that a node does not keep their index after validation. */
+/**
+ * A copy of a route with normalized paths. The hosts are copied too, so that their cached index is freed after
+ * validation.
+ */
 const forComparison = ({ match, ...route }: Route): Route => ({
   ...route,
   match: { ...match, hosts: match.hosts?.slice(), paths: match.paths?.map(normalizePart) },

@@ -7,15 +7,18 @@ import { type Route, routeSchema } from "./schema.ts";
 import { asOwn } from "./site-actions.ts";
 
 const WIDTH = 120;
-/** A route's depth in the file. */
+/** The indent of a route in a configuration file. */
 const ROUTE_INDENT = "    ";
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** It is written as an undefined name, so that a configuration does not load until its owner has replaced that. */
+/**
+ * A placeholder for a value that the user must fill in. It is printed as an undefined name, so the configuration does
+ * not load until then.
+ */
 const UNCHANGED = Symbol();
 
-/** A value on one line. */
+/** Formats a value as source code on one line. */
 export function inline(value: unknown): string {
   if (value === UNCHANGED) return "UNCHANGED";
   if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
@@ -41,7 +44,10 @@ export function member(name: string, value: unknown, indent: string): string {
   return `${indent}${keyOf(name)}: ${spread(value, indent)},\n`;
 }
 
-/** The lines of a route in the list of routes; undefined if it is invalid. The `named` settings get a placeholder. */
+/**
+ * Formats a route as lines of a configuration file; undefined if it is invalid. The `named` settings get the
+ * placeholder `UNCHANGED`.
+ */
 export function writtenRoute(route: Route, named: readonly string[] = []): string[] | undefined {
   const own = ownMembers(route);
   if (own === undefined) return undefined;
@@ -50,7 +56,10 @@ export function writtenRoute(route: Route, named: readonly string[] = []): strin
   return ROUTE_INDENT.length + line.length <= WIDTH ? [line] : `${spread(members, "")},`.split("\n");
 }
 
-/** The lines of the members in which a route differs from `before`; undefined if it is invalid. */
+/**
+ * Formats the settings in which a route differs from `before`, as lines of source code; undefined if the route is
+ * invalid.
+ */
 export function writtenMembers(route: Route, before: Route): string[] | undefined {
   const [members, earlier = {}] = [ownMembers(route), ownMembers(before)];
   const changed = Object.entries(members ?? {}).filter(([name, value]) => !isEqual(value, earlier[name]));

@@ -1,12 +1,14 @@
 // Finds routes with `when` that take requests from a later route, and lack its guard, bypass or redirect. Such a rule
-// holds for some clients and not for others, so a test with curl does not show the hole. A route can also be meant as an
+// holds for some clients and not for others, so a test with curl does not show the hole. A route can also be meant as
+// an
 // exception to a wider one. It then has an action of the same name, or switches that off, and gets no warning.
 //
 // For example, the route `german` matches every path for visitors in Germany. The later route `admin` guards /admin/*
 // with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
 //
-// An open route by endings does the same without `when`: `*.mp3` before /paid/* opens /paid/lesson.mp3. **Decided: other
-// routes without `when` get no warning.** Most are intended, and two guarded routes would each be told to come first.
+// An unprotected route that matches by file extension does the same without `when`: `*.mp3` before /paid/* opens
+// /paid/lesson.mp3. **Decided: other routes without `when` get no warning.** Most are intended, and two guarded routes
+// would each be told to come first.
 
 import { memoizedFor, remembered } from "../../runtime/memoized.ts";
 import { normalizePart } from "../../runtime/url/normal-url.ts";
@@ -34,13 +36,13 @@ type Routes = readonly Route[];
 
 type Rule = keyof Actions | "bypass" | "residency";
 
-/** A later route, and those of its rules that requests avoid. */
+/** A later route, and the rules of that route which requests escape by matching an earlier one. */
 interface Hidden {
   readonly later: Route;
   readonly rules: readonly Rule[];
 }
 
-/** Reports each such route once, at its condition or its paths. */
+/** Warns once about each route that lets requests escape a later route's guard, bypass or redirect. */
 export function checkHiddenRules({ routes }: Config, report: Report): void {
   for (const [position, route] of routes.entries()) {
     const [check, place] = route.match.when === undefined ? [endingsWarning, "paths"] : [conditionWarning, "when"];
@@ -51,7 +53,8 @@ export function checkHiddenRules({ routes }: Config, report: Report): void {
 
 function conditionWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const hidden = following.flatMap((later): Hidden[] => {
-    // Two conditions may exclude each other. But a browser can meet any other one.
+    // Two routes' conditions may exclude each other, so such pairs are skipped. But a browser can meet a condition on
+    // `Accept` along with any other.
     const mayMeetBoth = later.match.when === undefined || (matchesByAccept(route) && !matchesByAccept(later));
     const rules = mayMeetBoth ? missingRules(route, later) : [];
     return rules.length > 0 && takesRequestsFrom(route, pathsOf(route), later, routes) ? [{ later, rules }] : [];
@@ -67,7 +70,7 @@ function conditionWarning(route: Route, following: Routes, routes: Routes): stri
 function endingsWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const endings = pathsOf(route).filter((path) => /^\*./.test(path));
   if (endings.length === 0 || isProtected(route)) return undefined;
-  // The warning names the last guarded route, so that one move also closes the earlier ones.
+  // Searching backwards finds the last guarded route, so that one move also protects the earlier ones.
   for (const later of following.toReversed()) {
     const hidden = { later, rules: guardsAvoided(route, later) };
     if (hidden.rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes))
@@ -78,16 +81,19 @@ function endingsWarning(route: Route, following: Routes, routes: Routes): string
   return undefined;
 }
 
-/** The guards of `later` that a route by endings lacks. None if `later` has another origin or a condition. */
+/**
+ * The access checks of `later` that are missing from `route`, which matches by file extension. Empty if `later` has
+ * another origin or a condition.
+ */
 const guardsAvoided = (route: Route, later: Route): Rule[] =>
   later.origin === route.origin && later.match.when === undefined
     ? CLOSING.filter((name) => lacksGuard(route, later, name) && !switchesOff(route, name))
     : [];
 
 /**
- * The advice that puts the guarded routes among `passed` before a route by endings. A route that takes requests from
- * one of them moves with it, as /admin/login does with /admin/*, and then takes all files that it matches. All other
- * routes stay behind.
+ * Advises how to move the guarded routes in `passed` before `route`, which matches by file extension. A route that
+ * takes requests from a moved one moves too, as /admin/login does with /admin/*, and then handles all files that it
+ * matches. Other routes keep their place.
  */
 function reorderingFor(route: Route, passed: Routes): string {
   const moved: Route[] = [];
@@ -105,12 +111,12 @@ const described = ({ later, rules }: Hidden): string => `the ${rules.join(" and 
 
 const isAction = (rule: Rule): rule is keyof Actions => rule !== "bypass" && rule !== "residency";
 
-/** Whether `route` can stand before `other`, and no request loses a protection. */
+/** Whether `route` can move before `other` without any request losing a protection. */
 const mayOvertake = (route: Route, other: Route): boolean =>
   (lostProtections(other, route).length === 0 && (other.mode !== "bypass" || route.mode === "bypass")) ||
   !sharesRequests(route, other);
 
-/** The simplest change that applies the hidden rules, and replaces no guard. */
+/** Advises the simplest change that makes the later route's rules apply, without replacing a guard. */
 function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): string {
   const [position, actions] = [routes.indexOf(route), rules.filter(isAction)];
   if (isWithin(route, later)) {
@@ -125,7 +131,10 @@ function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): stri
     : "give this route the same settings";
 }
 
-/** How to end the warning for an intended exception. Empty if `false` would also remove an action that the route has. */
+/**
+ * The warning's last clause, which says how to mark the route as an intended exception with `false`. Empty if that
+ * would also remove an action that the route has.
+ */
 function exceptionFor(route: Route, { rules }: Hidden): string {
   const actions = rules.filter(isAction);
   if (actions.length === 0 || actions.some((name) => route.actions?.[name] !== undefined)) return "";
@@ -141,13 +150,13 @@ const matchesByAccept = ({ match: { when: { fields: headers = {}, ...others } = 
 
 const ownActionsOf = memoizedFor((route: Route): Actions => layersOf(route).route);
 
-/** Whether `later` has this guard by itself, and `route` has none or another. */
+/** Whether `later` has its own action `name`, and `route` lacks it or has a different one. */
 const lacksGuard = (route: Route, later: Route, name: keyof Actions): boolean =>
   ownActionsOf(later)[name] !== undefined && !isSameRule(route.actions?.[name], later.actions?.[name]);
 
 const switchesOff = (route: Route, name: keyof Actions): boolean => route.actionsFrom?.route[name] === false;
 
-/** The rules that `later` has by itself, and `route` neither has nor switches off. */
+/** The rules of `later`, not counting site-wide ones, that `route` neither has nor switches off. */
 function missingRules(route: Route, later: Route): Rule[] {
   const isException = !matchesByAccept(route) && isWithin(route, later);
   const missingActions = [
@@ -187,7 +196,7 @@ const isWithin = (narrow: Route, wide: Route): boolean =>
   allCovered(pathsOf(wide), pathsOf(narrow)) &&
   methodsCovered(wide.match.methods, narrow.match.methods);
 
-/** Finds the positions of the routes without a condition that match every path of a pattern. */
+/** Returns a lookup from a path pattern to the positions of the routes without `when` that match all its paths. */
 const takersIn = memoizedFor((routes: Routes): ((path: string) => readonly number[]) => {
   const [positions, index] = [new Map<string, number[]>(), new PatternIndex<number[]>()];
   for (const [position, route] of routes.entries()) {
@@ -200,7 +209,7 @@ const takersIn = memoizedFor((routes: Routes): ((path: string) => readonly numbe
   return (path) => remembered(found, path, () => [...index.allCovering(path).flat(), ...ofEveryPath]);
 });
 
-/** Whether `route` matches a request by one of `paths` that would otherwise get past all other routes, to `later`. */
+/** Whether `route`, through one of `paths`, takes a request that would otherwise reach `later`. */
 function takesRequestsFrom(route: Route, paths: readonly string[], later: Route, routes: Routes): boolean {
   if (!sharesHostAndMethod(route, later)) return false;
   const [both, end] = [[route.match, later.match], routes.indexOf(later)];

@@ -11,7 +11,7 @@ import { inline } from "../written-route.ts";
 
 type Texts = string | Parameters<typeof placesOf>[0] | undefined;
 
-/** Reports each text for which `why` has a reason. Of an object, it checks the keys. */
+/** Reports each text for which `why` returns a warning. For an object, the keys are checked. */
 function checkEach(texts: Texts, why: (text: string) => string | undefined, report: Report): void {
   for (const [place, text] of typeof texts === "string" ? [[undefined, texts] as const] : placesOf(texts ?? [])) {
     const reason = why(text);
@@ -19,7 +19,7 @@ function checkEach(texts: Texts, why: (text: string) => string | undefined, repo
   }
 }
 
-/** Reports such texts in all settings. */
+/** Warns about wildcards, regular expressions and variables in names and values that Meridian takes literally. */
 export function checkNames(config: Config, report: Report): void {
   const { routes, origins, aliases } = config;
   for (const [index, route] of routes.entries()) checkRoute(route, below(report, "routes", index));
@@ -86,7 +86,10 @@ const whyNoName = (name: string): string | undefined =>
     ? "is compared literally, because this setting has no wildcards; write each name in full"
     : undefined;
 
-/** For lists of names and prefixes. `.AspNetCore.*` is a real prefix, but `utm_.*` and `SESS.*` are not. */
+/**
+ * The warning for an entry in a list of names and prefixes that looks like a regular expression, if any.
+ * `.AspNetCore.*` is a real prefix, but `utm_.*` and `SESS.*` are not.
+ */
 function whyNoPrefix(name: string): string | undefined {
   const meant = name.split(/[|,&]/).map((one) =>
     one
@@ -98,7 +101,10 @@ function whyNoPrefix(name: string): string | undefined {
   return `is compared literally with each name, because the only wildcard is a * at the end; write ${meant.map(inline).join(" and ")}`;
 }
 
-/** For the patterns of a condition on the header or cookie `name`. */
+/**
+ * The warning for a pattern in a condition on the header or cookie `name`, if it looks like a regular expression or a
+ * crawler's bare name.
+ */
 function whyNoValue(name: string, pattern: string): string | undefined {
   const isAgent = name.toLowerCase() === "user-agent";
   if (pattern === ".*" || pattern === ".+") return 'is no regular expression here; for any value, write "*"';
@@ -137,7 +143,7 @@ function whyNoConstant(side: string, value: string): string | undefined {
   return `is sent literally, because headers have no variables; write a constant${side === "request" ? clientValues : ""}`;
 }
 
-/** Other text in braces may be for a script of the page. */
+/** Warns about misspelt forms of the `known` placeholders. Other text in braces may be for the page's scripts. */
 function checkPlaceholders(page: string, known: readonly string[], report: Report): void {
   const lettersOf = (text: string): string => text.toLowerCase().replace(/[^a-z]/g, "");
   for (const [written] of page.matchAll(/\{\{[\w .-]+\}\}/g)) {

@@ -8,24 +8,25 @@ import type { Config } from "../schema.ts";
 import { writtenActions } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 
-/** Alternatives of one pattern that a warning spells out. */
+/** The most alternatives of a pattern, as in `/(a|b)/*`, that a warning lists. */
 const SPELT_ALTERNATIVES = 32;
 
 /** `(a|b)` or `{a,b}`. */
 const ALTERNATIVES = /\(([^()|]*\|[^()]*)\)|\{([^{},]*,[^{}]*)\}/;
 /** A part that stands for any text: `:id`, `{id}`, `<id>`, `[id]`, `[0-9]`, `\d`, `.+` or `/.*`. */
 const VARIABLE = /(?<=\/):[a-z_]|\$?\{|<|(?<=\/)\[[^/]*\](?:\/|$)|\(?(?:\[(?:\^|\w-\w)|\\[dws]|\.\+)|(?<=[/_-])\.\*/i;
-/** Several patterns in one string. */
+/** Matches the separators in a string with several paths, such as `/a, /b`. */
 const BETWEEN_PATHS = /(?:,? +|\||(?<=[a-z]),)(?=\/[^ ])|\|(?=\.)/i;
-/** Text of the request in a target: `$1`, `$request_uri`, `:splat` or `{id}`. */
+/** Matches other tools' placeholders in a redirect's or rewrite's target: `$1`, `$request_uri`, `:splat` or `{id}`. */
 const CAPTURE = /\$(?:\d\b|(?:request_)?uri\b)|(?<=\/):[a-z_]\w*(?![\w:])|[$%]?\{\w+\}/i;
 
-/** Reports such paths in matches, redirects and rewrites. */
+/** Warns about regular expressions, globs and router parameters in the paths of routes, redirects and rewrites. */
 export function checkPaths(config: Config, report: Report): void {
   for (const [position, route] of config.routes.entries()) {
     const inRoute = below(report, "routes", position);
     for (const [index, path] of (route.match.paths ?? []).entries()) {
-      // `/admin.*` may mean files, like `/favicon.*`. It is worth a warning where a mistake leaves pages open.
+      // `/admin.*` may mean files, like `/favicon.*`. So only protected routes get a warning: there, a mistake leaves
+      // pages open.
       checkPattern(
         path,
         isProtected(route) ? path.replace(/\.\*$/, "*") : path,
@@ -52,7 +53,7 @@ function checkRules(rules: readonly Readonly<Record<"from" | "to", string>>[], r
 }
 
 function checkPattern(written: string, pattern: string, report: Report): void {
-  // Next.js names its files after its routes.
+  // Next.js names its files after its routes, so they really contain text such as `[id]`.
   if (written.startsWith("/_next/static/")) return;
   const meant = [...new Set(alternativesOf(pattern.trim()).map(ownSpelling))];
   if (meant.length === 1 && meant[0] === written) return;
@@ -61,7 +62,7 @@ function checkPattern(written: string, pattern: string, report: Report): void {
   report(`${inline(written)} is compared literally, because the only wildcard is a * at one end; ${advice}${extent}`);
 }
 
-/** `/a/*` and `/b/*` for `/(a|b)/*`. */
+/** Expands a pattern's alternatives: `/(a|b)/*` gives `/a/*` and `/b/*`. */
 function alternativesOf(pattern: string): string[] {
   let all = [pattern];
   while (all.some((one) => ALTERNATIVES.test(one))) all = all.flatMap(expanded).slice(0, SPELT_ALTERNATIVES);
@@ -74,7 +75,7 @@ function expanded(pattern: string): string[] {
   return choices?.map((choice) => pattern.replace(ALTERNATIVES, () => choice.trim())) ?? [pattern];
 }
 
-/** The nearest pattern of Meridian's. It ends at the first variable part. */
+/** Translates another tool's pattern into the closest one of Meridian's: `/users/:id/edit` gives `/users/*`. */
 function ownSpelling(pattern: string): string {
   const variable = pattern.search(VARIABLE);
   const cut = variable < 0 ? pattern.replace(/\$$/, "") : `${pattern.slice(0, variable).replace(/^\*.*/, "/")}*`;

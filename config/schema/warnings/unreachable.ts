@@ -1,6 +1,6 @@
-// Finds rules that no request reaches, because an earlier rule takes their requests, or their route does not match them.
-// It reports only certain cases. Several routes often share one `actions` object, so a redirect or a rewrite gets a
-// warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
+// Finds rules that no request reaches, because an earlier rule takes their requests, or their route does not match
+// them. It reports only definite cases. Several routes often share one `actions` object, so a redirect or a rewrite
+// gets a warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
 import { normalizePart } from "../../runtime/url/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/url/spared-paths.ts";
@@ -47,7 +47,10 @@ export function checkReach(config: Config, report: Report): void {
   checkGrants(config, report);
 }
 
-/** A rule of the site needs a route that has it, and matches its URL. For a redirected host, the target counts too. */
+/**
+ * Reports site-wide redirects and rewrites that never apply, because no route that inherits them matches their URL. For
+ * a host's redirect, a route for the target host is enough.
+ */
 function checkSiteRules({ actions = {}, routes }: Config, report: Report): void {
   const having = (name: keyof Actions): Route[] => routes.filter((route) => layersOf(route).site[name] !== undefined);
   for (const name of ["redirect", "rewrite"] as const) {
@@ -65,13 +68,19 @@ function checkSiteRules({ actions = {}, routes }: Config, report: Report): void 
   }
 }
 
-/** Whether `earlier` gets all requests of `route` whose paths it matches. */
+/**
+ * Whether `earlier` has no condition and covers the second route's hosts and methods, so that only paths tell them
+ * apart.
+ */
 const takesRequestsOf = ({ match: earlier }: Route, { match }: Route): boolean =>
   earlier.when === undefined &&
   allCovered(earlier.hosts, match.hosts) &&
   methodsCovered(earlier.methods, match.methods);
 
-/** `paths`: those of the route's match. `taken`: those of earlier routes, with their names. */
+/**
+ * Yields each path redirect and rewrite, with the reason if it never applies. `paths` are the route's own; `taken` maps
+ * earlier routes' paths to their names.
+ */
 function* pathRulesOf(actions: Actions, paths: readonly string[], taken: PatternIndex<string>): Iterable<CheckedRule> {
   const own = new PatternIndex<true>();
   for (const path of paths) own.add(path, true);

@@ -1,5 +1,5 @@
-// Finds TTLs that undo the check of `pageSeconds`. That setting leaves out pages such as `/cart`, and those with a nonce.
-// The route's other TTLs then apply to exactly those pages, and nothing searches them for a form's token.
+// Finds TTLs that defeat the safety check of `pageSeconds`. That setting leaves out pages such as `/cart`, and those
+// with a nonce. The route's other TTLs then apply to exactly those pages, and nothing searches them for a form's token.
 // **Decided: no warning for `byStatus: { 404: … }`.** Error pages never get `pageSeconds`, so the pair changes nothing.
 
 import type { Report } from "../rules.ts";
@@ -18,7 +18,7 @@ export function ttlsOfUnreadPages(ttl: Route["ttl"]): string[][] {
 
 const RISK = "also caches pages that pageSeconds leaves out, such as /cart, so guests may share a form's token";
 
-/** Reports each such setting on a route with `pageSeconds`. */
+/** Warns about each TTL that would cache the pages which a route's `pageSeconds` leaves out. */
 export function checkUnreadPages(config: Config, report: Report): void {
   for (const [index, route] of config.routes.entries()) {
     if (route.ttl.pageSeconds === undefined || whyUncached(route) !== undefined) continue;

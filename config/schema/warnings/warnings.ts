@@ -15,12 +15,13 @@ import { checkReach } from "./unreachable.ts";
 import { checkUnreadPages } from "./unread-pages.ts";
 import { checkWarming } from "./warming.ts";
 
-/** A line for each such setting, which begins with the setting's place. */
+/** Returns a line for each valid setting that cannot work as intended. Each line begins with the setting's path. */
 export function settingWarnings(config: Config): string[] {
   const byPlace = new Map<string, string>();
   const report: Report = (detail, ...path) => {
     const place = formatPath(path);
-    // A wrong spelling is reported first, and explains the rest.
+    // Only a setting's first warning is kept. The checks of syntax run first, because their warnings explain the
+    // others.
     if (!byPlace.has(place)) byPlace.set(place, printable(`${place}: ${detail}`));
   };
   for (const check of [
