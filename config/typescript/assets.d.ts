@@ -1,4 +1,4 @@
-// What the bundler of the Worker (control-plane/local/bundle/bundle.node.ts) hands over as values.
+// The types of the modules that the Worker's bundler supplies (control-plane/local/bundle/bundle.node.ts).
 declare module "*.mmdb" {
   const data: ArrayBuffer;
   export default data;

@@ -4,7 +4,7 @@ declare module "fastly" {
     readonly status: string;
     readonly id: string;
   }
-  /** A plugin of the HTTP client beneath may still change where a request goes. */
+  /** A plugin of the underlying HTTP client, which can change a request's URL and headers. */
   type Plugin = (request: { url: string; set(name: string, value: string): void }) => void;
   class ApiClient {
     plugins: readonly Plugin[] | null;

@@ -2,7 +2,7 @@
 // Longitudes come before latitudes here, as in GeoJSON; everywhere else in Meridian a place is `Coordinates`.
 
 declare module "d3-geo" {
-  /** The points of the great circle from `from` to `to`, each as longitude and latitude, for a share of 0 to 1. */
+  /** Returns a function that maps 0 to 1 onto the great circle from `from` to `to`, as longitude and latitude. */
   export function geoInterpolate(
     from: readonly [number, number],
     to: readonly [number, number],

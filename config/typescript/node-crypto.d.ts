@@ -1,5 +1,4 @@
-// What Meridian uses of `node:crypto` in workerd. The platform's own digests cannot be taken chunk by chunk without a
-// wait.
+// What Meridian uses of `node:crypto` in workerd. The platform's own digests cannot hash chunk by chunk synchronously.
 
 declare module "node:crypto" {
   export interface Hash {

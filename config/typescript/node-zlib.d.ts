@@ -9,7 +9,7 @@ declare module "node:zlib" {
     read(): Uint8Array | null;
     destroy(cause?: unknown): unknown;
     readonly destroyed: boolean;
-    /** Internal to the runtime. Each `write` fills at most one buffer of output. */
+    /** The runtime's internal handle. Each call of its `write` fills at most one output buffer. */
     readonly _handle?: { write?: (...step: unknown[]) => void } | null;
     on(event: "data", take: (chunk: Uint8Array) => void): unknown;
     on(event: "end" | "readable", act: () => void): unknown;

@@ -1,5 +1,5 @@
-// What Meridian uses of papaparse, which comes without types. The published ones need Node's and the DOM's, and lists
-// are read in pure code.
+// What Meridian uses of papaparse, which comes without types. The published types depend on Node and the DOM, which the
+// code that parses lists may not use.
 
 declare module "papaparse" {
   interface ParsedRow {
