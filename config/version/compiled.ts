@@ -11,9 +11,12 @@ import { withAddresses } from "./settings.ts";
 /** The compiled configuration; `written` is the same without defaults. */
 export interface CompiledConfig {
   readonly written: ConfigInput;
-  /** In JSON, its routes lack the site's actions, which may be large. `withSiteActions` shares them between the routes. */
+  /**
+   * The configuration with its defaults. In JSON, the site's actions are not merged into the routes, because they may
+   * be large. `withSiteActions` does that after parsing.
+   */
   readonly config: Config;
-  /** Those of wrangler.toml, in a script that is built for a deployment. */
+  /** The environments of wrangler.toml. Only a script that is built for a deployment has them. */
   readonly environments?: readonly BuiltEnvironment[];
 }
 

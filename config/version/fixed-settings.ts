@@ -8,7 +8,7 @@ import { type Config, configSchema } from "../schema/schema.ts";
 /** For each setting, the SHA-256 of its value with all defaults, in hex. */
 export type FixedSettings = Readonly<Record<string, string>>;
 
-/** The digests of a valid configuration. The order of an object's members does not count. */
+/** Computes the digests of the settings that cannot change at run time. The order of an object's members is ignored. */
 export async function fixedSettings(
   config: Config,
   sha256: (text: string) => string | Promise<string>,

@@ -1,7 +1,7 @@
-// Reads a version: validates it together with the compiled regions, as a deployment would, and gives each route the
-// version in which its rules last changed. That version is part of the cache key (edge/request/cache-key.ts). So a
-// response that was stored under other rules, or that came from another origin, is never found. This also holds after a
-// rollback, which is a version of its own.
+// Reads a version of the configuration: validates it together with the compiled regions, as a deployment would, and
+// gives each route the version in which its rules last changed. That version is part of the cache key
+// (edge/request/cache-key.ts). So a response that was stored under other rules, or that came from another origin, is
+// never found. This also holds after a rollback, which is a version of its own.
 
 import { LIMITS } from "../limits.ts";
 import { shortHash } from "../runtime/hash.ts";
@@ -20,23 +20,26 @@ import { tooLarge, utf8Length } from "./size.ts";
 /** The part of a configuration that can change at run time, as it is written. */
 export type Settings = Pick<ConfigInput, "origins" | "routes" | "actions">;
 
-/** Only that part, with the site's actions in one place. Earlier releases refuse `actions`, so an empty one is left out. */
+/**
+ * Extracts the settings that can change at run time, with the site's actions unmerged. An empty `actions` is left out,
+ * because earlier releases refuse that key.
+ */
 export const settingsIn = ({ origins, routes, actions }: Settings): Settings => ({
   origins,
   routes: routes.map(asOwn),
   ...(!isEmpty(actions) && { actions }),
 });
 
-/** That part of a configuration as JSON, as a version stores it. */
+/** The origins, routes and actions as JSON, as a version stores them. */
 export const settingsText = (settings: Settings): string => JSON.stringify(withFormat(settingsIn(settings)));
 
 /**
- * A name for the compiled settings as they are written. A version counts until a deployment changes them. A later
- * release with other defaults does not.
+ * A hash of the deployed settings as they are written. A version that was applied at run time stays valid until a
+ * deployment changes this hash. New defaults in a later release do not change it.
  */
 export const nameOfCompiled = (settings: Settings): string => shortHash(JSON.stringify(settingsIn(settings)));
 
-/** The compiled configuration with these settings, or the errors in the result. Never throws. */
+/** Puts the run-time `settings` (JSON) into the compiled configuration, and validates the result. Never throws. */
 export function withSettings(compiled: Config, settings: string): Validation {
   const bytes = utf8Length(settings);
   if (bytes > LIMITS.versionBytes) return invalid("", tooLarge(bytes));
@@ -71,10 +74,10 @@ function secretsForOthers(compiled: Config, next: Config): ConfigError[] {
 const invalid = (path: string, detail: string): Validation => ({ kind: "invalid", errors: [{ path, detail }] });
 
 /**
- * Gives each route its origin's address, which is a part of its cache keys. Otherwise a deployment of settings that
- * were applied at run time would bring back what is stored from the origin before them.
- * The addresses of a site's other origins stay out of the keys, because adding one must not void what is stored. Rows
- * on disk record them instead (edge/shard/disk-cache/row.ts).
+ * Adds to each route its origin's address, which is part of its cache keys. Otherwise, deploying an origin that was
+ * first changed at run time would revive the previous origin's responses. The addresses of the site's other origins
+ * stay out of the keys, because adding one must not empty the cache. Rows on disk record them instead
+ * (edge/shard/disk-cache/row.ts).
  */
 export function withAddresses(config: Config): Config {
   const addressOf = (origin: string): string => {
@@ -89,7 +92,9 @@ export function withAddresses(config: Config): Config {
   return { ...config, routes };
 }
 
-/** The configuration of a version. */
+/**
+ * Builds the full configuration for a stored version, and records on each route when its caching rules last changed.
+ */
 export function configOfVersion(
   compiled: Config,
   id: VersionId,
@@ -110,9 +115,10 @@ export function configOfVersion(
 }
 
 /**
- * `VersionContent.neverCached` of a version `next` that replaces `before`. A route is in it if it was in it before, and
- * no other route has left it any URLs whose responses may be stored. Changes of the other bypassed URLs are reported to
- * the shards: otherwise an old response would return once a later version caches them again.
+ * Names the bypass routes of `next` whose URLs cannot have cached responses (`VersionContent.neverCached`). A route
+ * qualifies if it did in `before`, and has not taken over URLs from a route that may have cached them. On other bypass
+ * routes, unsafe methods still invalidate their URLs: otherwise an old response would return once a later version
+ * caches them again.
  */
 export function neverCachedRoutes(before: Config, next: Config): string[] {
   const mayBeStored = ({ mode, wasCached }: Route): boolean => mode === "cache" || wasCached === true;
@@ -131,7 +137,10 @@ export function neverCachedRoutes(before: Config, next: Config): string[] {
   return next.routes.filter(isNeverCached).map(({ name }) => name);
 }
 
-/** `VersionContent.kept` of a version `next` that replaces `before`. */
+/**
+ * The routes whose cached responses stay valid when `next` replaces `before`, each with the version in which it last
+ * changed (`VersionContent.kept`).
+ */
 export function unchangedRoutes(before: Config, next: Config): Record<string, VersionId> {
   const earlier = new Map(before.routes.map((route) => [route.name, route]));
   const unchanged = next.routes.flatMap((route) => {
@@ -145,7 +154,7 @@ export function unchangedRoutes(before: Config, next: Config): Record<string, Ve
 
 /**
  * Whether an origin of the route's site has another address than before, and so perhaps other content. An origin that
- * is added or removed has not moved: a backup that is added in an emergency must not void what is stored.
+ * is added or removed has not moved: a backup that is added in an emergency must not empty the cache.
  */
 function hasMoved({ origin }: Route, before: Config, next: Config): boolean {
   const { backups = [], balance = {} } = next.origins[origin] ?? {};
@@ -155,7 +164,10 @@ function hasMoved({ origin }: Route, before: Config, next: Config): boolean {
   });
 }
 
-/** Everything that determines what a route stores. A version that is being applied has no `changedIn` or `address` yet. */
+/**
+ * The settings that determine what a route stores, as text to compare. `changedIn` and `address` are left out, because
+ * a version that is being applied lacks them.
+ */
 function rulesOf({ changedIn: _changedIn, address: _address, ...route }: Route, { origins }: Config): string {
   const { url, host } = origins[route.origin] ?? {};
   const values = (["namespace", "key-rules", "stored"] as const).map((effect) => valuesWithEffect(route, effect));

@@ -7,7 +7,10 @@ import { MiB } from "../runtime/units.ts";
 import type { Config } from "../schema/schema.ts";
 import { asOwn } from "../schema/site-actions.ts";
 
-/** Routes and origins as JSON with their defaults: 10,000 redirects with two paths of 120 bytes, and 256 routes. */
+/**
+ * The maximum size of routes and origins, as JSON with their defaults. It fits 256 routes, and 10,000 redirects with
+ * two paths of 120 bytes.
+ */
 export const SETTINGS_BYTES = 3 * MiB;
 
 /** The length of a text in UTF-8. */
@@ -21,12 +24,12 @@ export function utf8Length(text: string): number {
   return length;
 }
 
-/** The sentence for routes and origins of this size, which is beyond the limit. */
+/** The error message for routes and origins that exceed `SETTINGS_BYTES`. */
 export const tooLarge = (bytes: number): string =>
   `routes and origins may have ${SETTINGS_BYTES} bytes as JSON with their defaults, but have ${bytes}: ` +
   "replace redirects by patterns, or leave the rarest to the origin";
 
-/** Why valid routes and origins cannot be a version; undefined if they can. */
+/** The error if routes and origins are too large to be stored as a version; otherwise undefined. */
 export function whyTooLarge({
   origins,
   routes,
@@ -36,6 +39,9 @@ export function whyTooLarge({
   return bytes > SETTINGS_BYTES ? tooLarge(bytes) : undefined;
 }
 
-/** Whether release 0.3.0 started with these routes. It limited each list, but not their size. */
+/**
+ * Whether release 0.3.0 would have accepted these routes, which exempts them from the size limit when a local run
+ * starts. That release limited only the length of each list.
+ */
 export const startedUnlimited = ({ routes }: Pick<Config, "routes">): boolean =>
   routes.every(({ actions }) => (actions?.redirect?.paths?.length ?? 0) <= LIMITS.actionRules);
