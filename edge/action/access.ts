@@ -1,7 +1,6 @@
 // Which clients are admitted, by country and address. `deny` takes precedence. If there is an `allow`, a client must be
-// on one of its lists. Unknown values are on no list: a client without an address is neither denied nor allowed by
-// address, and a client without a country only by the code "XX", which means "unknown" as on the platform. This is
-// coarse: addresses are shared, and countries are guesses.
+// on one of its lists. A client without an address is on no list of addresses. A client without a country has the code
+// "XX", as on the platform. This is coarse: addresses are shared, and countries are guesses.
 
 import { type NetworkSet, networkSet } from "../../config/runtime/geo/ip-network.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
@@ -24,7 +23,6 @@ export type Access =
       readonly detail: string;
     };
 
-/** Prepares the rules of a route. */
 export const accessRules = ({ allow, deny }: NonNullable<Actions["access"]>): AccessRules => ({
   allow: allow && clientsOf(allow),
   deny: deny && clientsOf(deny),

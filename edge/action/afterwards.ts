@@ -12,18 +12,18 @@ import type { RouteActions } from "./route-actions.ts";
 
 export interface Leaving {
   readonly status: number;
-  /** As the client would get them; modified in place. */
+  /** The response's headers, which the actions modify in place. */
   readonly headers: HeadersList;
   /**
    * Who made the response: the origin (through any cache) or Meridian. A preflight's response has its CORS headers
    * already.
    */
   readonly from: "origin" | "meridian" | "preflight";
-  /** The client's request. */
+  /** The headers of the client's request. */
   readonly request: HeadersList;
   readonly said: readonly HeaderLine[];
   readonly requestId: string;
-  /** Replace those of the route. */
+  /** Error pages to use instead of the route's, such as a waiting room's page. */
   readonly pages?: ErrorPages | undefined;
 }
 

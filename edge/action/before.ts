@@ -1,8 +1,8 @@
-// A route's actions on a request before it is forwarded, in this fixed order: access, preflight, rate, redirect,
-// password, signature, token, waiting room, removed headers. So a denied client uses no bucket, guesses at a password
-// are counted, and a redirect needs no signature.
-// A preflight has no credentials and must get a 2xx, or the script sees neither a 429 nor a redirect (Fetch standard,
-// "CORS-preflight fetch"). The first action that responds ends the request. Pure: buckets and HMAC are ports.
+// Applies a route's actions to a request before it is forwarded, in this fixed order: access, preflight, rate limit,
+// redirect, password, signature, token, waiting room, removed headers. The first action that responds ends the request.
+// So a denied client does not count towards a rate limit, guesses at a password do, and a redirect needs no signature.
+// A CORS preflight has no credentials and must get a 2xx, or the script sees neither a 429 nor a redirect (Fetch
+// standard, "CORS-preflight fetch"). Pure: rate counters and HMAC are ports.
 // **Decided: a preflight without a password, token or signature never reaches a protected origin.** Any client can send
 // one, and many applications handle OPTIONS like GET.
 
@@ -36,7 +36,7 @@ export interface Arriving {
   readonly admitted: Admitted;
   readonly method: string;
   readonly headers: HeadersList;
-  /** As the client wrote it. Its host may be an alias of the site's. */
+  /** The URL as the client wrote it. Its host may be an alias of the site's. */
   readonly requestedUrl: string;
   readonly local: boolean;
   readonly now: EpochMillis;
@@ -48,9 +48,9 @@ export interface BeforePorts {
    * Counts a request at a rate-limiting binding of the platform, and returns whether it is within the binding's limit.
    */
   readonly isWithinRate: (binding: string, key: string) => Promise<boolean>;
-  /** For a waiting room. */
+  /** Returns the ports for the waiting room of a route or of the site. */
   readonly room: (route: RoomOwner, rule: RoomRule) => RoomPorts;
-  /** Checks a JSON Web Token; "no-keys" if its issuer's keys cannot be had. */
+  /** Checks a JSON Web Token; "no-keys" if its issuer's keys cannot be fetched. */
   readonly checkToken: (
     token: string,
     issuer: JwtRule,
@@ -59,13 +59,16 @@ export interface BeforePorts {
     | { readonly kind: "invalid"; readonly detail: string }
     | { readonly kind: "no-keys" }
   >;
-  /** Compares in constant time; "no-key" if the environment does not have this secret. */
+  /** Checks in constant time that `signature` is the HMAC of `text`; "no-key" if the named secret is not set. */
   readonly verify: (secretName: string, text: string, signature: string) => Promise<"right" | "wrong" | "no-key">;
-  /** The same for the password in a value of `Authorization`. */
+  /** Compares the password in an `Authorization` value with the named secret; "no-key" if that secret is not set. */
   readonly checkPassword: (secretName: string, authorization: string) => Promise<"right" | "wrong" | "no-key">;
 }
 
-/** The result for the request. `said` holds headers for its response. */
+/**
+ * The result of the actions: the request continues (`on`), gets a response, or is refused. `said` holds headers to add
+ * to the response.
+ */
 export type Before =
   | {
       readonly kind: "on";
@@ -87,7 +90,6 @@ export type Before =
       readonly pages?: ErrorPages;
     };
 
-/** Applies the actions of a route to a request. */
 export async function actBefore(actions: RouteActions, arriving: Arriving, ports: BeforePorts): Promise<Before> {
   const { admitted, method, headers, local, now } = arriving;
   const { address, scheme } = admitted.client;
@@ -109,7 +111,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   }
   let said: readonly HeaderLine[] = [];
   for (const [name, rate] of actions.rateLimits) {
-    // Preflights that the origin handles are limited too, but not at the expense of the requests that they announce.
+    // Preflights that go to the origin are counted separately, so they do not use up the limit of the actual requests.
     const counted = preflight ? `preflights of ${name}` : name;
     const taken = ports.rates.take(counted, rate, address, now);
     said = rateHeaders(rate, taken);
@@ -134,7 +136,8 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   const opened = await checkPasswords(arriving, ports, said);
   if (opened.kind !== "on") return opened;
   for (const route of admitted.guardedBy ?? []) {
-    // These routes only check the request. Its own route must still see the token, or it would share the response.
+    // A guarding route's changes to the request are discarded. The request's own route must still see the token, or it
+    // would share the response.
     const guards = actionsOf(route);
     const checked =
       guards && (await checkPasses(guards, { ...arriving, admitted: { ...admitted, route } }, ports, said));
@@ -151,18 +154,19 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   return { ...entered, headers: withoutRemoved(entered.headers, actions.removed) };
 }
 
-/** The request without any password of the site, if it has the one that it needs. */
+/** Checks the passwords that a request needs. If it may continue, a valid password is removed from its headers. */
 async function checkPasswords(
   { admitted, method, headers, requestedUrl, local }: Arriving,
   { checkPassword }: BeforePorts,
   said: readonly HeaderLine[],
 ): Promise<Before> {
-  // Such a request goes only to the server's port 80, without its headers and past every cache.
+  // A certificate's challenge on plain HTTP needs no password: it goes only to the server's port 80, uncached and
+  // without its headers.
   const isForPort80 = admitted.secureUrl !== undefined && admitted.handling === "pass-at-edge";
   if (isForPort80 && isCertificateChallenge(method, admitted.url)) return { kind: "on", admitted, headers, said };
   const [needed, given] = [passwordsFor(admitted), headers.get("authorization") ?? ""];
   let hasPassword = needed.length > 0;
-  // A browser would send the password unencrypted.
+  // Redirect to https first, or the browser would send the password unencrypted.
   if (hasPassword && !local && isUnencrypted(requestedUrl, headers)) {
     const location = HeadersList.from([["location", secureUrlOf(requestedUrl)]]);
     return { kind: "responded", what: "redirect", status: 307, headers: location, said };
@@ -182,7 +186,10 @@ async function checkPasswords(
   return { kind: "on", admitted: { ...admitted, hasPassword }, headers: withoutPassword(headers), said };
 }
 
-/** The request once it has shown the signature, the token and the waiting rooms' passes that these actions demand. */
+/**
+ * Checks the signature, the token and the waiting rooms' cookies that `actions` require. Returns the request to
+ * continue with, or a refusal.
+ */
 async function checkPasses(
   actions: RouteActions,
   arriving: Arriving,
@@ -194,13 +201,13 @@ async function checkPasses(
   if (signed.kind === "refused") return signed;
   let entered = actions.jwt === undefined ? signed : await checkJwt(actions.jwt, arriving, signed, ports);
   for (const room of actions.waitingRooms) {
-    // A preflight cannot show the pass of its visitor.
+    // A preflight has no cookies, so it skips the waiting rooms.
     if (entered.kind === "on" && !preflight) entered = await enter(room, arriving, entered, ports);
   }
   return entered;
 }
 
-/** The request as its route receives it, once the visitor may enter. */
+/** Applies one waiting room. Returns the request without the room's cookie, or a 503 with the waiting page. */
 async function enter(
   [name, rule]: Counting<RoomRule>,
   { now }: Arriving,
@@ -208,7 +215,7 @@ async function enter(
   ports: BeforePorts,
 ): Promise<Before & { kind: "on" | "refused" }> {
   const { config, client } = admitted;
-  // All routes must get their turns in the site's room from the same shard.
+  // The site-wide room always uses the last route's origin, so that one shard admits the visitors of all routes.
   const route = name === SITE ? { name, origin: config.routes.at(-1)?.origin ?? "" } : admitted.route;
   const visitor = { route: route.name, headers, isSecure: client.scheme === "https", now };
   const room = ports.room(route, rule);
@@ -230,7 +237,7 @@ async function enter(
   };
 }
 
-/** The request without its signature, if the route requires one and it is valid. */
+/** Checks the URL's signature, if the route requires one. Returns the request without the signature, or a refusal. */
 async function checkSigned(
   { signingKeys }: RouteActions,
   { admitted, method, headers, requestedUrl, now }: Arriving,
@@ -279,7 +286,7 @@ async function checkSigned(
   return refuse(403, "signature-wrong", "The signature is not right for this URL and client.", said);
 }
 
-/** The request, if its token is valid here; without the token if other clients may share its response. */
+/** Checks the request's JSON Web Token. A valid token is removed if other clients may share the response. */
 async function checkJwt(
   rule: JwtRule,
   { method }: Arriving,
@@ -310,7 +317,10 @@ async function checkJwt(
   return { kind: "on", admitted, headers: remaining, said };
 }
 
-/** `also`: what is not usual for a refusal of this status. */
+/**
+ * Builds a refusal. `said` holds headers for the response, and `also` overrides the default title or `Proxy-Status`
+ * error.
+ */
 const refuse = (
   status: number,
   code: string,

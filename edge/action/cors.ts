@@ -8,13 +8,12 @@ import { HeadersList } from "../http/headers-list.ts";
 
 export type CorsRules = NonNullable<Actions["cors"]>;
 
-/** Whether a request is a CORS preflight. */
 export const isPreflight = (method: string, headers: HeadersList): boolean =>
   method === "OPTIONS" && headers.has("origin") && headers.has("access-control-request-method");
 
 /**
- * The response to a preflight: 204, with permissions if the site has any. Browsers treat a response without them as a
- * refusal.
+ * The headers of the 204 to a preflight. They have no CORS permissions unless the requesting site is allowed, which
+ * browsers treat as a refusal.
  */
 export function preflightHeaders(rules: CorsRules, request: HeadersList): HeadersList {
   const headers = new HeadersList();
@@ -30,13 +29,13 @@ export function preflightHeaders(rules: CorsRules, request: HeadersList): Header
   return headers;
 }
 
-/** Adds the permissions to a response's headers. */
+/** Replaces a response's `Access-Control-*` headers by those that the route's rules give this request. */
 export function addCorsHeaders(rules: CorsRules, request: HeadersList, response: HeadersList): void {
   for (const name of new Set([...response].map(([name]) => name))) {
     if (name.startsWith("access-control-")) response.delete(name);
   }
-  // Without a list all sites get the same response, so Vary is not needed. With a list every response needs it, even
-  // one to a request without Origin.
+  // With `origins: "any"` all sites get the same response, so Vary is not needed. With a list every response needs it,
+  // even one to a request without Origin.
   if (rules.origins !== "any") addVary(response, "Origin");
   const origin = allowedOrigin(rules, request.get("origin"));
   if (origin === undefined) return;

@@ -1,6 +1,6 @@
-// A request is served again if the version of the configuration changes meanwhile, and the new version's actions then
-// apply to it. It is still one request: it keeps what it has taken from a rate limit and its turn in a waiting room. A
-// refusal takes nothing, so the new version decides that again.
+// Counts a request only once towards rate limits and waiting rooms. The edge handles a request again if the
+// configuration changes meanwhile, and the new version's actions then run too. The request keeps its rate-limit token
+// and its turn in a waiting room. If a rate limit refused it, the new version decides again.
 
 import type { BeforePorts } from "./before.ts";
 import type { RateDecision } from "./rate-limit.ts";

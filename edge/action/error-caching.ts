@@ -1,8 +1,8 @@
-// Which of a route's rules for response headers apply to an error. A rule that gives files a year would give it to the
-// 404 during a deployment too, and no purge reaches a browser. Invariant: no rule lets a cache store a response with a
-// status from 400 for longer than the origin allows. Rules for other headers apply, and so do rules that forbid
-// caching. A single-page app's server reports a missing script with its start page and a 200. **Decided: if a rule
-// changes that page's `Cache-Control`, it becomes `no-store`.** Skipping the rule is not enough: the browser would
+// Which of a route's rules for response headers apply to an error. A rule that sets a TTL of a year on files would also
+// set it on a 404 during a deployment, and no purge reaches a browser. Invariant: no rule lets a cache store a response
+// with a status of 400 or more for longer than the origin allows. Rules for other headers apply, and so do rules that
+// forbid caching. A single-page app's server reports a missing script with its start page and a 200. **Decided: if a
+// rule changes that page's `Cache-Control`, it becomes `no-store`.** Skipping the rule is not enough: the browser would
 // store the page and revalidate it, and the 304, which has no media type, would get the rule's TTL.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
@@ -18,7 +18,10 @@ type Rules = NonNullable<Actions["response"]>;
 const FOR_BROWSERS = /^(?:cache-control|expires|pragma)$/i;
 const FOR_PROXIES = /^(?:.+-cache-control|surrogate-control)$/i;
 
-/** The rules for an error that has these headers. */
+/**
+ * Filters a route's header rules for an error response, so that none lets it be cached for longer. `error` is its
+ * headers.
+ */
 export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: HeadersList): Rules {
   const applies = ([name, value]: readonly [string, string]): boolean =>
     !(FOR_BROWSERS.test(name) || FOR_PROXIES.test(name)) || forbidsReuse(name, value, error);
@@ -26,7 +29,7 @@ export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error:
   const mayRemove = (name: string): boolean =>
     !FOR_BROWSERS.test(name) &&
     !(FOR_PROXIES.test(name) && forbidsReuse(name, error.get(name.toLowerCase()) ?? "", error));
-  // Of `private, max-age=60`, the first half still applies.
+  // If a rule such as `private, max-age=60` is skipped, its `private` still applies.
   const privately = [...Object.entries(set), ...Object.entries(add)]
     .filter((rule) => !applies(rule) && parseCacheControl(rule[1]).private)
     .map(([name]) => [name, "private"] as const);
@@ -43,10 +46,16 @@ export const isPageForScript = (request: HeadersList, status: number, response: 
   isHtml(response.get("content-type")) &&
   /^(?:script|style)$/.test(request.get("sec-fetch-dest") ?? "");
 
-/** Rules for these describe the origin's content, or are meant for visitors who have passed the route's guards. */
+/**
+ * Headers whose rules skip Meridian's own responses: they describe the origin's content, or are only for admitted
+ * visitors.
+ */
 const FOR_ORIGIN_ONLY = /^(?:content-(?:type|disposition|language)|location|set-cookie)$/i;
 
-/** The rules for Meridian's own redirect or error. Neither gets the TTL of the route's files, and `no-store` stays. */
+/**
+ * Filters a route's header rules for a redirect or error that Meridian itself made. No rule gives it a TTL or removes
+ * its `no-store`.
+ */
 export function rulesForOwn(rules: Rules, own: HeadersList): Rules {
   const { remove = [], set = {}, add = {} } = rulesForError(rules, own);
   const applies = (name: string): boolean =>

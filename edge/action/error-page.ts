@@ -38,9 +38,9 @@ const OF_THE_BODY = [
 ];
 
 /**
- * The page's text for a response, whose headers are adapted to it; undefined if the original body is sent. A page for
- * the exact status takes precedence over one for its class. In both cases `Vary` tells later caches that the choice
- * depends on `Accept`.
+ * Returns the route's error page for a response, and adapts the response's headers; undefined if the original body is
+ * sent. A page for the exact status takes precedence over one for its class. Clients that want JSON get no page, so
+ * `Vary: Accept` is added whenever a page exists.
  */
 export function pageFor(
   pages: ErrorPages,
@@ -58,7 +58,7 @@ export function pageFor(
   return page.body.replaceAll("{{status}}", `${status}`).replaceAll("{{request-id}}", requestId);
 }
 
-/** Whether the client requests JSON by name, and no page for people. */
+/** Whether `Accept` names a JSON type, and not `text/html`. */
 function wantsJson(accept: string | undefined): boolean {
   const types = membersOf(accept ?? "").map((member) => (member.split(";")[0] ?? "").trim().toLowerCase());
   return types.some((type) => type === "application/json" || type.endsWith("+json")) && !types.includes("text/html");

@@ -8,8 +8,8 @@ import type { Admitted } from "../request/admit.ts";
 import { passwordsAt } from "../route/route-password.ts";
 
 /**
- * The names of the secrets that a request's password must equal. Each route that guards the request demands its own.
- * The site's yields to those, so the password of `/preview/*` opens its first page, `/preview`.
+ * The names of the secrets that a request's password must equal: its route's, and those of the routes in `guardedBy`. A
+ * guarding route's password replaces the site-wide one, so the password of `/preview/*` also opens `/preview`.
  */
 export function passwordsFor(admitted: Admitted): string[] {
   const { route, guardedBy = [] } = admitted;
@@ -24,8 +24,8 @@ export function passwordsFor(admitted: Admitted): string[] {
 const closedRoutes = memoizedFor(({ routes }: Config): Route[] => routes.filter(({ actions }) => actions?.password));
 
 /**
- * The names of the secrets that a request may carry without need. A browser that was challenged at `/admin` sends the
- * password to all paths of that host (section 2.2).
+ * The names of the secrets of all passwords on the request's host; none without Basic authentication. A browser that
+ * was challenged at `/admin` sends that password to all paths of the host (RFC 7617 section 2.2).
  */
 export function passwordsAtHost(admitted: Admitted, headers: HeadersList): string[] {
   if (!/^basic /i.test(headers.get("authorization") ?? "")) return [];
@@ -35,10 +35,13 @@ export function passwordsAtHost(admitted: Admitted, headers: HeadersList): strin
 /** Whether any route has a password. */
 export const hasPasswords = (config: Config): boolean => closedRoutes(config).length > 0;
 
-/** The headers of a request whose `Authorization` was meant for the edge. */
+/** The headers without `Authorization`, for a request whose password the edge has checked. */
 export const withoutPassword = (headers: HeadersList): HeadersList => headers.only((name) => name !== "authorization");
 
-/** Makes a browser ask its user. Browsers remember one password for each realm, so each secret's name is a realm. */
+/**
+ * The header that makes a browser ask for a password. Browsers remember one password for each realm, so each secret's
+ * name is a realm.
+ */
 export const passwordChallenge = (secretName: string): HeaderLine => [
   "www-authenticate",
   `Basic realm="${secretName}", charset="UTF-8"`,

@@ -5,7 +5,10 @@ import { type Environment, secretNamed } from "../../config/rpc/environment.work
 import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import type { BeforePorts } from "./before.ts";
 
-/** The check against the secrets of `env`. Section 2.1 demands Unicode's form NFC, which not all clients send. */
+/**
+ * Creates the password check for the secrets in `env`. Both texts are normalized to NFC (RFC 7617 section 2.1), which
+ * some clients omit.
+ */
 export const passwordCheck =
   (env: Environment): BeforePorts["checkPassword"] =>
   async (secretName, authorization) => {

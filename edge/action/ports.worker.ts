@@ -11,7 +11,7 @@ import { passwordCheck } from "./password.worker.ts";
 import type { RateTable } from "./rate-limit.ts";
 import { takeTurn } from "./turns.worker.ts";
 
-/** What all requests of an isolate use: its rate buckets, and the issuers' keys. */
+/** The state that all requests of an isolate share: rate-limit buckets, and the keys of JWT issuers. */
 interface ActionMemory {
   readonly rates: RateTable;
   readonly tokens: TokenChecker;
@@ -22,7 +22,8 @@ export const actionPorts = (env: Environment, { rates, tokens }: ActionMemory, c
   rates,
   async isWithinRate(binding, key) {
     const limiter = boundAs(env, binding) as RateLimit | undefined;
-    // In the local run, each isolate's own count is that of its region. Unlike a binding, it follows a test's clock.
+    // The local run skips the binding: the isolate's own buckets already count for a whole region, and they follow a
+    // test's clock.
     if (limiter === undefined || env.MERIDIAN_REGION !== undefined) return true;
     try {
       return (await limiter.limit({ key })).success;

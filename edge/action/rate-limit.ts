@@ -16,13 +16,13 @@ type RateRule = NonNullable<Actions["rateLimit"]>;
 
 export interface RateDecision {
   readonly kind: "taken" | "refused";
-  /** Whole requests left. */
+  /** How many more requests the bucket allows, rounded down. */
   readonly left: number;
   /** Seconds until one more request is allowed (refused), or until the bucket is full again (taken); rounded up. */
   readonly wait: Seconds;
 }
 
-/** Whose requests are counted together. Clients without a verified address are one client. */
+/** The key of a client's rate-limit bucket on a route. Clients without a verified address share one bucket. */
 export const rateKey = (route: string, address: string | undefined): string =>
   `${route} ${address === undefined ? "unknown" : clientNetwork(address)}`;
 
@@ -41,7 +41,7 @@ export class RateTable {
     return this.#buckets.size;
   }
 
-  /** The client's bucket on a route, for a request that is not counted. */
+  /** Returns the state of the client's bucket on a route, without counting a request. */
   peek(route: string, rate: RateRule, address: string | undefined, now: EpochMillis): RateDecision {
     const filling = fillingOf(rate);
     const { kind, bucket } = takeFrom(this.#buckets.get(rateKey(route, address)), filling, now, 0);

@@ -1,6 +1,7 @@
-// What a signed link was before a query builder, such as URLSearchParams or a player, parsed and rewrote its query.
-// These are guesses, and they grant nothing: a guess counts only if the signature covers exactly that text, and the
-// request is then held to it. A folder is taken from the request's own path, and a URL is forwarded as it was signed.
+// Guesses the original text of a signed link whose query was parsed and rewritten by a query builder, such as
+// URLSearchParams or a video player. A guess grants nothing by itself: it counts only if the signature covers exactly
+// that text. The request is then forwarded with the URL as it was signed. A signed folder is always taken from the
+// request's own path.
 
 /** Decodes `escapes`, by default all, as UTF-8. Invalid bytes become U+FFFD. */
 export const unescaped = (text: string, escapes = /(?:%[\da-f]{2})+/gi): string =>
@@ -8,12 +9,12 @@ export const unescaped = (text: string, escapes = /(?:%[\da-f]{2})+/gi): string 
     new TextDecoder().decode(Uint8Array.from(run.slice(1).split("%"), (digits) => Number.parseInt(digits, 16))),
   );
 
-/** Builders disagree on whether "+" is a space, so both count as one. */
+/** Decodes a text for comparison, with "+" as a space, because query builders disagree on whether it is one. */
 const folded = (text: string): string => unescaped(text).replaceAll("+", " ");
 
 /**
- * The folder of a normalized path that `prefix` names, if any. The builder has either parsed the prefix from the link,
- * or was given it as a value, and has then escaped its escapes.
+ * The leading folders of a normalized `path` that equal a signature's `prefix` once both are decoded; undefined if none
+ * do. A query builder that was given the prefix as a value has escaped it twice, so both forms are tried.
  */
 export function folderNamedBy(prefix: string, path: string): string | undefined {
   const names = [folded(prefix), folded(unescaped(prefix))];
@@ -29,13 +30,19 @@ export function folderNamedBy(prefix: string, path: string): string | undefined 
 
 /** The characters that mean the same in a value with and without an escape. */
 const OPTIONAL = /[!$()*,/:;=?@[\]]|%(?:2[1489ACF]|3[ABDF]|40|5[BD])/g;
-/** Those that stay unescaped: by hand, in `encodeURIComponent`, in `URLSearchParams`, and in PHP, Python and Go. */
+/**
+ * The characters left unescaped by each way of building a query: by hand; `encodeURIComponent`; `URLSearchParams`; PHP,
+ * Python and Go.
+ */
 const STYLES = ["!$()*,/:;=?@[]", "!()*", "*", ""];
 
-/** Each guess costs an HMAC, also for a forged link, so longer queries must arrive as they were signed. */
+/** The longest query whose original spelling is guessed. Each guess costs an HMAC, even for a forged link. */
 const MAX_QUERY_CHARACTERS = 2048;
 
-/** A parameter in one of the `STYLES`. Its first "=" ends its name. */
+/**
+ * Escapes a parameter's `OPTIONAL` characters, except those in `plain`, which are unescaped. The "=" after its name
+ * stays.
+ */
 function restyled(parameter: string, plain: string): string {
   const end = parameter.indexOf("=");
   return parameter.replace(OPTIONAL, (found: string, at: number) => {

@@ -24,7 +24,7 @@ export interface RedirectRules {
   readonly https: boolean;
   readonly hosts: { readonly from: ReadonlySet<string>; readonly to: string } | undefined;
   readonly own: PathIndex;
-  /** Applies if none of the route's own paths matches. All routes share it. */
+  /** The site-wide path rules, which all routes share. They apply if none of the route's own rules matches. */
   readonly site: PathIndex;
 }
 
@@ -41,7 +41,10 @@ export interface Redirect {
   readonly location: string;
 }
 
-/** Prepares the rules of a route. Unless its paths are given as two lists, all count as its own. */
+/**
+ * Prepares a route's redirect rules. The second argument splits the path rules into the route's own and the site's; by
+ * default all are its own.
+ */
 export function redirectRules(
   redirect: NonNullable<Actions["redirect"]>,
   [own, site]: readonly [RedirectList, RedirectList] = [redirect.paths ?? [], []],
@@ -76,7 +79,8 @@ function firstRule(
     if (length > path.length) break;
     const rule = prefixes.get(path.slice(0, length));
     if (rule === undefined || isSpared(rule.spared, path)) continue;
-    // Only the first rule for a prefix counts. A second would redirect the target that the first has spared, in a loop.
+    // Skip a prefix that `earlier` also has. Its rule there exempts its own target, which this rule would redirect in a
+    // loop.
     if (earlier?.prefixes.has(rule.from)) continue;
     if (first === undefined || rule.position < first.position) first = rule;
   }
@@ -86,8 +90,8 @@ function firstRule(
 /**
  * The redirect for `url` (normalized); undefined if there is none. `secure` is whether the client used TLS; it is
  * "unknown" in the local run, which only uses plain HTTP. If the scheme or host changes, methods other than GET and
- * HEAD get 308, because 301 does not preserve them. What the redirect does not change stays as the client has
- * `written` it (see `RequestContext`). A certificate's challenge is never redirected: only port 80 may have its token.
+ * HEAD get 308, because 301 does not preserve them. `written` is the client's spelling of path and query, which is
+ * preserved unless a rule replaces it. A certificate's challenge is never redirected: only port 80 may have its token.
  */
 export function redirectOf(
   rules: RedirectRules,

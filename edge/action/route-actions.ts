@@ -12,14 +12,20 @@ import { type ErrorPages, errorPages } from "./error-page.ts";
 import { hasPasswords } from "./password.ts";
 import { type RedirectRules, redirectRules } from "./redirect.ts";
 
-/** Counts for all routes together. No route can have this name. */
+/**
+ * The name under which site-wide rate limits and waiting rooms count, for all routes together. No route can have this
+ * name.
+ */
 export const SITE = "the site";
 
 /** A rule that counts requests, with the name under which it counts: `SITE`, or that of a route. */
 export type Counting<Rule> = readonly [name: string, rule: NonNullable<Rule>];
 
 export interface RouteActions {
-  /** A request must pass all in these lists, in which the site's come first. */
+  /**
+   * The access rules, the site's before the route's. A request must pass all of them, as with the rate limits and
+   * waiting rooms.
+   */
   readonly access: readonly AccessRules[];
   readonly rateLimits: readonly Counting<Actions["rateLimit"]>[];
   readonly waitingRooms: readonly Counting<Actions["waitingRoom"]>[];
@@ -38,8 +44,8 @@ export interface RouteActions {
 export const actionsOf = (route: Route): RouteActions | undefined => route.actions && prepared(route);
 
 /**
- * The actions for a request: its route's, with the access rules and rate limits of the other routes that guard it. If
- * one of those demands a token or a password, its `cors` handles preflights, which have neither.
+ * The actions for a request: its route's, plus the access rules and rate limits of the routes in `guardedBy`. A route
+ * without `cors` uses that of a guarding route which requires a token or password, because preflights have neither.
  */
 export function actionsFor({ config, route, guardedBy }: Admitted): RouteActions | undefined {
   // Even a route without actions must remove another route's password.
@@ -53,7 +59,7 @@ export function actionsFor({ config, route, guardedBy }: Admitted): RouteActions
   };
 }
 
-/** The site's networks may be thousands, and all routes share them. */
+/** Prepares access rules once for all routes, because the site's rules may list thousands of networks. */
 const sharedAccess = memoizedFor(accessRules);
 
 const prepared = memoizedFor((route: Route): RouteActions => {

@@ -34,25 +34,31 @@ export type SignatureCode =
 export type Checked =
   | { readonly kind: "refused"; readonly code: SignatureCode; readonly detail: string }
   | {
-      /** Valid if `signature` is the HMAC of one of `texts` under the key. */
+      /** The signature is valid if it is the HMAC of one of `texts` under the key `keyId`. */
       readonly kind: "verify";
       readonly keyId: string;
       readonly texts: readonly string[];
       readonly signature: string;
-      /** Also valid for these texts, of the URL before a query builder rewrote it. The request continues with that URL. */
+      /**
+       * Further texts that the signature may cover, each mapped to a guess at the URL before a query builder rewrote
+       * it. On a match, the request continues with that URL.
+       */
       readonly originals: ReadonlyMap<string, string>;
     };
 
 const OWN: ReadonlySet<string> = new Set(Object.values(SIGNATURE_PARAMETERS));
 
 /**
- * Whether a signature can allow this method. It is made for a link, so other methods are allowed only if the route
- * names them.
+ * Whether a signed request may use this method: GET, HEAD, or one of the route's `methods`. Signatures are made for
+ * links.
  */
 export const mayBeSigned = (method: string, methods: readonly string[] | undefined): boolean =>
   method === "GET" || method === "HEAD" || (methods?.includes(method) ?? false);
 
-/** A request without its signature, and the removed parameters: those of the query, else those of the cookie. */
+/**
+ * Removes the signature from a request's URL and cookies. Also returns its parameters: the query's, or else the
+ * cookie's.
+ */
 export function takeSignature(
   url: string,
   headers: HeadersList,
@@ -72,7 +78,10 @@ export function takeSignature(
   return { url: bare, headers: without, parameters };
 }
 
-/** Express and PHP escape a cookie's whole value, which hides every "=". Python's frameworks quote it. */
+/**
+ * Decodes the signature cookie. Express and PHP escape the whole value, including every "=", and Python's frameworks
+ * quote it.
+ */
 function cookieContent(value: string): string {
   const unquoted = value.replace(/^"(.*)"$/, "$1");
   return unquoted.includes("=") ? unquoted : unescaped(unquoted);

@@ -1,13 +1,15 @@
-// The turns of a waiting room, given by one shard for all regions, so that the rate is the origin's. It keeps one
-// number for each room: the moment of the next turn.
+// Assigns a waiting room's turns: the times from which new visitors may enter. One shard assigns them for all regions,
+// so the room's rate is the total that the origin gets. The shard keeps one number for each room: the next free turn.
 
 import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 
-/** Turns of a waiting room that nobody used in this time are given to the next visitors at once. */
+/**
+ * How long an unused turn (an entry time) of a waiting room stays available. New visitors who get one enter at once.
+ */
 const UNUSED_TURNS_MILLIS = 10_000;
 /**
- * How far ahead turns are given. A flood of requests without cookies takes them all, and must not close the room for
- * days.
+ * How far into the future a waiting room assigns entry times. A flood of requests without cookies takes them all, and
+ * must not close the room for days.
  */
 export const LONGEST_TURN_MILLIS = 3_600_000;
 
@@ -20,13 +22,13 @@ export interface TurnRequest {
 /** The moment from which the visitor may enter. */
 export interface TurnGiven {
   readonly turn: EpochMillis;
-  /** All turns until then are taken, and this one is reserved for nobody: the visitor has to try again. */
+  /** The queue is full: `turn` is not reserved for the visitor, who has to try again. */
   readonly isFull?: true;
 }
 
 /**
- * Gives a turn, and returns the next one after it. After a quiet time, some visitors enter at once: those that could
- * have entered in the last seconds.
+ * Assigns a visitor's entry time (`turn`), and returns the room's `next` free one. After a quiet period, the unused
+ * turns of the last `UNUSED_TURNS_MILLIS` let visitors enter at once.
  */
 export function giveTurn(
   next: EpochMillis | undefined,

@@ -1,5 +1,6 @@
-// Turns in workerd: the shard that gives them, and the edge that requests one. **Decided: each visitor's request makes
-// its own call.** One call for several visitors would be lost for all of them if the first one disconnects.
+// Both sides of the call for a waiting room's turn (turns.ts): the shard that assigns it, and the edge that requests
+// it. **Decided: each visitor's request makes its own call.** One call for several visitors would be lost for all of
+// them if the first one disconnects.
 
 import { callNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -14,9 +15,9 @@ import { giveTurn, type TurnGiven, type TurnRequest } from "./turns.ts";
 import type { RoomOwner } from "./waiting-room.ts";
 
 /**
- * The rooms of one shard. While visitors wait, each next turn is written, so that a restart lets nobody in early. Some
- * seconds between two writes would not do: all visitors may arrive within them, and the platform may stop a shard that
- * gets no request for a minute.
+ * Assigns entry times in the waiting rooms of one shard. While visitors wait, the next free time is stored after every
+ * call, so that a restart lets nobody in early. Writing every few seconds would not do: all visitors may arrive between
+ * two writes, and the platform may stop a shard that gets no request for a minute.
  */
 export class TurnsShell {
   readonly #storage: DurableObjectStorage;
@@ -39,7 +40,9 @@ export class TurnsShell {
   }
 }
 
-/** The turn of a new visitor of a route. Undefined if the room's shard does not respond in time. */
+/**
+ * Requests a new visitor's entry time from the waiting room's shard. Undefined if that shard does not respond in time.
+ */
 export async function takeTurn(
   env: Environment,
   config: Config,

@@ -22,15 +22,15 @@ import type { TurnGiven } from "./turns.ts";
 /** How often a waiting visitor's page reloads. */
 const WAITING_PAGE_SECONDS = 20;
 /**
- * Turns that one client may take at an isolate in a minute, if that is more than its share of the room's rate: an
- * office has one address.
+ * A client may take `CLIENT_TURNS` places in the queue per minute and isolate, or `CLIENT_TURNS_SHARE` of the room's
+ * rate if that is more. A whole office may have one address.
  */
 const CLIENT_TURNS = 10;
 const CLIENT_TURNS_SHARE = 0.25;
 
 export type RoomRule = NonNullable<Actions["waitingRoom"]>;
 
-/** A route or the site, as far as it decides which shard gives the turns. */
+/** The route (or the site) that has a waiting room, reduced to the fields that select the room's shard. */
 export type RoomOwner = Pick<Route, "name" | "origin" | "residency">;
 
 export interface RoomPorts {
@@ -38,13 +38,13 @@ export interface RoomPorts {
   readonly sign: (text: string) => Promise<string>;
   /** Whether this deployment has signed a text. */
   readonly isSigned: (text: string, signature: string) => Promise<boolean>;
-  /** When the next visitor may enter, which may be now. Undefined if nobody can say. */
+  /** Reserves the time at which a new visitor may enter, which may be now. Undefined if no time could be obtained. */
   readonly turn: () => Promise<TurnGiven | undefined>;
 }
 
 /**
- * How many turns one client may take. Without cookies it takes one with each request, and everybody else would wait
- * behind turns that nobody uses.
+ * The rate limit on one client's new places in the queue. A client without cookies takes one with each request, and
+ * everybody else would wait behind places that nobody uses.
  */
 export const turnRate = ({ visitorsPerMinute }: RoomRule) => ({
   requests: Math.max(CLIENT_TURNS, Math.ceil(visitorsPerMinute * CLIENT_TURNS_SHARE)),
@@ -53,19 +53,21 @@ export const turnRate = ({ visitorsPerMinute }: RoomRule) => ({
 
 export interface Visitor {
   readonly route: string;
-  /** The request's headers. */
   readonly headers: HeadersList;
   readonly isSecure: boolean;
   readonly now: EpochMillis;
 }
 
-/** `said` holds headers for the response. */
+/** Whether a visitor may enter or must wait. `said` holds headers to add to the response. */
 export type RoomDecision =
-  /** `headers`: the request's, without the cookie. */
+  /** `headers` are the request's, without the waiting room's cookie. */
   | { readonly kind: "open"; readonly headers: HeadersList; readonly said: readonly HeaderLine[] }
   | { readonly kind: "wait"; readonly wait: Seconds; readonly said: readonly HeaderLine[] };
 
-/** A turn is the moment from which a visitor may enter, a pass the one until which it may stay. */
+/**
+ * The content of a waiting room's cookie. With a `turn`, the visitor may enter from `at`; with a `pass`, it may stay
+ * until `at`.
+ */
 interface Ticket {
   readonly kind: "turn" | "pass";
   readonly at: EpochMillis;
@@ -73,7 +75,7 @@ interface Ticket {
 
 const FORM = /^(turn|pass)\.(\d{1,15})\.([\w-]{1,64})$/;
 const textOf = (route: string, { kind, at }: Ticket): string => `meridian-waiting-room-v1\n${route}\n${kind}\n${at}`;
-/** A host may have several waiting rooms. */
+/** The name of a waiting room's cookie. It depends on the route, because a host may have several rooms. */
 const cookieName = (route: string): string => `meridian-visitor-${shortHash(route)}`;
 
 export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPorts): Promise<RoomDecision> {
@@ -81,7 +83,8 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   const stay = millis(60_000 * rule.minutes);
   const { value, headers } = takeCookie(visitor.headers, cookieName(route));
   const shown = await ticketOf(route, value, ports);
-  // A pass must outlast each request by `stay`. The extra tenth spares most responses a new cookie and its `no-store`.
+  // A pass must stay valid for `stay` after each request. With a tenth more, most responses need no new cookie, and so
+  // no `no-store`.
   const passFor = millis(stay + stay / 10);
   const open = async (): Promise<RoomDecision> => {
     const pass = { kind: "pass", at: addMillis(now, passFor) } as const;
@@ -89,7 +92,7 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   };
   if (shown?.kind === "pass" && shown.at > now)
     return between(now, shown.at) > stay ? { kind: "open", headers, said: [] } : open();
-  // A turn that was missed for as long as a visit is lost, so turns cannot be collected.
+  // An unused turn expires after `stay`, so that turns cannot be hoarded.
   const existingTurn = shown?.kind === "turn" && between(shown.at, now) < stay ? { turn: shown.at } : undefined;
   const given: TurnGiven | undefined = existingTurn ?? (await ports.turn());
   // mutant: room-opens-without-turns, with if (given === undefined) return open();
@@ -111,8 +114,8 @@ async function ticketOf(route: string, value: string | undefined, ports: RoomPor
 }
 
 /**
- * The cookie, and a response that no cache may store with it. The origin may have said `no-store` itself, so nothing
- * weaker will do.
+ * The response headers that set the waiting room's cookie and forbid caching. They replace the origin's
+ * `Cache-Control`, which may be `no-store`, so nothing weaker will do.
  */
 async function saidOf(
   ticket: Ticket,
@@ -149,7 +152,10 @@ export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
   return page.replaceAll("{{wait}}", `${count} ${isShort ? "second" : "minute"}${count === 1 ? "" : "s"}`);
 }
 
-/** When a visitor's browser reloads: often enough that the page's time is right. */
+/**
+ * The headers that say when to retry. A browser reloads more often than that, so that the page's waiting time stays
+ * accurate.
+ */
 export const retryHeaders = (wait: Seconds): HeaderLine[] => {
   const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
   return [
