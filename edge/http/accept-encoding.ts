@@ -1,7 +1,8 @@
 // Reduces the encodings that a client accepts to one of six forms (RFC 9110 section 12.5.3). Requests of one form get
-// the same variant and look the same to the origin. A preference is preserved only if it contradicts ours (a client
-// that prefers gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the
-// identity encoding gets it if there is nothing else: the RFC allows that, and a body is better than an error.
+// the same variant and look the same to the origin. Meridian's order of preference applies unless the client's weights
+// contradict it: a client that prefers gzip to br gets gzip. So browsers with and without zstd share `br`. A client
+// that refuses even the identity encoding gets it if there is nothing else: the RFC allows that, and a body is better
+// than an error.
 
 import { memoized } from "../../config/runtime/memoized.ts";
 import { membersOf } from "./list.ts";
@@ -13,11 +14,16 @@ import { membersOf } from "./list.ts";
 export const ENCODINGS = ["br", "zstd", "gzip"] as const;
 export type Encoding = (typeof ENCODINGS)[number];
 
-/** All forms of an Accept-Encoding, and therefore all variants that an object can have by encoding. */
+/**
+ * The values to which any Accept-Encoding is reduced, and therefore all variants that an object can have by encoding.
+ */
 export const ACCEPTED_FORMS = ["", "br", "br, gzip", "gzip", "gzip, zstd", "zstd"] as const;
 export type AcceptedForm = (typeof ACCEPTED_FORMS)[number];
 
-/** The form of an Accept-Encoding value; "" if no encoding is acceptable. Idempotent, never throws. */
+/**
+ * Reduces an Accept-Encoding value to one of `ACCEPTED_FORMS`; "" if no encoding is acceptable. Idempotent, never
+ * throws.
+ */
 export const acceptedForm: (value: string) => AcceptedForm = memoized((value) => {
   const weights = weightsOf(value);
   // "*" stands for the encodings that are not named.
@@ -28,7 +34,7 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
     const weight = weightOf(encoding);
     return weight > 0 && weight >= identity && ENCODINGS.slice(index + 1).every((later) => weightOf(later) <= weight);
   });
-  // A client that accepts br and zstd equally gets br from us, and at most br or gzip from an origin.
+  // Drop zstd if br is accepted, because br would be chosen anyway. The origin is then offered at most br and gzip.
   const told = accepted.includes("br") ? accepted.filter((encoding) => encoding !== "zstd") : accepted;
   return told.sort().join(", ") as AcceptedForm;
 });
@@ -37,10 +43,10 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
 const PLATFORM_VALUES: ReadonlySet<string> = new Set(["br, gzip", "gzip, br"]);
 
 /**
- * The Accept-Encoding that a client sent to the platform; undefined for none. `header` is what has arrived, and
- * `original` is `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). Without `original`, the platform's
- * value may stand for no header at all, and an unencoded response is right for any client. A narrower value stays: the
- * platform has left it alone, or a team's own Worker has set it because it reads the body.
+ * The Accept-Encoding that a client really sent; undefined for none. The platform overwrites the `header`, and keeps
+ * the `original` in `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). An overwritten header without
+ * `original` counts as none, because an unencoded response suits any client. A narrower `header` than the platform's is
+ * kept: it is the client's, or a team's own Worker has set it in order to read the body.
  */
 export function clientAcceptEncoding(header: string | undefined, original: string | undefined): string | undefined {
   if (header === undefined || header === original) return header;

@@ -9,10 +9,13 @@ import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { HeadersList } from "./headers-list.ts";
 import { isChange } from "./invalidate.ts";
 
-/** Paths of one response; Ghost names up to four. A longer list purges the site. */
+/** The most paths in one `X-Cache-Invalidate`; Ghost names up to four. A longer list purges the whole site. */
 export const ANNOUNCED_PATHS = 32;
 
-/** Absolute, and in the purge spelling. A prefix covers what is below its path, with any query. */
+/**
+ * The absolute URLs and prefixes that `X-Cache-Invalidate` names, normalized by `purgeSpelling`. A prefix covers
+ * everything below its path, with any query.
+ */
 export interface AnnouncedPurge {
   readonly urls: readonly string[];
   readonly prefixes: readonly string[];

@@ -27,7 +27,6 @@ export interface Directives {
   readonly maxStale: Seconds | undefined;
 }
 
-/** No directives. */
 export const NO_DIRECTIVES: Directives = Object.freeze({
   noStore: false,
   noCache: false,
@@ -54,7 +53,10 @@ export const UNLIMITED_WINDOW = seconds(MAX_DELTA_SECONDS);
 export const parseCacheControl = (value: string | undefined): Directives =>
   value === undefined ? NO_DIRECTIVES : directivesOf(value);
 
-/** A fetched response is evaluated several times on its way, and a site has few values. */
+/**
+ * Parses a `Cache-Control` value. Memoized, because each response is evaluated several times, and a site has few
+ * distinct values.
+ */
 const directivesOf = memoized((value): Directives => {
   const directives: Building = { ...NO_DIRECTIVES };
   for (const member of membersOf(value)) add(directives, member);
@@ -69,7 +71,8 @@ const CONTROL_HEADERS = [
 ];
 
 /**
- * Whether `Cache-Control` or a header for CDNs has a directive that describes the content, whichever cache reads it.
+ * Whether `Cache-Control` or any header for CDNs has `directive`. Both directives describe the content, so they count
+ * in any of these headers.
  */
 export const listsDirective = (headers: HeadersList, directive: "immutable" | "no-transform"): boolean =>
   CONTROL_HEADERS.some((name) =>
@@ -109,7 +112,7 @@ function add(directives: Building, member: string): void {
     case "only-if-cached":
       directives.onlyIfCached = true;
       break;
-    // These two are permissions, so they count only if they are well-formed.
+    // `public` and `must-understand` permit caching, so they count only if they are well-formed.
     case "public":
       directives.public ||= argument === undefined;
       break;
@@ -138,7 +141,7 @@ function add(directives: Building, member: string): void {
       );
       break;
     case "min-fresh":
-      // A requirement: the greater value restricts more, and an invalid one requires nothing.
+      // A greater `min-fresh` is stricter, so it wins. An invalid one is ignored.
       if (delta !== undefined) directives.minFresh = seconds(Math.max(directives.minFresh ?? 0, delta));
       break;
   }
@@ -148,6 +151,6 @@ function add(directives: Building, member: string): void {
 const shorter = (known: Seconds | undefined, delta: Seconds | undefined): Seconds =>
   seconds(Math.min(known ?? Number.POSITIVE_INFINITY, delta ?? 0));
 
-/** Both forms of an argument should be accepted, regardless of the directive's definition (RFC 9111 section 5.2). */
+/** Removes the quotes from a directive's argument. Any argument may be quoted (RFC 9111 section 5.2). */
 const unquoted = (argument: string): string =>
   argument.length >= 2 && argument.startsWith('"') && argument.endsWith('"') ? argument.slice(1, -1) : argument;

@@ -1,8 +1,9 @@
 // Translates entity tags between a client and the tiers, so that the origin gets back exactly the tag that it sent.
-// **Decided: only the edge marks the tag of a compressed response.** Shards store and exchange it as `W/"v1"`, with a
-// note that it was strong (compression.ts). So entries and nodes of every release work together, also after a rollback.
-// **Decided: a tag that the platform may weaken is marked, but stays strong.** The zone's settings decide what it compresses.
-// A tag that returns strong shows that the client has the origin's bytes, so its download can be resumed.
+// Compression weakens a strong tag, so the edge *marks* it with a suffix: the client gets `W/"v1~meridian"` for `"v1"`.
+// **Decided: only the edge marks tags.** Shards store and exchange `W/"v1"`, with a note that it was strong
+// (compression.ts). So entries and nodes of every release work together, also after a rollback.
+// **Decided: a tag that the platform may weaken is marked, but stays strong.** The zone's settings decide what it
+// compresses. If the tag comes back strong, the client has the origin's bytes, and can resume its download.
 
 import { marked, markedStrong, unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { acceptedForm } from "./accept-encoding.ts";
@@ -15,7 +16,10 @@ const CONDITIONS = ["if-match", "if-none-match", "if-range", "if"];
 /** The shortest body that the platform compresses (Cloudflare, "Content compression"). */
 const PLATFORM_COMPRESSES_FROM_BYTES = 48;
 
-/** A client's headers with the origin's tags in their conditions. */
+/**
+ * A request's headers with the origin's entity tags restored in `If-Match` and the like, by removing the suffix
+ * `~meridian`.
+ */
 export function withOriginTags(request: HeadersList): HeadersList {
   let headers = request;
   for (const name of CONDITIONS) {
@@ -24,7 +28,8 @@ export function withOriginTags(request: HeadersList): HeadersList {
     headers = HeadersList.from(headers);
     headers.set(name, unmarked(value));
     if (!tagsIn(value).some(isWeak)) continue;
-    // The client has other bytes than the origin's tag names, so it gets the whole body (RFC 9110 section 13.1.5).
+    // A weak tag means that the client has re-encoded bytes. It cannot resume, and gets the whole body (RFC 9110
+    // section 13.1.5).
     if (name === "if-range" || name === "if-match") for (const part of ["range", "if-range"]) headers.delete(part);
   }
   return headers;
@@ -39,15 +44,18 @@ export function tagForClient(
   if (given === undefined) return undefined;
   const tag = isWeak(given) && plainMeta(headers)?.strong ? marked(given.slice(2)) : given;
   if (status !== 304 && status !== 206) return tag;
-  // The client's cache finds its copy by the tag in its condition (RFC 9111 section 4.3.4). That copy may have another
-  // encoding. A part must also have the tag of the download that it continues (section 3.4).
+  // Repeat the tag from the client's condition. Its cache finds its copy by that tag (RFC 9111 section 4.3.4), even in
+  // another encoding. A 206 must also have the tag of the download that it continues (section 3.4).
   const condition =
     status === 304 ? request.get("if-none-match") : (request.get("if-range") ?? request.get("if-match"));
   const held = tagsIn(condition ?? "");
   return held.includes(tag) ? tag : (held.find((one) => unmarked(one) === unmarked(tag)) ?? tag);
 }
 
-/** Marks the strong tag in a response's final `headers` if the platform may compress its body, or compress it anew. */
+/**
+ * Adds the suffix `~meridian` to a strong `ETag` if the platform may compress the body, and so weaken the tag.
+ * `headers` are the response's final ones.
+ */
 export function markForPlatform(headers: HeadersList, status: number, request: HeadersList): void {
   const tag = headers.get("etag");
   if (status !== 200 || !tag?.startsWith('"') || acceptedForm(request.get("accept-encoding") ?? "") === "") return;

@@ -1,6 +1,6 @@
-// Whether a plain response may be stored and served encoded, and how its headers change. Together with the origin this
-// looks like a server that negotiates encodings: `Vary: Accept-Encoding`, and one representation per encoding. Entity
-// tags become weak (RFC 9110 section 8.8.1). One plain body may be encoded several times (by another shield or another
+// Whether a *plain* (uncompressed) response may be stored and served compressed, and how its headers change. Clients
+// see a server that negotiates encodings: `Vary: Accept-Encoding`, and one representation per encoding. Entity tags
+// become weak (RFC 9110 section 8.8.1). One plain body may be encoded several times (by another shield or another
 // version of the runtime) with different bytes, so a strong tag would let a client join parts of two versions. For the
 // same reason encoded representations do not support ranges. `no-transform` responses are never encoded (section 7.7).
 
@@ -13,14 +13,17 @@ import { isWeak } from "./entity-tag.ts";
 import { HeadersList } from "./headers-list.ts";
 import { varyOf } from "./vary.ts";
 
-/** Longer bodies are not stored whole, so they would be encoded again for each client. */
+/**
+ * The longest body that is compressed. Longer ones are not stored whole, so they would be compressed again for each
+ * client.
+ */
 export const COMPRESS_TO_BYTES = EDGE_LIMITS.entryBytes;
 
 /**
- * Internal header of a stored response that the origin sent plain. It travels between tiers and never to clients. Its
- * values: `shared`, the origin sends the same response for every Accept-Encoding; `strong`, the origin's tag was
- * strong; `file`, a file server sent it, which an encoded response may no longer show; `content-length=5` and the like,
- * see `RESTORED`.
+ * The internal header of a stored response that the origin sent uncompressed. It travels between tiers, never to
+ * clients, and lists words. `shared`: the origin sends the same response for every Accept-Encoding. `strong`: the
+ * origin's `ETag` was strong. `file`: a file server sent it, which the headers may not show after compression.
+ * `content-length=5` and the like: the original value of a header in `RESTORED`.
  */
 export const PLAIN_HEADER = "meridian-internal-plain";
 /** Headers that encoding removes and decoding restores, because a client needs them to resume a download. */
@@ -100,7 +103,9 @@ export function mayEncode(response: { readonly status: number; readonly headers:
   );
 }
 
-/** The words of `PLAIN_HEADER`, and the encoding in which the response is stored. */
+/**
+ * The parsed `PLAIN_HEADER` of a response that the origin sent uncompressed, and the encoding in which it is stored.
+ */
 interface PlainMeta {
   readonly shared: boolean;
   readonly strong: boolean;
@@ -108,7 +113,7 @@ interface PlainMeta {
   readonly encoding: Encoding | undefined;
 }
 
-/** The internal metadata of a stored response that the origin sent plain; undefined for any other. */
+/** The parsed `PLAIN_HEADER` of a stored response that the origin sent uncompressed; undefined for any other. */
 export function plainMeta(headers: HeadersList): PlainMeta | undefined {
   const words = headers.get(PLAIN_HEADER)?.split(" ");
   if (words === undefined) return undefined;
@@ -129,7 +134,10 @@ export function isForAllEncodings(headers: HeadersList): boolean {
   return vary.kind === "headers" && !vary.names.includes("accept-encoding");
 }
 
-/** The headers of a plain response that `mayEncode`, as the identity variant among its encoded siblings. */
+/**
+ * Adds `PLAIN_HEADER` and `Vary: Accept-Encoding` to a copy of the headers of an uncompressed response that passes
+ * `mayEncode`.
+ */
 export function identityHeaders(headers: HeadersList): HeadersList {
   const marked = HeadersList.from(headers);
   const tag = headers.get("etag") ?? "";
@@ -146,14 +154,15 @@ export function identityHeaders(headers: HeadersList): HeadersList {
 }
 
 /**
- * The headers of a response that stays plain, although later ones for its URL may be encoded (RFC 9110 section 12.5.5).
+ * Adds `Vary: Accept-Encoding` to a response that is sent uncompressed, if later responses for its URL may be
+ * compressed (RFC 9110 section 12.5.5).
  */
 export const announcingEncodings = (response: {
   readonly status: number;
   readonly headers: HeadersList;
 }): HeadersList => (mayEncode(response) ? withVary(HeadersList.from(response.headers)) : response.headers);
 
-/** Headers that are valid only for the plain bytes: lengths, digests (RFC 9530) and support for ranges. */
+/** Headers that are valid only for the uncompressed body: lengths, digests (RFC 9530) and support for ranges. */
 const OF_THE_PLAIN_BYTES = [
   "content-length",
   "content-md5",
@@ -163,10 +172,7 @@ const OF_THE_PLAIN_BYTES = [
   "accept-ranges",
 ];
 
-/**
- * The headers of the representation in `encoding`, from those of the identity variant (`identityHeaders`), which
- * `undefined` selects.
- */
+/** Adapts the result of `identityHeaders` to a body in `encoding`. Without an encoding, the headers stay unchanged. */
 export function headersInEncoding(identity: HeadersList, encoding: Encoding | undefined): HeadersList {
   if (encoding === undefined) return identity;
   const encoded = withoutPlainBytes(identity);
@@ -177,7 +183,10 @@ export function headersInEncoding(identity: HeadersList, encoding: Encoding | un
   return encoded;
 }
 
-/** The headers of the identity variant, derived from an encoded sibling. The digests of the plain bytes are lost. */
+/**
+ * Restores the uncompressed response's headers from those of a variant that Meridian compressed. The body's digests are
+ * lost.
+ */
 export function decodedHeaders(encoded: HeadersList): HeadersList {
   const identity = withoutPlainBytes(encoded);
   identity.delete("content-encoding");
@@ -198,8 +207,8 @@ export function originTag(stored: HeadersList): string | undefined {
 }
 
 /**
- * An origin's 304 to `originTag`, adapted to the stored response that it confirms: the 304 varies by Accept-Encoding,
- * even if the origin omits that, and supports ranges only if the stored response does.
+ * Adapts the headers of an origin's 304 to a stored response that Meridian may have compressed. The merged headers then
+ * keep the stored `ETag` and `Accept-Ranges`, and still vary by Accept-Encoding.
  */
 export function confirmedHeaders(notModified: HeadersList, stored: HeadersList): HeadersList {
   const meta = plainMeta(stored);

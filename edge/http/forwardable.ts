@@ -28,7 +28,7 @@ const END_TO_END: ReadonlySet<string> = new Set([
  */
 export const withoutHopByHop = (headers: HeadersList): HeadersList => headers.only(isEndToEnd(headers));
 
-/** Whether a header of this message is forwarded, by its lower-case name. */
+/** Returns a test of whether a header of this message is end-to-end, by its lower-case name. */
 export function isEndToEnd(headers: HeadersList): (name: string) => boolean {
   const connection = headers.get("connection");
   const isOwn = (name: string) => !HOP_BY_HOP.has(name) && name !== "proxy-authentication-info";
@@ -57,10 +57,10 @@ export function loopOf(cdnLoop: string | undefined): number {
 // otherwise forwards it with one less. With other methods, and if the value is not a number, the header is forwarded
 // unchanged. The rule also applies to TRACE, which is never forwarded.
 
-/** The greatest value that is forwarded; the RFC lets each recipient choose one. */
+/** The greatest `Max-Forwards` that is forwarded; the RFC lets each recipient choose one. */
 const MAX_FORWARDS = 2 ** 31 - 1;
 
-/** The request's headers for the next hop, or "final-recipient" if the request must not be forwarded. */
+/** The request's headers with `Max-Forwards` decremented, or "final-recipient" if the request must not be forwarded. */
 export function countForward(method: string, headers: HeadersList): HeadersList | "final-recipient" {
   const value = method === "OPTIONS" ? headers.get("max-forwards")?.trim() : undefined;
   if (value === undefined || !/^\d+$/.test(value)) return headers;
@@ -71,10 +71,9 @@ export function countForward(method: string, headers: HeadersList): HeadersList 
 }
 
 /**
- * Removes hop-by-hop headers. The platform would treat a remaining Upgrade as a real one, and framing headers of
- * another message would make the next node wait for content or for trailers, which are dropped (RFC 9110 section
- * 6.5.1). A length without content must not be forwarded either: the next node would wait for it, or take even 0 for an
- * upload.
+ * The headers for a call to another node, without hop-by-hop headers other than `Connection`. The platform would act on
+ * a remaining `Upgrade`. Framing headers would make the node wait for content, or for trailers, which are dropped (RFC
+ * 9110 section 6.5.1). Without an `upload`, `Content-Length` is removed too: the node would take even 0 for an upload.
  */
 export const forNextNode = (headers: HeadersList, upload: unknown): HeadersList =>
   headers.only(

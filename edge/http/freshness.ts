@@ -1,11 +1,12 @@
 // How long a response is fresh (RFC 9111 section 4.2). In order of precedence: the route's override for successful
 // responses; the origin's s-maxage, max-age or Expires; the route's default; a guess. Only a static file gets a guess,
-// because an application's page may change with any request. Lifetimes count from the response's birth, so all tiers
-// compute the same result.
+// because an application's page may change with any request. Lifetimes count from `bornAt`, when the response had age
+// 0, so all tiers compute the same result.
 // **Decided: another cache's `Age` does not use up a lifetime that the route gives.** Hosts such as Vercel and Netlify
 // cache a page for weeks, so it would never be fresh. The origin's own lifetime is for all caches together.
-// **Decided: a stream's playlists and segments get a second in place of the guess** (stream-parts.ts), so a video on
-// demand needs a lifetime from its origin or route. A playlist also gets it in place of a default for other responses.
+// **Decided: a stream's playlists and segments get one second instead of the guess** (stream-parts.ts), so a video on
+// demand needs a lifetime from its origin or route. For a playlist, the one second also replaces a route's default that
+// is not meant for playlists.
 
 import { isFromFileServer } from "../../config/runtime/http/file-server.ts";
 import {
@@ -28,16 +29,25 @@ import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import { hasUnsharedName, hasUnsharedQuery } from "./unshared-paths.ts";
 
-/** The longest guess from `Last-Modified`. A file's age does not say when it is replaced, as by a maintenance page. */
+/**
+ * The longest lifetime that is guessed from `Last-Modified`. Even an old file may be replaced soon, such as by a
+ * maintenance page.
+ */
 const HEURISTIC_MILLIS = 300_000;
-/** The same for images, fonts and video, which are large, and are seldom replaced under the same name. */
+/**
+ * The longest guessed lifetime of images, fonts and video, which are large, and are seldom replaced under the same
+ * name.
+ */
 const MEDIA_HEURISTIC_MILLIS = 86_400_000;
 const MEDIA_TYPES = /^(?:(?:image|font|video)\/|application\/(?:(?:x-)?font-|vnd\.ms-fontobject))/i;
-/** The same for an error such as 404: its date is that of the error page, and the missing file may be deployed next. */
+/**
+ * The longest guessed lifetime of an error such as 404. Its `Last-Modified` is the error page's, and the missing file
+ * may be deployed soon.
+ */
 const ERROR_HEURISTIC_MILLIS = 5_000;
 /**
- * The lifetime of a stream's parts. An encoder that restarts needs a segment's duration before it lists the first one,
- * and that is rarely shorter. By then, the earlier broadcast's segment of that name has expired.
+ * The lifetime of a stream's playlists and segments. A restarted encoder reuses segment names, but needs a segment's
+ * duration, rarely under a second, to list the first. By then, the cached segment of that name has expired.
  */
 const STREAM_PART_FOR = seconds(1);
 
@@ -53,7 +63,7 @@ export interface Lifetime {
 /** Statuses that allow heuristic freshness (RFC 9110 section 15.1), except 206, which is never stored by itself. */
 const HEURISTICALLY_CACHEABLE: ReadonlySet<number> = new Set([200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 501]);
 
-/** The 10 % of the time since the last change that RFC 9111 section 4.2.2 suggests. */
+/** The guessed lifetime as a share of the time since `Last-Modified`, as RFC 9111 section 4.2.2 suggests. */
 const HEURISTIC_SHARE = 0.1;
 
 /**
@@ -74,8 +84,8 @@ export interface DatedResponse {
 }
 
 /**
- * The freshness lifetime of a storable response to a request for `url`; never negative. It counts from the response's
- * birth, so a route's lifetime includes the `Age` with which the response arrived. A lifetime of zero stays zero.
+ * The freshness lifetime of a storable response to a request for `url`; never negative. It counts from age 0, so a
+ * lifetime that the route sets is extended by the response's `Age`, unless it is zero.
  */
 export function lifetimeOf(
   response: DatedResponse,
@@ -92,7 +102,7 @@ export function lifetimeOf(
 /** Whether a route's setting has given a lifetime. */
 export const isFromRoute = ({ source }: Lifetime): boolean => source === "route" || source === "page";
 
-/** The lifetime as its source states it. */
+/** The lifetime from the route, the origin or a guess, before `lifetimeOf` extends it by the response's `Age`. */
 function givenLifetime(response: DatedResponse, selected: Selected, policy: Policy, url: string | undefined): Lifetime {
   const { status, headers } = response;
   const explicit = explicitLifetime(response, selected);
@@ -116,13 +126,17 @@ function givenLifetime(response: DatedResponse, selected: Selected, policy: Poli
   if (!keepable) return SILENT;
   const assumed = assumedLifetime(response, policy);
   if (!mayBeLive(streamPartOf(headers, url), assumed, policy)) return assumed;
-  // A tenth of a new file's age is nothing, and all viewers want a live stream's files while they are new.
+  // A new file's guessed lifetime is almost zero, but a live stream's files are most wanted while new. So they get the
+  // full second.
   const isNewFile = assumed.source === "heuristic" && isSuccess(status) && isFileOnDisk(headers);
   const freshFor = isNewFile ? atMost(policy.maxSeconds, toMillis(STREAM_PART_FOR)) : assumed.freshFor;
   return { freshFor: atMost(STREAM_PART_FOR, freshFor), source: "stream" };
 }
 
-/** Whether the origin says more against caching than a server's default does. A zero for CDNs alone is meant as it says. */
+/**
+ * Whether the origin objects to caching so clearly that `pageSeconds` and `assetSeconds` must not apply. A plain
+ * `max-age=0` is only a server's default, but a zero for shared caches alone is deliberate.
+ */
 function refusesLifetime(headers: HeadersList, { directives, targeted }: Selected): boolean {
   if (directives.noCache || directives.noStore || directives.private) return true;
   return targeted || directives.sMaxAge !== undefined || /\bno-cache\b/i.test(headers.get("pragma") ?? "");
@@ -134,7 +148,10 @@ function isSharedPage({ status, headers }: DatedResponse, selected: Selected, ur
   return !hasNonce(headers) && !hasUnsharedName(url) && !hasUnsharedQuery(url);
 }
 
-/** A younger file may have been written for this request. Dates have whole seconds, so one would be too few. */
+/**
+ * The age from which a file counts as not written for the request that fetched it. HTTP dates have whole seconds, so
+ * one second would be too little.
+ */
 const SETTLED_MILLIS = 2_000;
 
 /** Whether a response was not made for its request: it is a file from a disk, or has an earlier date. */
@@ -161,7 +178,10 @@ export const hasPageLifetime = (response: DatedResponse, policy: Policy, url: st
   policy.pageSeconds !== undefined &&
   lifetimeOf(response, selectDirectives(response.headers, policy.targets), policy, url).source === "page";
 
-/** Whether a lifetime was assumed without regard to streams. A route that names playlists by their ending means them. */
+/**
+ * Whether a stream's playlist or segment gets the short lifetime for live streams instead of a guess or the route's
+ * default. The default is replaced only for a playlist, and only if the route's paths do not name playlists.
+ */
 function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: Policy): boolean {
   if (source === "route") return part === "playlist" && !policy.namesPlaylists;
   return source === "heuristic" && part !== undefined;
@@ -187,7 +207,10 @@ function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
   return { freshFor: atMost(policy.maxSeconds, millis(guess)), source: "heuristic" };
 }
 
-/** Pages and data: HTML, JSON and XML with their relatives, and the data of React's frameworks. SVG is an image. */
+/**
+ * Media types of pages and data: HTML, JSON and XML with their relatives, and the data of React's frameworks. SVG does
+ * not match.
+ */
 const RENDERED_TYPES = /^(?:text|application)\/[^;]*(?:html|json|xml|x-component|x-script)\s*(?:;|$)/i;
 
 /** Whether a response is a static file, by its type and its validators. */
@@ -197,8 +220,9 @@ export function isStaticFile(headers: HeadersList): boolean {
 }
 
 /**
- * Whether a response is neither a page nor data, and has a file's validators. A type is no evidence: a captcha has an
- * image's. Nor is a tag by itself, which Django adds to what it renders. Netlify's files have no date, but are `public`.
+ * Whether a response is a static file other than a page or data, judged by its validators. A media type is no evidence:
+ * a captcha is an image too. Nor is an `ETag` alone, which Django adds to rendered responses. `public` may replace
+ * `Last-Modified`, which Netlify's files lack.
  */
 export function isAsset(headers: HeadersList): boolean {
   if (RENDERED_TYPES.test(headers.get("content-type") ?? "")) return false;
@@ -209,7 +233,10 @@ export function isAsset(headers: HeadersList): boolean {
 
 const isFileOnDisk = (headers: HeadersList): boolean => Boolean(plainMeta(headers)?.file) || isFromFileServer(headers);
 
-/** Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too. */
+/**
+ * Whether a response has a weak `ETag` and no `Last-Modified`. Express and Rails send that with bodies that they
+ * render, such as a user's avatar.
+ */
 export const hasRenderedTag = (headers: HeadersList): boolean =>
   !headers.has("last-modified") && isWeak(originTag(headers) ?? "");
 
@@ -232,8 +259,8 @@ export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url
 }
 
 /**
- * Whether a cacheable response may be that of a link which does something or has a secret, such as a confirmation. A
- * route's lifetime covers such links too, so it does not show that their URL is public. Only further visitors do.
+ * Whether a cacheable response may belong to a secret or single-use link, such as an email's confirmation link: it is
+ * no static file, and only the route makes it fresh. Only requests by further visitors show that its URL is public.
  */
 export function mayBeLink(response: DatedResponse, policy: Policy, url: string): boolean {
   const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.headers.get("content-type"));
@@ -254,6 +281,6 @@ function explicitLifetime(
   return expires === undefined ? millis(0) : millis(Math.max(0, between(dateOf(response), expires)));
 }
 
-/** When the origin made the response, by its own clock; without a Date, the birth by our clock. */
+/** The response's `Date`, or `bornAt` if it has no valid one. */
 const dateOf = (response: { readonly headers: HeadersList; readonly bornAt: EpochMillis }): EpochMillis =>
   parseHttpDate(response.headers.get("date")) ?? response.bornAt;

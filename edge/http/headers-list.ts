@@ -3,12 +3,11 @@
 
 import { memoized } from "../../config/runtime/memoized.ts";
 
-/** One header line: lower-case name and value. */
 export type HeaderLine = readonly [name: string, value: string];
 
 /**
- * A name in lower case. As the key of a property it is interned, so V8 compares it with other names by its address. A
- * request is searched for about thirty names.
+ * Lower-cases a header name, and interns it by using it as a property key. V8 then compares names by address, which
+ * matters because a request is searched for about thirty.
  */
 const nameOf = memoized((name) => Object.keys({ [name.toLowerCase()]: true })[0] as string);
 
@@ -27,7 +26,7 @@ export class HeadersList implements Iterable<HeaderLine> {
   static from(lines: Iterable<readonly [string, string]>): HeadersList {
     const headers = new HeadersList();
     if (lines instanceof HeadersList) headers.#lines = [...lines.#lines];
-    // The runtime needs a third less time for this than for the iterator of `Headers`.
+    // `forEach` takes a third less time than the iterator of `Headers`.
     else if (isHeaders(lines)) lines.forEach((value, name) => void headers.append(name, value));
     else for (const [name, value] of lines) headers.append(name, value);
     return headers;

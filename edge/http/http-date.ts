@@ -23,8 +23,8 @@ const FORMS = [
 const FIRST_YEAR_OF_1900S = 70;
 
 /**
- * The latest result. A response's date is read several times on its way, and all responses of one second have the same
- * date.
+ * Caches the last parsed date. A response's date is read several times on its way, and all responses of one second have
+ * the same date.
  */
 let latest: { readonly value: string; readonly instant: EpochMillis | undefined } | undefined;
 

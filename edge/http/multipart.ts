@@ -14,7 +14,10 @@ export interface Multipart {
   readonly length: number;
 }
 
-/** `contentType` is that of the representation; `total` is its length in bytes. */
+/**
+ * Builds the framing of a `multipart/byteranges` body. `total` and `contentType` are the whole representation's length
+ * and type.
+ */
 export function multipartOf(
   parts: readonly ByteRange[],
   total: number,

@@ -10,10 +10,13 @@ const POLICIES = ["content-security-policy", "content-security-policy-report-onl
 export const isNoncePolicy = (headers: HeadersList, name: string): boolean =>
   POLICIES.includes(name) && /'nonce-/i.test(headers.get(name) ?? "");
 
-/** Whether a response has such a policy. */
+/** Whether a response has a Content-Security-Policy header with a nonce. */
 export const hasNonce = (headers: HeadersList): boolean => POLICIES.some((name) => isNoncePolicy(headers, name));
 
-/** Whether a page has such a policy in a `meta` element. The time is linear in the page's length. */
+/**
+ * Whether a page has a Content-Security-Policy with a nonce in a `meta` element. The time is linear in the page's
+ * length.
+ */
 export function hasNonceInMeta(html: string): boolean {
   for (const [tag] of html.matchAll(/<meta\s[^<>]*/gi)) {
     if (/content-security-policy/i.test(tag) && /nonce-/i.test(tag)) return true;

@@ -8,7 +8,7 @@ import { HeadersList } from "./headers-list.ts";
 export interface Problem {
   /** 400 to 599. */
   readonly status: number;
-  /** Stable, in kebab case; scripts depend on it. */
+  /** The error's code, in kebab case. It is stable, because scripts depend on it. */
   readonly code: string;
   /** By default the title of the status. */
   readonly title?: string | undefined;
@@ -47,7 +47,7 @@ export function problem({ status, code, title = TITLES[status], detail, proxyErr
   const headers = HeadersList.from([
     ["content-type", "application/problem+json"],
     ["cache-control", "no-store"],
-    // A browser gets a page in place of the body.
+    // The code is also in a header, because a browser gets an HTML page instead of the JSON body.
     ["meridian-error", code],
   ]);
   if (proxyError !== undefined) {

@@ -8,7 +8,10 @@ import { equalsStrongly } from "./entity-tag.ts";
 import { HeadersList } from "./headers-list.ts";
 import { parseHttpDate } from "./http-date.ts";
 
-/** Ranges of one request; zsync sends 20. A header with more is ignored: hundreds of small parts are a known attack. */
+/**
+ * The most ranges in one request; zsync sends 20. A header with more is ignored: hundreds of small parts are a known
+ * attack.
+ */
 export const MAX_RANGES = 32;
 /** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
 const RANGE_GAP_BYTES = 80;
@@ -22,7 +25,7 @@ export interface ByteRange {
 export type RangeSelection =
   | { readonly kind: "whole" }
   | { readonly kind: "part"; readonly first: number; readonly last: number }
-  /** At least two, in the requested order and without overlaps. */
+  /** Two or more ranges, in the requested order and without overlaps. */
   | { readonly kind: "parts"; readonly parts: readonly ByteRange[] }
   /** 416, with `Content-Range: bytes *\/length`. */
   | { readonly kind: "unsatisfiable" };
@@ -46,13 +49,13 @@ export function selectRange(
   length: number,
 ): RangeSelection {
   if (rangeHeader === undefined || stored.status !== 200) return WHOLE;
-  // Parts of a body that we encoded could come from two different encodings; compression.ts marks such responses with
-  // this header.
+  // compression.ts sets this header on bodies that Meridian compressed: two ranges might come from different
+  // compression runs.
   if (stored.headers.get("accept-ranges") === "none") return WHOLE;
   if (ifRange !== undefined && !isSameVersion(ifRange, stored.headers)) return WHOLE;
   const specs = rangeSpecs(rangeHeader);
   if (specs === undefined) return WHOLE;
-  // The range of an empty body is satisfiable, but cannot be expressed in `Content-Range`.
+  // A suffix range of an empty body is satisfiable, but cannot be expressed in `Content-Range`.
   if (length === 0 && specs.some((spec) => spec.kind === "suffix" && spec.wanted > 0)) return WHOLE;
   const satisfiable = specs.map((spec) => resolve(spec, length)).filter((range) => range !== undefined);
   if (satisfiable.length === 0) return UNSATISFIABLE;

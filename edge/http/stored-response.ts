@@ -35,8 +35,8 @@ export interface Freshness {
   /** Always revalidated before it is served: `no-cache`. */
   readonly alwaysRevalidate: boolean;
   /**
-   * `If-Modified-Since` gets no 304, because this is a rendered page with its lifetime from the route. Its origin did not
-   * expect a cache, so the browser's copy may be that of a member who has logged out.
+   * Set if `If-Modified-Since` never gets a 304: the response is a rendered page whose lifetime the route sets. Its
+   * origin did not expect a cache, so the browser's copy may date from before the user logged out.
    */
   readonly ignoresDates?: true;
 }
@@ -56,21 +56,24 @@ export interface Policy {
   readonly maxSeconds?: Seconds | undefined;
   /** Freshness lifetime if the origin specifies none. */
   readonly defaultSeconds?: Seconds | undefined;
-  /** The same for static files only. */
+  /** Freshness lifetime of static files if the origin specifies none. */
   readonly fileSeconds?: Seconds | undefined;
-  /** The same for files with a file server's validators, which also replaces `max-age=0`. */
+  /** Freshness lifetime of files with a file server's validators, if the origin specifies none or `max-age=0`. */
   readonly assetSeconds?: Seconds | undefined;
-  /** The same for HTML pages only, which also replaces a lifetime of zero. */
+  /** Freshness lifetime of HTML pages, if the origin specifies none or zero. */
   readonly pageSeconds?: Seconds | undefined;
-  /** How long such a page is served while it is refreshed, by shields too. */
+  /** How long a page that is cached under `pageSeconds` may be served stale while it is refreshed, even by a shield. */
   readonly pageStaleSeconds?: Seconds | undefined;
-  /** The route's paths name playlists by their ending, so both defaults are meant for them. */
+  /**
+   * Whether the route's paths match playlists explicitly, as `*.m3u8` does. `defaultSeconds` and `fileSeconds` then
+   * apply to playlists too.
+   */
   readonly namesPlaylists?: boolean | undefined;
   /** Freshness lifetime by status if the origin specifies none. */
   readonly byStatus: Readonly<Record<string, Seconds>>;
   readonly staleWhileRevalidateSeconds: Seconds;
   readonly staleIfErrorSeconds: Seconds;
-  /** The stale window for errors holds despite `s-maxage`, `must-revalidate` and `proxy-revalidate`. */
+  /** Whether stale-if-error applies despite `s-maxage`, `must-revalidate` and `proxy-revalidate`. */
   readonly forceStaleIfError?: boolean | undefined;
   /** The upper limit for all stale windows. */
   readonly maxStaleSeconds: Seconds;
@@ -84,11 +87,17 @@ export interface Policy {
   readonly notModified: Route["notModified"];
   /** How long anything is stored at most, from its receipt. */
   readonly maxRetentionSeconds: Seconds;
-  /** A stored response is not reused after one of these origins has moved. */
+  /**
+   * The addresses of the origins in `balance` and `backups`. A stored response is not reused after one of them has
+   * changed.
+   */
   readonly otherAddresses?: Route["otherAddresses"];
 }
 
-/** Lower-case names of the headers that address this cache above `Cache-Control`, our own first (RFC 9213). */
+/**
+ * Lower-case names of the headers that take precedence over `Cache-Control` on a route, Meridian's own first (RFC
+ * 9213).
+ */
 export const targetsOf = (route: Route): readonly string[] => [
   OWN_TARGETED_HEADER,
   ...route.targets.map((name) => name.toLowerCase()),
@@ -127,7 +136,10 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
   return policy;
 }
 
-/** Every request needs its route's policy. Routes live as long as their configuration, which has one retention. */
+/**
+ * Caches each route's policy, which every request needs. The route suffices as the key: it belongs to one
+ * configuration, with one `maxRetentionSeconds`.
+ */
 const policies = new WeakMap<Route, Policy>();
 
 /**

@@ -1,21 +1,27 @@
 // Recognizes the playlists and segments of streams: HLS (RFC 8216), DASH and Smooth Streaming. An encoder rewrites a
 // playlist for each segment, and numbers its segments from zero again when it restarts. So the time since their last
-// change says nothing about the next one. The headers of a broadcast that has ended are those of a video on demand.
-// The media type decides first. File servers often lack these types, so the ending of the path counts too.
+// change says nothing about the next one. Headers do not tell a finished broadcast from a video on demand. The media
+// type decides first. File servers often lack these types, so the ending of the path counts too.
 
 import type { HeadersList } from "./headers-list.ts";
 
-/** A `playlist` is also a manifest of DASH or Smooth Streaming. */
+/** The kinds of files in a stream. Manifests of DASH and Smooth Streaming count as `playlist`. */
 export type StreamPart = "playlist" | "segment";
 
 const PLAYLIST_TYPES =
   /^(?:(?:application|audio)\/(?:x-|vnd\.apple\.)?mpegurl|application\/(?:dash|vnd\.ms-sstr)\+xml)$/;
-/** The last is ffmpeg's header of an HLS stream in MP4. Each broadcast rewrites it, and a route for `*.mp4` matches it. */
+/**
+ * Endings of playlists' paths. ffmpeg's `init.mp4` for HLS counts too: each broadcast rewrites it, and a route for
+ * `*.mp4` matches it.
+ */
 const PLAYLIST_ENDINGS = /(?:\.(?:m3u8?|mpd|ismc|isml?\/manifest(?:\([^/]*\))?)|\/init(?:_\d+)?\.mp4)$/i;
 const SEGMENT_TYPES = /^(?:video|audio)\/(?:mp2t|iso\.segment)$/;
-/** The last is ffmpeg's name for the parts of DASH in WebM. */
+/** Endings of segments' paths. `-stream0-1.webm` is how ffmpeg names DASH segments in WebM. */
 const SEGMENT_ENDINGS = /(?:\.(?:ts|m4s|cmf[vat])|-stream\d+(?:-\d+)?\.webm)$/i;
-/** These types refute an ending: `/app.ts` may be a script, and `/packages/hls.m3u8` a page. */
+/**
+ * Media types that rule out a stream, whatever the path's ending: `/app.ts` may be a script, and `/packages/hls.m3u8` a
+ * page.
+ */
 const OTHER_TYPES = /html|json|script/;
 
 /** Which part of a stream a response is; undefined if none. Without `url`, only the media type counts. */

@@ -7,8 +7,8 @@ import type { HeadersList } from "./headers-list.ts";
 import { OWN_TARGETED_HEADER } from "./targeted.ts";
 
 /**
- * Tags of one response, as many as other CDNs accept. A response with more is not stored, because a purge by a
- * dropped tag would miss it.
+ * The most tags that one response may have, as many as other CDNs accept. A response with more is not stored, because a
+ * purge by a dropped tag would miss it.
  */
 export const MAX_TAGS = 1_000;
 
@@ -19,8 +19,8 @@ export const tagsOf = (headers: HeadersList): string[] => tagsIn(headers).slice(
 export const hasTooManyTags = (headers: HeadersList): boolean => tagsIn(headers).length > MAX_TAGS;
 
 /**
- * Whether `name` is a header with tags, in which a 304 has no tag that the stored response lacks. The stored list then
- * stays, because an origin that renders nothing for a 304 may know only some of the page's tags.
+ * Whether the header `name` lists purge tags, and a 304 (`update`) adds none to the stored response's. The stored list
+ * is then kept, because an origin that renders nothing for a 304 may know only some of the page's tags.
  * **Decided: two lists are never joined.** Tags that change with each release would pile up until they pass `MAX_TAGS`.
  */
 export function addsNoTag(name: string, stored: HeadersList, update: HeadersList): boolean {

@@ -3,7 +3,7 @@
 
 import { HeadersList } from "./headers-list.ts";
 
-/** The value of a cookie, and the request's headers without it. Undefined, and the same headers, if there is none. */
+/** Returns a cookie's value, and the request's headers without that cookie. If it is absent, the value is undefined. */
 export function takeCookie(
   headers: HeadersList,
   name: string,

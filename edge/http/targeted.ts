@@ -69,9 +69,9 @@ function parseTargeted(value: string): Directives | undefined {
 }
 
 /**
- * `Surrogate-Control`, a W3C note of 2001 that preceded targeted headers and that origins behind other CDNs still send,
- * in the syntax of `Cache-Control`. A directive with `;target` is for the device of that name; ours is in
- * `Surrogate-Capability`. If the header has no directive about storing (`content="ESI/1.0"`), it is ignored.
+ * Parses `Surrogate-Control` (a W3C note of 2001), which origins behind other CDNs still send, in the syntax of
+ * `Cache-Control`. A directive with `;target` applies only if the target is `SURROGATE_NAME`. Undefined if no directive
+ * concerns storing, as with `content="ESI/1.0"`.
  */
 function surrogateDirectives(value: string, headers: HeadersList): Directives | undefined {
   const ours = membersOf(value)
@@ -87,7 +87,7 @@ function surrogateDirectives(value: string, headers: HeadersList): Directives | 
 /** Meridian's device token in `Surrogate-Control` targets and in `Surrogate-Capability`. */
 const SURROGATE_NAME = "meridian";
 /**
- * Sent to origins on routes that obey `Surrogate-Control`, as the note requires. It does not announce ESI, which is not
- * supported.
+ * The `Surrogate-Capability` that origins get on routes that obey `Surrogate-Control`, as its specification requires.
+ * It does not announce ESI, which is not supported.
  */
 export const SURROGATE_CAPABILITY = `${SURROGATE_NAME}="Surrogate/1.0"`;

@@ -1,7 +1,10 @@
 // Names of paths that usually serve content for one visitor or one moment, such as /cart and /health. They get no
 // lifetime from `ttl.pageSeconds` or from advice. The list is a second defence, after cookies and observed requests.
 
-/** These also count in a query. The others do not, because `?order=price` and `?status=open` select ordinary lists. */
+/**
+ * Words that mark a URL as personal in its query as well as its path. Other words count only in the path, because
+ * `?order=price` and `?status=open` select ordinary lists.
+ */
 const PREVIEW_OR_TOKEN = "preview|csrf|token";
 const UNSHARED_NAMES = [
   PREVIEW_OR_TOKEN,
@@ -13,7 +16,10 @@ const UNSHARED_NAMES = [
 ];
 const UNSHARED_PATH = new RegExp(`/_{0,2}(?:${UNSHARED_NAMES.join("|")})(?:[/._]|$)`, "i");
 
-/** Whether a path, or that of an absolute URL, has such a name. */
+/**
+ * Whether a path or absolute URL has a segment that suggests personal or momentary content, such as `/cart` or
+ * `/health`.
+ */
 export const hasUnsharedName = (url: string): boolean => UNSHARED_PATH.test(url.replace(/^\w+:\/\/[^/]*|\?.*/gs, ""));
 
 const UNSHARED_PARAMETER = new RegExp(`^[^=]*(?:${PREVIEW_OR_TOKEN})|=(?:${PREVIEW_OR_TOKEN})$`, "i");

@@ -40,7 +40,10 @@ const isOfBytes = (headers: HeadersList, name: string): boolean =>
  */
 export const HOOK_HEADERS = { original: "meridian-internal-original", added: "meridian-internal-added" } as const;
 
-/** The internal header that says since when the origin lacks a stored file (shard/fetch/dropped-file.ts). */
+/**
+ * The internal header with the time since which a stored file has been missing at the origin
+ * (shard/fetch/dropped-file.ts).
+ */
 export const DROPPED_AT_HEADER = "meridian-internal-dropped-at";
 
 /** Servers evaluate conditions only where they would otherwise respond with 2xx (RFC 9110 section 13.2.1). */
@@ -54,18 +57,21 @@ export const canBeConfirmed = ({ status, headers }: Validated): boolean =>
   isSuccess(status) &&
   ((headers.get("etag") ?? "") !== "" || parseHttpDate(headers.get("last-modified")) !== undefined);
 
-/** Whether a response has no tag, and was sent in the second of its last change (RFC 9110 section 8.8.2.2). */
+/**
+ * Whether a response could change without its validator changing: it has no `ETag`, and was sent in the second of its
+ * `Last-Modified` (RFC 9110 section 8.8.2.2).
+ */
 function mayChangeUnnoticed(headers: HeadersList): boolean {
   if ((headers.get("etag") ?? "") !== "") return false;
   const lastModified = parseHttpDate(headers.get("last-modified"));
   return lastModified !== undefined && lastModified === parseHttpDate(headers.get("date"));
 }
 
-/** The conditions with which the next tier can return 304 (RFC 9111 section 4.3.1); undefined if there are none. */
+/** The conditional headers for revalidating a stored response (RFC 9111 section 4.3.1); undefined if there are none. */
 export function conditionsOf(stored: Validated): HeadersList | undefined {
   if (!canBeConfirmed(stored) || mayChangeUnnoticed(stored.headers)) return undefined;
-  // Nuxt's 304 lacks the unlimited `stale-while-revalidate`, and would end it for good. No client waits for such a
-  // refresh.
+  // Fetch unconditionally: Nuxt's 304 lacks the unlimited `stale-while-revalidate`, and would remove it for good. The
+  // refresh runs in the background anyway.
   if (parseCacheControl(stored.headers.get("cache-control")).staleWhileRevalidate === UNLIMITED_WINDOW)
     return undefined;
   const conditions = new HeadersList();
@@ -134,7 +140,7 @@ export function appliesToStored(
   const lastModified = parseHttpDate(notModified.get("last-modified"));
   const storedLastModified = parseHttpDate(stored.headers.get("last-modified"));
   if (lastModified !== undefined && storedLastModified !== undefined) return lastModified === storedLastModified;
-  // A tag where there was none strongly suggests another version, unless the date above matched.
+  // An `ETag` on the 304, where the stored response has none, strongly suggests another version.
   return tag === undefined || storedTag !== undefined;
 }
 
@@ -153,7 +159,7 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
   const [length, storedLength] = [head.headers.get("content-length"), stored.headers.get("content-length")];
   const sameEncoding = head.headers.get("content-encoding") === stored.headers.get("content-encoding");
   if (sameEncoding && length !== undefined && storedLength !== undefined && length !== storedLength) return "changed";
-  // The HEAD's later Date would make the stored date look reliable.
+  // Do not confirm it: the HEAD's later `Date` would make the unreliable `Last-Modified` look like a strong validator.
   if (mayChangeUnnoticed(stored.headers)) return "nothing";
   return tag !== undefined || date !== undefined ? "same" : "nothing";
 }
@@ -176,7 +182,8 @@ export function mergeNotModified(
     isOfBytes(incoming, name) ||
     addsNoTag(name, stored.headers, incoming);
   if (update.headers.has(HOOK_HEADERS.original)) {
-    // The hook has run again. If it no longer adds a lifetime, because the page is now private, the old one must go.
+    // `fetchOrigin` has run again, so drop the headers that it added last time. Otherwise a page that has become
+    // private would keep its lifetime.
     for (const name of stored.headers.get(HOOK_HEADERS.added)?.split(" ") ?? [])
       if (!stays(name) && name !== "vary") replaced.add(name);
     for (const name of Object.values(HOOK_HEADERS)) incoming.set(name, update.headers.get(name) ?? "");
@@ -219,7 +226,8 @@ export function withoutConditionsAndRange(request: HeadersList): HeadersList {
 }
 
 /**
- * Names a response's version. Weak and strong tags with the same text name the same version (RFC 9110 section 8.8.3.2).
+ * Identifies a response's version by its `ETag`, or else its `Last-Modified`. Weak and strong tags with the same text
+ * are equal (RFC 9110 section 8.8.3.2).
  */
 export const versionOf = (headers: HeadersList): string | undefined =>
   unmarked(headers.get("etag") ?? "").replace(/^W\//, "") || headers.get("last-modified");

@@ -13,7 +13,7 @@ import { HeadersList } from "./headers-list.ts";
 import { isToken, membersOf } from "./list.ts";
 
 export type Vary =
-  /** Lower-case, sorted and without duplicates; empty for a response that serves every request. */
+  /** `names` are lower-case, sorted and without duplicates; empty for a response that serves every request. */
   | { readonly kind: "headers"; readonly names: readonly string[] }
   /** `Vary: *` or an invalid value: the response serves no other request. */
   | { readonly kind: "any" };
@@ -26,14 +26,17 @@ export function varyOf(headers: HeadersList): Vary {
 
 const NO_VARY: Vary = { kind: "headers", names: [] };
 
-/** Every hit needs the parsed value, and a site has few values. */
+/** Parses a `Vary` value. Memoized, because every hit needs it, and a site has few distinct values. */
 const parseVary = memoized((value): Vary => {
   const names = membersOf(value).map((name) => name.toLowerCase());
   if (names.some((name) => name === "*" || !isToken(name))) return { kind: "any" };
   return { kind: "headers", names: [...new Set(names)].sort() };
 });
 
-/** The value of a selecting request header, as its variant and the origin have it. Idempotent. */
+/**
+ * Normalizes a request header's value for the variant's key and for the origin. Only Accept-Encoding changes.
+ * Idempotent.
+ */
 export const normalizeSelecting = (name: string, value: string): string =>
   name === "accept-encoding" ? acceptedForm(value) : value;
 
@@ -51,7 +54,10 @@ export function variantKey(names: readonly string[], request: HeadersList): stri
   return key;
 }
 
-/** A digest begins with a space, which no client's value does (RFC 9110 section 5.5). So nobody can log in with one. */
+/**
+ * A credential's digest in a variant's key. It begins with a space, which no client's value can (RFC 9110 section 5.5),
+ * so a digest cannot be sent in place of the credential.
+ */
 const DIGEST = /^ [0-9a-f]{64}$/;
 const SECRET_COOKIE = new RegExp(`=[^;]{${SECRET_COOKIE_CHARACTERS}}`);
 
@@ -68,9 +74,9 @@ export function headersOfVariant(variant: string): HeadersList {
 }
 
 /**
- * The headers that every fill of a route sends to the origin, and that separate requests before the first response has
- * named what it varies by; lower-case, sorted. These are Accept-Encoding, which has six forms, and the route's own. If
- * the route forwards everything, they include the headers in which clients most often differ.
+ * The headers by which a route's requests are kept apart before any response's `Vary` is known; lower-case, sorted.
+ * Every fill sends them. They are Accept-Encoding and `ownNames`, plus Accept and Accept-Language under `forward:
+ * "all"`.
  */
 export const candidateNames = memoizedFor((route: Route): readonly string[] => {
   const negotiating = route.forward === "all" ? ["accept", "accept-encoding", "accept-language"] : ["accept-encoding"];
@@ -78,8 +84,8 @@ export const candidateNames = memoizedFor((route: Route): readonly string[] => {
 });
 
 /**
- * The route's own selecting headers. They always select, whether a response names them or not, because the response was
- * made with them.
+ * The headers that always select a route's variants: its `variantHeaders`, and those for GraphQL. `Vary` need not name
+ * them, because every response was made with them.
  */
 export const ownNames = memoizedFor((route: Route): readonly string[] => {
   const listed = route.variantHeaders.map((name) => name.toLowerCase());
