@@ -1,6 +1,7 @@
-// Finds the route whose `invalidation: "site"` applies to a request. Owners know where editors work, but not where those
-// pages send their saves. So a write from a page of the back office counts on other routes too, and so does a link that
-// acts and then redirects, such as WordPress's Trash. A forged `Referer` can only cause a purge, as a forged cookie can.
+// Decides whether a request purges the site's pages under `invalidation: "site"`. A *back office* is a route with that
+// setting for the paths where editors work, such as `/wp-admin/*`. Its pages may send their saves to other routes, so a
+// write counts if its `Referer` is in a back office. So does a link that acts and then redirects, such as WordPress's
+// Trash. A forged `Referer` can only cause a purge, as a forged cookie can.
 
 import { withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import { normalizeUrl, partsOfUrl } from "../../config/runtime/url/normal-url.ts";
@@ -18,7 +19,10 @@ import {
   senderKindOf,
 } from "./edits.ts";
 
-/** The back offices whose hosts and paths cover a normalized URL, whichever route takes its requests. */
+/**
+ * The editors' routes (`isBackOffice`) whose hosts and paths match a normalized URL, even if another route takes its
+ * requests.
+ */
 export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
   const { host, path } = partsOfUrl(url);
   return compiled(routes)
@@ -27,15 +31,18 @@ export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
 }
 
 /**
- * The back offices in whose folders a page lies: they also cover everything below it. A single path, such as a shop's
- * order, and a route with `methods` only say where writes go. Customers may use the pages there.
+ * The editors' routes (`isBackOffice`) that match a page and everything below it. A route for a single path, or one
+ * with `methods`, does not count: it only says where writes go, and customers may use its pages.
  */
 function backOfficesOfPage(routes: readonly Route[], page: string): Route[] {
   const below = backOfficesAt(routes, page.replace(/\?.*|$/, "/*"));
   return backOfficesAt(routes, page).filter((route) => route.match.methods === undefined && below.includes(route));
 }
 
-/** Whether the owner has put `route` before a back office to exempt this URL's writes, as for WordPress's heartbeat. */
+/**
+ * Whether writes to `url` are exempt from site-wide purges, because the owner has put `route` before the editors' route
+ * that also matches. WordPress's heartbeat is an example.
+ */
 export function isExempted(routes: readonly Route[], route: Route, url: string): boolean {
   if (route.invalidation === "site" || route.match.paths === undefined) return false;
   const position = routes.findIndex(({ name }) => name === route.name);
@@ -55,16 +62,19 @@ export function purgingRouteOf(completed: CompletedRequest, { config, place }: A
     if (match.when && !meets(match.when, { headers: request, country: place.country })) return false;
     const inOffice = { ...completed, route: office };
     const sender = senderKindOf(inOffice);
-    // Guests may read the pages of a route that caches, such as `/wiki/*`.
+    // On a route that caches, such as `/wiki/*`, anybody may read the pages, so only a definite login counts.
     if (mode === "cache" && sender !== "member") return false;
     return sender !== "guest" && (isLink || isEdit(inOffice));
   });
 }
 
-/** Whether a link was redirected within the site, other than for a login or to correct its final slash or scheme. */
+/**
+ * Whether a GET looks like a link that performs an action: it was redirected within the site, and not to a login or to
+ * correct its final slash or scheme.
+ */
 function isActingLink({ method, url, request, status, response }: CompletedRequest, config: Config): boolean {
   if (method !== "GET" || status < 301 || status > 303) return false;
-  // Images and scripts' calls are no links. A script that follows one for the browser requests HTML.
+  // Requests for images and API calls are not links. A script that follows a link for the browser requests HTML.
   if (request.has("sec-fetch-dest") && !request.get("accept")?.includes("text/html")) return false;
   const next = urlOnSite(response.get("location"), url, config);
   const plain = (one: string): string => one.replace(/^https?|\/(?=\?|$)/g, "");

@@ -1,7 +1,7 @@
-// The headers in which Meridian itself tells an origin about one client: its address, country, device class and trace.
-// No request brings their values along, so no variant can be selected by them, and a response that varies by one is its
-// client's own. The requests of two clients that differ in everything but the cache key are forwarded as a test, so a
-// header that forwarded.ts or a route's `request.set` gains is known here at once.
+// Finds the headers in which Meridian describes one client to the origin: address, country, device class and trace.
+// Their values are not in the client's request, so they cannot select a variant, and a response that varies by one is
+// private. The list is computed by comparing the forwarded headers of two made-up clients with the same cache key. So
+// it follows any change in forwarded.ts or in a route's `request.set`.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -12,7 +12,7 @@ import { forwardedHeaders } from "./forwarded.ts";
 const ONE = { address: "192.0.2.1", country: "DE", isMobile: "?0", proxy: "one", requestId: "1".repeat(32) };
 const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "other", requestId: "2".repeat(32) };
 
-/** The platform derives these from `X-Real-IP` on the way to the origin. */
+/** Headers that the platform derives from `X-Real-IP` on the way to the origin. */
 const FROM_REAL_IP = ["cf-connecting-ip", "true-client-ip"];
 
 /** The lower-case names of the headers that Meridian sets differently for clients that have the same cache key. */
@@ -27,7 +27,7 @@ export const clientHeadersOf = memoizedFor((route: Route): readonly string[] => 
 function setFor(route: Route, client: typeof ONE): HeadersList {
   const { country } = route.key.country ? ONE : client;
   const { isMobile } = route.key.device ? ONE : client;
-  // Only such a route's fills tell the origin which proxies a request has passed.
+  // Only under `forward: "all"` do fills tell the origin which proxies a request has passed.
   const { proxy } = route.forward === "all" ? client : ONE;
   const request = HeadersList.from(
     Object.entries({ "sec-ch-ua-mobile": isMobile, via: `1.1 ${proxy}`, "cdn-loop": proxy }),

@@ -18,7 +18,7 @@ export interface TrustedClient {
   readonly scheme: "http" | "https";
   /** The value of `Meridian-From`, not parsed yet. Only in local mode. */
   readonly from?: string;
-  /** Only in production. */
+  /** The client's location from `request.cf`. Only in production. */
   readonly cf?: CfPlace;
 }
 

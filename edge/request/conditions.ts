@@ -6,7 +6,7 @@ import type { HeadersList } from "../http/headers-list.ts";
 import { deviceOf } from "./device.ts";
 import { cookieValue } from "./keyed-headers.ts";
 
-/** What conditions depend on. */
+/** The parts of a request that a route's conditions test. */
 export interface ConditionSubject {
   readonly headers: HeadersList;
   /** ISO 3166 code. */
@@ -41,7 +41,10 @@ function matches(pattern: string, text: string): boolean {
   return isUnfinished ? text.startsWith(part) : text === part;
 }
 
-/** A visitor always has the same position among 100 percent, whatever region or isolate responds. */
+/**
+ * Whether a visitor falls within the percentages `from` to `to` of an A/B test. The position is a hash of its cookie,
+ * so all regions and isolates agree.
+ */
 function isInShare({ test, from, to }: NonNullable<Conditions["share"]>, visitor: string | undefined): boolean {
   if (visitor === undefined || visitor === "") return false;
   const position = (hash32(`${test} ${visitor}`) / 2 ** 32) * 100;

@@ -1,10 +1,10 @@
-// Which requests are cached by their content: a QUERY (RFC 10008), and a POST that its route declares safe. Before the
-// content is known, a request can only be a candidate. The edge then reads the content (request-content.worker.ts),
-// within limits. If it is too large, too slow or may change something, the request is forwarded like any other upload.
-// **Decided: from then on the request is a GET with content.** Coalescing, retries, stale responses and purges need no
-// rules of their own, and only the message to the origin has the client's method again. **Decided: ranges are
-// ignored**, as RFC 9110 section 14.2 allows. So are the conditions of a POST, for which an origin would have to
-// respond with 412 instead of 304 (section 13.1.2).
+// Which requests are cached by their content (body): a QUERY (RFC 10008), and a POST that its route declares safe. The
+// edge reads the content within limits (request-content.worker.ts). If it is too large, too slow or may change
+// something, the request is forwarded like any other upload.
+// **Decided: a request that qualifies becomes a GET with content.** Coalescing, retries, stale responses and purges
+// then need no rules of their own. Only the origin gets the client's method again.
+// **Decided: ranges are ignored**, as RFC 9110 section 14.2 allows. So are the conditions of a POST, for which an
+// origin would have to respond with 412 instead of 304 (section 13.1.2).
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -15,7 +15,10 @@ import { withoutUnkeyedToken } from "./jwt.ts";
 export const isCachedByContent = (method: string, { safePost }: Pick<Route, "safePost">): boolean =>
   method === "QUERY" || (method === "POST" && safePost !== "never");
 
-/** Whether a candidate with this content only reads. */
+/**
+ * Whether a QUERY, or a POST on a route with `safePost`, changes nothing at the origin, and so may be cached by its
+ * body.
+ */
 export const onlyReads = (
   method: string,
   { safePost }: Pick<Route, "safePost">,
@@ -23,7 +26,9 @@ export const onlyReads = (
   content: Uint8Array,
 ) => method === "QUERY" || safePost === "always" || isGraphqlQuery(headers, content);
 
-/** The headers of a request that is cached by its content. */
+/**
+ * The headers of a request that is cached by its body: without ranges, a JWT outside the key, or a POST's conditions.
+ */
 export function headersWithContent(method: string, route: Route, sent: HeadersList): HeadersList {
   const headers = HeadersList.from(withoutUnkeyedToken(route, sent));
   for (const name of method === "POST" ? [...RANGES, ...CONDITIONS] : RANGES) headers.delete(name);
@@ -33,13 +38,10 @@ export function headersWithContent(method: string, route: Route, sent: HeadersLi
 const RANGES = ["range", "if-range"];
 const CONDITIONS = ["if-none-match", "if-modified-since", "if-match", "if-unmodified-since"];
 
-/** The headers that say what content means. The origin gets them together with it. */
+/** The headers that say how to interpret a request's body. The origin gets them together with it. */
 export const CONTENT_HEADERS = ["content-type", "content-encoding"] as const;
 
-/**
- * What the digest in a cache key is made of: the content and the headers that say what it means (RFC 10008 section
- * 2.7).
- */
+/** The input of the digest in a cache key: the request's `CONTENT_HEADERS` and its body (RFC 10008 section 2.7). */
 export const keyedBytes = (headers: HeadersList, content: Uint8Array): Uint8Array => {
   const meaning = JSON.stringify(CONTENT_HEADERS.map((name) => headers.get(name) ?? null));
   const prefix = new TextEncoder().encode(`${meaning}\n`);

@@ -9,9 +9,9 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import { readUploadAhead } from "../../origin/upload.worker.ts";
 
 /**
- * How long an upload of unknown length may take to its first byte or its end, which shows whether it has content. An
- * empty upload ends together with its headers, and a client that waits for a response before it sends must not be
- * delayed for long.
+ * How long the edge waits for the first byte or the end of an upload of unknown length, to learn whether it is empty.
+ * An empty upload ends with its headers, and a client that waits for a response before it sends must not be delayed for
+ * long.
  */
 const FIRST_BYTE_OF_UPLOAD_MILLIS = 100;
 
@@ -27,7 +27,10 @@ export async function contentOf(
   return stoppedBy === "end" ? { kind: "none" } : { kind: stoppedBy === "time" ? "unknown" : "some", body: rejoined() };
 }
 
-/** A request's content: all of it, or the body, from which nothing is missing, and why it was not read whole. */
+/**
+ * The result of reading a request's body: all its bytes, or the reason for giving up and a stream that still has the
+ * complete body.
+ */
 export type ReadContent =
   | { readonly kind: "whole"; readonly bytes: Uint8Array }
   | { readonly kind: "content-too-large" | "content-too-slow" | "contents-full"; readonly body: ReadableStream };
@@ -45,7 +48,10 @@ export async function wholeContentOf({ body, headers }: Request, max: number, ti
   return { kind: ahead.stoppedBy === "size" ? "content-too-large" : "content-too-slow", body: ahead.rejoined() };
 }
 
-/** How long a GET may leave open whether it has content, which cannot be forwarded: as long as a response may take. */
+/**
+ * How long the edge waits to learn whether a GET has a body, which could not be forwarded. It is the request's whole
+ * time budget.
+ */
 export const GET_TIMEOUT: Millis = millis(LIMITS.requestBudgetMillis);
 /** How long an upload may take to its first byte before it is forwarded anyway. */
 export const UPLOAD_TIMEOUT: Millis = millis(FIRST_BYTE_OF_UPLOAD_MILLIS);

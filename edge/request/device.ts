@@ -7,10 +7,10 @@ import type { HeadersList } from "../http/headers-list.ts";
 
 export type Device = (typeof DEVICES)[number];
 
-/** Crawlers identify themselves or link to a page about themselves. Cubot is a brand of phones. */
+/** Matches crawlers, which identify themselves or link to a page about themselves. Cubot is a brand of phones. */
 const BOT =
   /(?<!cu)bot\b|crawl|spider|slurp|facebookexternalhit|bingpreview|mediapartners|lighthouse|headless|\+https?:/i;
-/** Android browsers omit "Mobile" on large screens. */
+/** Matches tablets. Android browsers omit "Mobile" on large screens. */
 const TABLET = /ipad|tablet|kindle|silk\/|playbook|^(?=.*android)(?!.*mobile)/i;
 const MOBILE = /mobi|iphone|ipod|windows phone|opera mini/i;
 

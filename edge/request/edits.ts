@@ -1,6 +1,6 @@
 // Tells an editor's save from other writes, for routes with `invalidation: "site"` and for the advice that names them.
-// If the owner has named the editors' paths, every write there is a save, except a login. Only on a route for the whole
-// site must names and cookies tell saves from carts and searches. In doubt a write is an edit: a needless purge costs a
+// If the owner has named the editors' paths, every write there is a save, except a login. On a route for the whole
+// site, URLs and cookies must tell saves from carts and searches. In doubt a write is an edit: a needless purge costs a
 // fetch, and a missing one leaves old pages. Anybody can send a cookie, so the hubs limit the rate of these purges
 // (control-plane/hub/follow-ups.ts).
 
@@ -17,7 +17,7 @@ export interface CompletedRequest {
   readonly url: string;
   readonly route: Route;
   readonly request: HeadersList;
-  /** It had the site's password, which `request` lacks. */
+  /** The request had the site's password, which the edge has removed from `request`. */
   readonly hasPassword?: boolean | undefined;
   readonly status: number;
   readonly response: HeadersList;
@@ -33,7 +33,10 @@ export function isWrite({ method, request, status, response }: CompletedRequest)
 /** The path of an absolute or relative URL. */
 const pathOf = (url: string): string => url.replace(/^\w+:\/\/[^/?#]*|[?#].*/g, "");
 
-/** Tests whether a URL's path ends in one of `names`, or its action is one. A wiki's page `Search` is not `search`. */
+/**
+ * Builds a test of whether a URL's last path segment, or its `action` or `do` parameter, is one of `names`. Case
+ * matters: a wiki's page `Search` is not `search`.
+ */
 function actionTest(names: string): (url: string) => boolean {
   const inPath = new RegExp(`(?:^|/)_?(?:${names})(?:\\.\\w+|/)?$`);
   const inQuery = new RegExp(`[?&](?:action|do)=(?:${names})(?:&|$)`);
@@ -50,7 +53,10 @@ const CART = /\/(?:carts?|baskets?|checkouts?)(?:[/.]|$)/;
 export const namesNoEdit = (url: string): boolean =>
   namesHeartbeat(url) || namesLogin(url) || namesOtherAction(url) || CART.test(pathOf(url));
 
-/** Whether a form or link is sent to a login or from one. A PUT or PATCH there saves a page of that name. */
+/**
+ * Whether a GET or POST has a login or logout as its URL or `Referer`. A PUT or PATCH there just saves a page of that
+ * name.
+ */
 export const isLoggingIn = ({ method, url, request }: CompletedRequest): boolean =>
   (method === "POST" || method === "GET") &&
   [url, request.get("referer") ?? ""].some((one) => namesLogin(one.toLowerCase()));
@@ -59,7 +65,9 @@ export const isLoggingIn = ({ method, url, request }: CompletedRequest): boolean
 export const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean =>
   invalidation === "site" && paths !== undefined && !paths.some((path) => path === "/*" || path === "*");
 
-/** Who has sent a request. `maybe-member`: it has a cookie that no list knows, which may be a login. */
+/**
+ * Whether a request's sender is logged in (`member`). `maybe-member`: it has an unknown cookie, which may be a login.
+ */
 export function senderKindOf({ request, route, hasPassword }: CompletedRequest): "member" | "maybe-member" | "guest" {
   const cookies = cookiesOf(request, route);
   const hasLogin = cookies.some(({ name, role }) => role === "session" || name === route.actions?.jwt?.cookie);
@@ -77,7 +85,8 @@ export function isEdit(completed: CompletedRequest): boolean {
   const logsIn = set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);
   if (isBackOffice(route)) {
     if (namesHeartbeat(url) || isLoggingIn(completed)) return false;
-    // An editor's cookie may be named like a guest's. But a guest who gets a session, or the form again, is logging in.
+    // A sender who looks like a guest but has cookies may be an editor. Not so if it gets a session cookie or the same
+    // form back: then it is logging in.
     const isFormAgain = status === 200 && pathOf(request.get("referer") ?? "") === pathOf(url);
     return sender !== "guest" || (request.has("cookie") && !logsIn && !isFormAgain);
   }

@@ -1,4 +1,4 @@
-// The request headers that an origin receives. There are two extents:
+// The request headers that an origin receives. There are two sets (`extent`):
 //   "key"         a cached route: headers that are in the key, headers that select variants, and information that the
 //                 key determines. Nothing else, so no client can influence a response that others get (a property test
 //                 compares pairs of requests). Not even the client's address or trace, because a shared response
@@ -29,11 +29,11 @@ export interface ForwardInput {
     readonly address?: string | undefined;
     readonly country?: string | undefined;
     readonly scheme: "http" | "https";
-    /** As in the client's request, with the port unless it is the scheme's default. */
+    /** The site's host, with the port unless it is the scheme's default. */
     readonly host: string;
   };
   readonly requestId: string;
-  /** How many of the traces that begin here are sampled; all by default. */
+  /** The percentage of new traces that are sampled; 100 by default. */
   readonly tracedPercent?: number | undefined;
   /** The `Host` for the origin. */
   readonly originHost: string;
@@ -44,7 +44,7 @@ export interface ForwardInput {
    * `Vary`. Lower-case.
    */
   readonly selecting?: readonly string[] | undefined;
-  /** The request has content that is in its key, with the headers that say what it means. */
+  /** Whether the request is cached by its body, so that the fill must send `CONTENT_HEADERS` too. */
   readonly hasContent?: boolean | undefined;
   /** "everything" treats the request like that of a bypass route; by default the route decides. */
   readonly extent?: "key" | "everything" | undefined;
@@ -62,8 +62,9 @@ export function forwardedHeaders(input: ForwardInput): HeadersList {
 }
 
 /**
- * The headers that the route itself names, for a bucket: those that it sets or adds, and those in its key, such as a
- * `Referer` that the bucket's policy requires. A client's Authorization or `x-amz-*` header would change the signature.
+ * The headers for an S3 bucket: only those that the route sets or adds, and those in its key, such as a `Referer` that
+ * the bucket's policy requires. A client's Authorization and `x-amz-*` headers are omitted, because they would change
+ * the signature.
  */
 export function configuredHeaders(input: ForwardInput): HeadersList {
   const { request, route } = input;
@@ -96,8 +97,7 @@ function fillHeaders(input: ForwardInput): HeadersList {
   const { hasContent = false } = input;
   const headers = new HeadersList();
   headers.append("host", originHost);
-  // Set by the key: some origins refuse requests without this header, and the client's own value would be an input that
-  // no key contains.
+  // Some origins refuse requests without a User-Agent. The client's own is not in the key, so a fixed one is sent.
   headers.append("user-agent", route.key.device ? DEVICE_AGENTS[deviceOf(request)] : FILL_AGENT);
   const own = [...route.key.headers.map((name) => name.toLowerCase()), ...candidateNames(route)];
   const names = new Set([...own, ...selecting]);
@@ -147,7 +147,7 @@ function allHeaders(input: ForwardInput): HeadersList {
   headers.append("cdn-loop", earlier ? `${earlier}, ${loop}` : loop);
   headers.append("via", via(request.get("via")));
   const trace = request.get("traceparent");
-  // It says more about the client's trace, and means nothing in another one (Trace Context section 3.3).
+  // `tracestate` belongs to the client's trace, and means nothing in a new one (Trace Context section 3.3).
   if (traceOf(trace, requestId).parentId === undefined) headers.delete("tracestate");
   headers.append("traceparent", traceparent(trace, requestId, tracedPercent));
   return headers;
@@ -159,11 +159,11 @@ function allHeaders(input: ForwardInput): HeadersList {
  */
 const REAL_IP = "x-real-ip";
 
-/** The header holds one address, so a route that adds its own value gets no second one. */
+/** Whether the route adds its own `X-Real-IP`. The header holds one address, so Meridian then adds none. */
 const addsRealIp = ({ actions }: Route): boolean =>
   Object.keys(actions?.request?.add ?? {}).some((name) => name.toLowerCase() === REAL_IP);
 
-/** Only on routes that obey `Surrogate-Control` is the origin told that it may use it. */
+/** Whether a route obeys `Surrogate-Control`. Only then does the origin get `Surrogate-Capability`. */
 const obeysSurrogateControl = ({ targets }: Route): boolean =>
   targets.some((name) => name.toLowerCase() === SURROGATE_HEADER);
 
@@ -183,8 +183,8 @@ function appendClient(headers: HeadersList, client: ForwardInput["client"]): voi
 }
 
 /**
- * A token unchanged, anything else quoted (RFC 7239 section 4): addresses and ports contain colons, which tokens must
- * not.
+ * Quotes a value for `Forwarded` unless it is a token (RFC 7239 section 4). IPv6 addresses and ports need that, because
+ * of their colons.
  */
 const word = (text: string): string =>
   /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(text) ? text : `"${text.replace(/["\\]/g, "\\$&")}"`;

@@ -1,13 +1,16 @@
 // GraphQL queries that are sent as GETs (GraphQL over HTTP, "GET"; Apollo's automatic persisted queries). They need no
-// setting: the URL shows them, by a document in `query` or a persisted query in `extensions`. A search for words is
-// none. Two rules follow. The headers by which GraphQL servers vary their responses select these queries' variants
-// (http/vary.ts). And purges and changes find them under their endpoint's URL, like queries in POSTs, so that a
-// mutation invalidates them all.
+// setting: the URL shows them, by a document in `query` or a persisted query in `extensions`. An ordinary search such
+// as `?query=shoes` does not count. Two rules apply. The headers by which GraphQL servers vary their responses select
+// these queries' variants (http/vary.ts). And purges and changes find them under their endpoint's URL, like queries in
+// POSTs, so that a mutation invalidates them all.
 
 import { withoutParameters } from "./twins.ts";
 
 const MAY_BE_QUERY = /[?&](?:query|extensions)=/;
-/** A selection that begins with a field or a fragment, unlike JSON and the `{job="api"}` of Prometheus. */
+/**
+ * The start of a GraphQL selection set: `{`, then a field or a fragment. JSON and Prometheus's `{job="api"}` do not
+ * match.
+ */
 const SELECTION = /^\{\s*(?:\w+\b\s*[\w{(}:,@#.]|\.\.\.|#)/;
 const DEFINITION = /^(?:query|fragment)\b[^{]*\{/;
 const LEADING_COMMENTS = /^\s*(?:#.*\s*)*/;
@@ -22,10 +25,10 @@ export function hasGraphqlQuery(url: string): boolean {
   return isPersisted || SELECTION.test(document) || DEFINITION.test(document);
 }
 
-/** A URL in the purge spelling without its GraphQL query, if it has one. Other parameters stay. */
+/** Removes the parameters of a GraphQL query, if any, from a result of `purgeSpelling`. Other parameters stay. */
 export const endpointOfQuery = (url: string): string =>
   hasGraphqlQuery(url) ? withoutParameters(OF_OPERATION, url) : url;
 
-/** The same for a POST, in whose URL clients repeat the operation's name for their logs. */
+/** Removes the GraphQL parameters from a POST's URL, in which clients repeat `operationName` for their logs. */
 export const endpointOfPost = (url: string): string =>
   /[?&]operationName=/.test(url) ? withoutParameters(OF_OPERATION, url) : url;

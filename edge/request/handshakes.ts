@@ -13,26 +13,37 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** Handshakes that an isolate tries for one cache key until a connection opens. Each may cost the origin a page. */
+/**
+ * The most WebSocket handshakes that an isolate tries for one cache key until a connection opens. The origin may render
+ * a page for each.
+ */
 export const HANDSHAKE_ATTEMPTS = 6;
-/** Those of one client, which must not use up the attempts of the others. */
+/** How many of a key's `HANDSHAKE_ATTEMPTS` one client may use, so that some remain for others. */
 export const CLIENT_HANDSHAKE_ATTEMPTS = 3;
-/** How long after a connection has opened the handshakes for its key need no attempt. */
+/** For this long after a WebSocket has opened, handshakes for its cache key are not limited. */
 const KNOWN_SOCKET_MILLIS = 600_000;
-/** Cache keys whose attempts an isolate remembers, each in up to 2 KiB. */
+/** The number of cache keys whose handshakes an isolate remembers, each in up to 2 KiB. */
 export const HANDSHAKE_KEYS = 256;
-/** Handshakes that may begin to wait in an isolate. With `handshakeWaitMillis`, this limits their number. */
+/**
+ * The rate at which handshakes may begin to wait for an attempt in an isolate. With `handshakeWaitMillis`, it bounds
+ * how many wait at once.
+ */
 const WAITING_HANDSHAKES = { burst: 1_024, perSecond: 100 };
 
 export interface Handshake {
   /** A hash of the cache key. */
   readonly key: string;
   readonly client: string;
-  /** Equal for handshakes of one client that an origin would treat alike. */
+  /**
+   * A hash of the client, the URL and the `DECIDING` headers. An origin would treat handshakes with equal hashes alike.
+   */
   readonly form: string;
 }
 
-/** `send` it to the origin and report the result, `wait` and try again, or serve it as an `ordinary` request. */
+/**
+ * What to do with a handshake: `send` it to the origin and report the result, `wait` and try again, or serve it as an
+ * `ordinary` request.
+ */
 export type HandshakeVerdict = "send" | "wait" | "ordinary";
 
 interface HandshakeAttempt {
@@ -42,7 +53,7 @@ interface HandshakeAttempt {
 }
 
 interface KeyState {
-  /** Until then, the key is known to have a socket. */
+  /** Until this time, the key's URL is known to accept WebSockets. */
   socketUntil: number;
   attempts: readonly HandshakeAttempt[];
 }
@@ -57,10 +68,16 @@ export function handshakeOf(key: string, url: string, headers: HeadersList, addr
   return { key: shortHash(key), client, form };
 }
 
-/** Other statuses refuse one client or report a failure, and say nothing about the URL. */
+/**
+ * Whether a status shows that the origin treated a handshake as a request for a page. Other statuses refuse one client
+ * or report a failure, and say nothing about the URL.
+ */
 const isPage = (status: number): boolean => (status >= 200 && status < 300) || [301, 308, 404, 410].includes(status);
 
-/** Whether these attempts leave none for the handshake. */
+/**
+ * Whether earlier attempts rule out one for this handshake: the key's or the client's limit is reached, or an equal
+ * handshake is among them.
+ */
 const leaveNone = (attempts: readonly HandshakeAttempt[], { client, form }: Handshake): boolean =>
   attempts.length >= HANDSHAKE_ATTEMPTS ||
   attempts.filter(({ handshake }) => handshake.client === client).length >= CLIENT_HANDSHAKE_ATTEMPTS ||
@@ -78,7 +95,6 @@ export class Handshakes {
     return kind !== "refused";
   }
 
-  /** What to do with a handshake at this moment. */
   decide(handshake: Handshake, now: EpochMillis): HandshakeVerdict {
     const known = this.#stateOf(handshake, now);
     const pages = known.attempts.filter(({ state }) => state === "page");

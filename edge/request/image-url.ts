@@ -1,6 +1,6 @@
 // What an image's URL means on a route with `images`. A *rendition* is an image in one width and format (edge/images/).
-// Invariant: it is stored under its original's URL, with a key of its own. So every purge of the original matches it.
-// Only the path's ending decides, so pages on the same route keep their `w` and `q`.
+// Invariant: it is stored under its original's URL, with a key of its own. So every purge of the original matches it. A
+// URL counts as an image only by its path's ending, so pages on the same route keep their parameters `w` and `q`.
 
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-headers.ts";
@@ -8,19 +8,25 @@ import type { Route } from "../../config/schema/schema.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import { withoutParameters } from "./twins.ts";
 
-/** In a request: width, format and quality, such as `640.webp.75`. In a response: `made`, or why there is none. */
+/**
+ * The internal header for renditions. A request names width, format and quality in it, such as `640.webp.75`. A
+ * response has `made`, or the reason why there is no rendition.
+ */
 export const IMAGE_HEADER = `${INTERNAL_PREFIX}image`;
 
 const IMAGE_PATH = /\.(?:jpe?g|png|webp)$/i;
 const WIDTH = /^[^?]*\?(?:[^&]*&)*?(?:w|width)=([^&]*)/;
-/** What image components send with a width. The others have no effect, so they must not multiply the renditions. */
+/**
+ * The query parameters that image components send for sizing. Only the width has an effect, so the others must not
+ * multiply the renditions.
+ */
 const SIZING = /^(?:w|width|h|height|q|quality|f|fm|format|fit|auto|dpr|aspect_ratio)=/;
 
-/** Whether a route transforms what an absolute URL names. */
+/** Whether an absolute URL names an image that the route resizes or converts. */
 export const isImage = (url: string, { images }: Route): boolean =>
   images !== undefined && IMAGE_PATH.test(partsOfUrl(url).path);
 
-/** The only format that is converted without a width. The others may be lossless or animated. */
+/** The only format that is converted even if no width is requested. Other formats may be lossless or animated. */
 export const JPEG = "image/jpeg";
 
 /** The media type that an image's path suggests. */
@@ -41,7 +47,10 @@ export function widthIn(url: string, route: Route): number | undefined {
     : undefined;
 }
 
-/** An image's URL or target without its size. Without a width it stays whole, because an `h` may then be a hash. */
+/**
+ * Removes the sizing parameters from an image's URL or target. One without a width stays unchanged, because its `h` may
+ * be a hash.
+ */
 export const withoutSize = (url: string): string => (WIDTH.test(url) ? withoutParameters(SIZING, url) : url);
 
 /** The URL of an image's original. Any other URL stays as it is. */

@@ -56,17 +56,17 @@ function claimAt(claims: unknown, path: string): unknown {
   return undefined;
 }
 
-/** Claims with their words in one text: `scope` (RFC 8693 section 4.2), and Microsoft's name for it. */
+/** Claims whose value is a space-separated list: `scope` (RFC 8693 section 4.2), and Microsoft's name for it. */
 const WORDS: ReadonlySet<string> = new Set(["scope", "scp"]);
 
 function valuesOf(name: string, claim: unknown): string[] {
   if (Array.isArray(claim)) return claim.filter((member) => !isJsonObject(member)).map(String);
   if (claim === undefined || isJsonObject(claim)) return [];
-  // Users may choose the text of other claims: whoever is called "admin Ann" is no admin.
+  // Other claims are not split, because users may choose their text: the name "admin Ann" must not match "admin".
   return WORDS.has(name) ? String(claim).split(" ") : [String(claim)];
 }
 
-/** The challenge of a refusal (RFC 6750 section 3). */
+/** The `WWW-Authenticate` header for a missing or refused token (RFC 6750 section 3). */
 export const challenge = (error?: "invalid_token" | "insufficient_scope"): readonly [string, string] => [
   "www-authenticate",
   error === undefined ? "Bearer" : `Bearer error="${error}"`,

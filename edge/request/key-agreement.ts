@@ -1,6 +1,7 @@
-// No node stores or shares a response under other key rules than it was made for. During a deployment, a shard may have
-// Authorization in a key and its edge not, so the edge would copy one token's response for everybody. So a request
-// names its sender's rules, and the response says whether the receiver has the same. If they differ:
+// Keeps nodes from storing or sharing a response that was made under other *key rules*, the route's settings for keys
+// and variants. During a deployment, a shard may have Authorization in its key while the edge does not, and the edge
+// would then copy one token's response for everybody. So a request carries a hash of its sender's rules, and the
+// response says whether the receiver has the same. If they differ:
 //
 //     an edge    gets the response without grants, so the region's hits continue
 //     a shard    does without its shield or neighbour, and stores what the origin sends it
@@ -14,7 +15,10 @@ import type { TierRequest, UpstreamResponse } from "../tier/tier.ts";
 import type { KeyRules, RequestContext, ResponseMeta } from "../tier/wire.ts";
 import { keyRulesOf } from "./cache-key.ts";
 
-/** A request that a shard only forwards to its key's owner remains on its hop. */
+/**
+ * Which hop between nodes a request is on. A shard that only forwards a request to its key's owner does not change the
+ * hop.
+ */
 function hopOf({ askedAs, segment, tier }: RequestContext): KeyRules["hop"] {
   if (askedAs === "earlier-owner" || segment?.fromWhole !== undefined) return "to-neighbour";
   return tier === "shield" ? "to-shield" : "from-edge";
@@ -35,7 +39,7 @@ const isForStore = (context: RequestContext): boolean => !context.passes && hopO
 
 const NO_GRANTS = { hasSameKeyRules: false, copyable: undefined, share: undefined } as const;
 
-/** A request that a shard sends on. It names the shard's rules, unless the response is for an edge. */
+/** Puts the shard's own key rules into a request that it sends to another node, if it may store the response. */
 export function withOwnKeyRules<Sent extends TierRequest>(config: Config, request: Sent): Sent {
   const { context } = request;
   const hash = isForStore(context) ? ownRules(config, context) : undefined;
@@ -54,11 +58,14 @@ export function isForOtherKeys(config: Config, { context }: TierRequest): boolea
 export function metaForSender(config: Config, { context }: TierRequest, meta: ResponseMeta): ResponseMeta {
   // mutant: granted-under-other-key-rules
   if (!isForStore(context) && !agrees(config, context)) return { ...meta, ...NO_GRANTS };
-  // After forwarding, the owner's word counts.
+  // If the request was forwarded to the key's owner, keep the owner's verdict.
   return { ...meta, hasSameKeyRules: meta.hasSameKeyRules ?? true };
 }
 
-/** Another node's response, as far as its receiver may use it. The body of an unusable one is discarded. */
+/**
+ * Checks that another node's response was made under this node's key rules. If not, an edge gets it without grants, and
+ * a shard that would store it discards it (`other-release`).
+ */
 export function underOwnKeyRules(
   { context }: TierRequest,
   response: UpstreamResponse,
@@ -66,7 +73,8 @@ export function underOwnKeyRules(
   const { meta } = response;
   if (meta === undefined || meta.hasSameKeyRules) return { kind: "response", response };
   if (!isForStore(context)) return { kind: "response", response: { ...response, meta: { ...meta, ...NO_GRANTS } } };
-  // A client's own response is stored nowhere, and must not be requested twice. But a 304 would renew a stored one.
+  // A personal response is still usable: it is never stored, and its request must not be sent twice. A 304 is not,
+  // because it would renew a stored response.
   if (meta.personal && response.status !== 304) return { kind: "response", response };
   discard(response.body);
   return { kind: "other-release" };

@@ -65,7 +65,7 @@ export function keyCookieHeader(headers: HeadersList, route: Route): string | un
 export function localeCookies(headers: HeadersList, route: Route, url: string): string[] {
   const locales = cookiesOf(headers, route).filter(({ role }) => role === "locale");
   if (locales.length === 0 || namesFile(url)) return [];
-  // The first of a name counts (RFC 6265 section 5.4).
+  // If a name occurs twice, its first value counts (RFC 6265 section 5.4).
   const values = new Map(locales.reverse().map(({ name, value }) => [name, value]));
   return [...values].map(([name, value]) => `${name}=${value}`).sort();
 }

@@ -4,7 +4,7 @@
 
 import { normalizePath } from "../route/match-route.ts";
 
-/** A rule, prepared once for its route. */
+/** A redirect's or rewrite's rule, prepared once for its route. */
 export interface PathRule {
   readonly from: string;
   /** The target, up to its `*` if it has one. */
@@ -23,8 +23,8 @@ export function pathRule({ from, to }: { readonly from: string; readonly to: str
 }
 
 /**
- * The target of a normalized path (without query); undefined if the rule does not match. A folder gets no ending such as
- * `.html`, because no file is named `/posts/.html`, and no second slash.
+ * Applies a rule to a normalized path (without query); undefined if it does not match. A result that ends in a slash
+ * gets no suffix such as `.html`, because no file is named `/posts/.html`, and no second slash.
  */
 export function targetOf({ from, to, suffix, open }: PathRule, path: string): string | undefined {
   if (open ? !path.startsWith(from) : path !== from) return undefined;

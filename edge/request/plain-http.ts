@@ -1,4 +1,4 @@
-// A deployment's visitors on plain HTTP, if their route's origin is https. Without Meridian they reach the server's
+// Handles visitors who use plain HTTP in a deployment whose origin is https. Without Meridian they reach the server's
 // port 80, which redirects them or responds to a certificate's challenge (Cloudflare's documents, "Encryption modes").
 // So the edge sends their requests there (origin/port-80.worker.ts). If it cannot, it redirects them to https.
 // **Decided: no cache takes part.** Port 80 then takes no slot and no connection of a shard, and none of its failures
@@ -7,7 +7,7 @@
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 
-/** Why no cache takes part in such a request, as `Cache-Status` names it. */
+/** The reason in `Cache-Status` when a request bypasses the cache because its visitor uses plain HTTP. */
 export const PLAIN_HTTP = "plain-http";
 
 /**
@@ -17,7 +17,10 @@ export const PLAIN_HTTP = "plain-http";
 export const isUnencrypted = (url: string, headers: HeadersList): boolean =>
   url.startsWith("http:") && /"http"/i.test(headers.get("cf-visitor") ?? "");
 
-/** Whether a visitor on plain HTTP requests an https origin. A bucket has neither redirects nor logins. */
+/**
+ * Whether a visitor on plain HTTP requests an https origin. S3 buckets are excluded, because they have neither
+ * redirects nor logins.
+ */
 export function isPlainHttp(
   url: string,
   headers: HeadersList,
@@ -34,9 +37,9 @@ export const isCertificateChallenge = (method: string, url: string): boolean =>
   (method === "GET" || method === "HEAD") && /^http:\/\/[^/]+\/\.well-known\/acme-challenge\/[\w-]+$/.test(url);
 
 /**
- * Whether a route's requests may go to port 80. A header with a fixed value may be a key, and the origin may rely on it.
- * After a rewrite, or without its signature, a request would be redirected to another URL than the visitor's. With
- * `residency`, only shards may forward it.
+ * Whether a route's plain-HTTP requests may go to the origin's port 80. Not if the route sets a header to a fixed
+ * value, which may be a secret that the origin relies on. Not with a rewrite or signed URLs, because the origin would
+ * redirect to another URL than the visitor's. Not with `residency`, under which only shards may forward requests.
  */
 export function allowsPort80({ actions, residency }: Route): boolean {
   const values = [actions?.request?.set, actions?.request?.add].flatMap((rules) => Object.values(rules ?? {}));
@@ -47,8 +50,8 @@ export function allowsPort80({ actions, residency }: Route): boolean {
 }
 
 /**
- * The origin as its port 80 is reached. Undefined if it has a port of its own, because port 80 of that machine may be
- * another site's.
+ * The origin with an `http://` URL on port 80. Undefined for a bucket, and for an origin with an explicit port, because
+ * port 80 of that machine may be another site's.
  */
 export function atPort80(origin: Origin): Origin | undefined {
   const { host, port } = new URL(origin.url);
@@ -56,7 +59,7 @@ export function atPort80(origin: Origin): Origin | undefined {
   return hasOwnPort || origin.s3 !== undefined ? undefined : { ...origin, url: `http://${host}` };
 }
 
-/** The same URL under https. Cloudflare's other ports for plain HTTP, such as 8080, have no TLS. */
+/** The same URL under https, without its port: Cloudflare's other ports for plain HTTP, such as 8080, have no TLS. */
 export const secureUrlOf = (url: string): string =>
   url.replace(/^http:\/\/([^/?]*?)(?::\d+)?(?=[/?]|$)/i, "https://$1");
 
@@ -64,8 +67,8 @@ export const secureUrlOf = (url: string): string =>
 const NOT_DELIVERED: readonly string[] = ["connection_refused", "dns_error"];
 
 /**
- * The status of the redirect to https, after port 80 has given no response. Undefined if the server may have carried
- * out the request: its client would repeat it. Only what the configuration decides is permanent.
+ * The status of the redirect to https when the origin's port 80 has given no response. It is permanent only if the
+ * configuration is the cause. Undefined if the server may have carried out a write, which the client would repeat.
  */
 export function redirectStatusAfter(method: string, proxyError: string): 301 | 302 | 307 | 308 | undefined {
   const isRead = method === "GET" || method === "HEAD";

@@ -1,7 +1,7 @@
-// What a refill must send to reach the stored response that a visitor got, and how it sends that. A refill has no
-// cookie and no credential. It repeats only the headers by which browsers negotiate, and the class of the device.
-// Invariant: a request that repeats a variant has the visitor's cache key and variant. If no such request exists, the
-// visitor has no repeatable variant, so a refill never warms a response that only its own request would find.
+// Records which headers a refill must send to reach the variant that a visitor got. A refill has no cookie and no
+// credential. It repeats only the headers of content negotiation, and the class of the device.
+// Invariant: the refill's request has the visitor's cache key and variant. If that is impossible, no variant is
+// recorded, so a refill never warms a response that no visitor would find.
 
 import { POPULAR_VARIANT_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -15,17 +15,17 @@ import { withoutRemoved } from "./header-rules.ts";
 import { keyCookieHeader, localeCookies } from "./keyed-headers.ts";
 import { selectingNames } from "./withheld.ts";
 
-/** The selecting headers that identify no visitor. */
+/** The headers that a refill may copy from a visitor: they select variants, but identify nobody. */
 const REPEATED: readonly string[] = ["accept", "accept-encoding", "accept-language", "origin", "sec-ch-ua-mobile"];
 
-/** What a refill sends for those of them that browsers always have, while they select nothing. */
+/** Headers that every browser sends, with the value that a refill uses if the variant does not depend on them. */
 const USUAL: Readonly<Record<string, string | undefined>> = {
   accept: "*/*",
   "accept-encoding": "gzip, br",
   "accept-language": undefined,
 };
 
-/** A User-Agent of each class. A request without one is a desktop's. */
+/** The User-Agent line by which a refill poses as each class of device. A request without one counts as a desktop. */
 const AGENTS: Readonly<Record<Device, string>> = {
   desktop: "",
   mobile: "user-agent:Mozilla/5.0 (Mobile; Meridian)\n",
@@ -57,9 +57,9 @@ export function repeatableVariant(
   const request = withoutRemoved(sent, removed);
   if (!isReachable(route) || needsCookies(route, url, request)) return undefined;
   const selecting = selectingIn(route, response).filter((name) => name !== "cookie");
-  // A refill would fetch another variant, such as the page instead of a router's data.
+  // A refill cannot send this header, so it would fetch another variant, such as the page instead of a router's data.
   if (selecting.some((name) => !REPEATED.includes(name) && request.has(name))) return undefined;
-  // A store may select text by encoding although this response does not say so, because another one did.
+  // Text may be stored by encoding even if this response's `Vary` does not say so, because another response's did.
   const type = response.get("content-type");
   if (type === undefined || isCompressible(type)) selecting.push("accept-encoding");
   const names = REPEATED.filter((name) => selecting.includes(name));
@@ -68,8 +68,9 @@ export function repeatableVariant(
 }
 
 /**
- * Whether cookies are in the visitor's key. Or they choose the route and are not ignored: then all its visitors have
- * them, and the first after a purge goes to the origin for a comparison.
+ * Whether a refill would need the visitor's cookies. It would if they are in the cache key. It also would if they
+ * select the route and are not ignored, because the first visitor after a purge then goes to the origin anyway, for a
+ * comparison.
  */
 function needsCookies(route: Route, url: string, request: HeadersList): boolean {
   if (keyCookieHeader(request, route) !== undefined || localeCookies(request, route, url).length > 0) return true;
@@ -79,7 +80,7 @@ function needsCookies(route: Route, url: string, request: HeadersList): boolean 
   );
 }
 
-/** The headers of a request for a variant. */
+/** The headers that a refill sends to request a variant. */
 export function headersToRepeat(variant: string): Record<string, string> {
   const headers = Object.fromEntries(headersOfVariant(variant));
   for (const [name, value] of Object.entries(USUAL)) {

@@ -21,15 +21,24 @@ import { headersWithContent, keyedBytes, onlyReads } from "./content.ts";
 import { contentOf, GET_TIMEOUT, type ReadContent, UPLOAD_TIMEOUT, wholeContentOf } from "./content.worker.ts";
 
 /**
- * The content of a request that is cached by it: larger than GraphQL queries and searches are. It travels to the
- * shard with every such request, even if that is a hit. More is forwarded without the cache.
+ * The largest body by which a request may be cached; GraphQL queries and searches are smaller. The body travels to the
+ * shard even for a hit. Larger ones bypass the cache.
  */
 export const KEYED_CONTENT_BYTES = 64 * KiB;
-/** How long it may take to arrive, once its request has been admitted. Slower content is forwarded as it arrives. */
+/**
+ * How long the edge waits for a body by which a request may be cached. A slower one is forwarded uncached as it
+ * arrives.
+ */
 export const KEYED_CONTENT_MILLIS = 5_000;
-/** All such contents of an isolate, within the flights' share: a thousand of 8 KiB. */
+/**
+ * The memory for all bodies that an isolate holds for cache keys: a thousand of 8 KiB. It counts towards the memory for
+ * flights.
+ */
 const KEYED_CONTENTS_BYTES = 8 * MiB;
-/** After this time a request has got its response, or the platform has ended it. */
+/**
+ * A body's memory reservation expires after this time. By then its request has got a response, or the platform has
+ * ended it.
+ */
 const KEYED_CONTENT_HELD_MILLIS = LIMITS.requestBudgetMillis;
 
 const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MILLIS), (size) =>
@@ -39,7 +48,10 @@ const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MI
 /** The content of one client's request. */
 export class RequestContent {
   readonly #request: Request;
-  /** A body can be read only once, but the request may be served again. With an upload it never is. */
+  /**
+   * The body as it was read, kept because a stream can be read only once and the request may be handled again. A
+   * request with an upload never is.
+   */
   #read: ReadContent | undefined;
   #memory: FixedReservation | undefined;
 
@@ -47,7 +59,7 @@ export class RequestContent {
     this.#request = request;
   }
 
-  /** The admitted request with its content, or why it cannot be served. */
+  /** Reads or inspects the body, and returns the request ready to be served, or a refusal. */
   async settle(admitted: Admitted, headers: HeadersList): Promise<SettledRequest | RefusedRequest> {
     const request = this.#request;
     const { method } = request;
@@ -73,7 +85,7 @@ export class RequestContent {
     return null;
   }
 
-  /** Returns its memory. Call it when the response begins. */
+  /** Frees the memory that was reserved for the body. Call it when the response begins. */
   release(): void {
     this.#memory?.end();
   }

@@ -1,7 +1,7 @@
-// Names requests in logs and responses. A name is no secret, so it needs no cryptography, which would take a tenth of a
-// hit's time.
+// Creates the ids of requests for logs and responses. An id is no secret, so it needs no cryptographic randomness,
+// which would take a tenth of a hit's time.
 
-/** The two digits of each byte. A table is many times as fast as `toString(16)` of a large number. */
+/** The two hexadecimal digits of each byte. A table is many times as fast as `toString(16)` of a large number. */
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 function digits(): string {

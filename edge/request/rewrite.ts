@@ -22,19 +22,20 @@ export function originPath(route: Route, pathAndQuery: string): string {
 }
 
 /**
- * The client's spelling of `named`, a path with any query in the origin's response to `requested`. It reverses the rule
- * that applied to `requested`, if that maps one folder to another and the result leads to `named` again.
+ * Maps `named`, a path in the origin's response (such as its `Location`), back to the client's path. It reverses the
+ * rewrite that applied to `requested`, if that maps one folder to another and the result would be rewritten to `named`
+ * again.
  */
 export function clientPath(route: Route, requested: string, named: string): string {
   const rule = rewriteOf(route, requested)?.rule;
   if (rule?.suffix === undefined) return named;
   const { to: folder, suffix } = rule;
-  // An origin that is configured with its public prefix has already added it.
+  // An origin that knows its public prefix has already put it into `named`.
   const isPublic = rule.from.length > folder.length && named.startsWith(rule.from);
   if (isPublic || !named.startsWith(folder)) return named;
   const [file = ""] = named.split(/[?#]/, 1);
   const path = rule.from + file.slice(folder.length, file.endsWith(suffix) ? file.length - suffix.length : undefined);
-  // Browsers read a host after two slashes.
+  // The result must not begin with two slashes, because browsers would read a host after them.
   return !/^\/\s*[/\\]/.test(path) && originPath(route, path) === file ? path + named.slice(file.length) : named;
 }
 

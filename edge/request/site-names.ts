@@ -27,8 +27,9 @@ export interface NamedRequest {
 }
 
 /**
- * Makes `Origin` and `Referer` agree with the origin's idea of its name, in an unsafe request or a WebSocket handshake
- * from a page of the site. Some servers compare them with `Host`, others with the forwarded host, so all get one name.
+ * Rewrites `Origin` and `Referer` to the name that the origin expects, in an unsafe request or a WebSocket handshake
+ * from a page of the site. The forwarded host gets that name too, because some servers compare them with it instead of
+ * `Host`.
  */
 export function presentAsSameOrigin(headers: HeadersList, { config, route, origin, site, method }: NamedRequest): void {
   if (isSafe(method) && !headers.has("upgrade")) return;
@@ -57,14 +58,14 @@ export function nameSite(headers: HeadersList, status: number, request: NamedReq
   const cookies = headers.all("set-cookie");
   if (cookies.length === 0 && !hasReferences(headers)) return;
   const hosts = originHosts(request);
-  // With a new cookie, a redirect to the same URL has another result the second time.
+  // A redirect to the same URL does not loop if it sets a cookie, because the next request then differs.
   const mayLoop = status >= 300 && status < 400 && isSafe(request.method) && cookies.length === 0;
   const { site, target } = request;
   rewriteReferences(headers, (reference, name) => {
     const rewritten = siteReference(reference, hosts, request);
     const isSameUrl = rewritten === target || rewritten === `${site.scheme}://${site.host}${target}`;
     if (name !== "location" || !mayLoop || !isSameUrl) return rewritten;
-    // The origin insists on TLS, or on a name.
+    // The rewritten redirect would point to itself. The origin wants https or its own host name, so preserve that.
     return site.scheme === "http" && /^https:/i.test(reference) ? `https://${site.host}${target}` : reference;
   });
   headers.delete("set-cookie");
@@ -72,9 +73,10 @@ export function nameSite(headers: HeadersList, status: number, request: NamedReq
 }
 
 /**
- * Adapts a response, stored or not, to the name under which this client knows the site. Redirects keep it on its alias,
- * where its cookies are. A CORS permission for the origin's pages applies to the site's. For other requests that
- * permission stays, because pages at the origin's name may load their fonts and scripts through the CDN.
+ * Adapts a response, stored or not, to the host name that this client used. Redirects keep the client on its alias,
+ * where its cookies are. For a request from the site's own page, an `Access-Control-Allow-Origin` that names the origin
+ * is rewritten to that page's host. Otherwise it stays, because pages on the origin's host may load fonts and scripts
+ * through the CDN.
  */
 export function nameForClient(
   headers: HeadersList,
@@ -118,13 +120,14 @@ function siteReference(reference: string, hosts: ReadonlySet<string>, request: N
   if (/^\/(?![/\\])/.test(reference)) return clientPath(route, target, reference);
   const parts = partsOfReference(reference.startsWith("//") ? `${site.scheme}:${reference}` : reference);
   if (parts === undefined || !hosts.has(parts.host)) return reference;
-  // An origin's `https` is a requirement unless it only repeats how that origin is reached.
+  // Keep `https` if the origin demands it. If the URL only repeats how the origin is reached, use the client's scheme.
   const requiresTls = parts.scheme === "https" && (parts.host === site.host || /^http:/i.test(origin.url));
   return `${requiresTls ? "https" : site.scheme}://${site.host}${clientPath(route, target, parts.rest)}`;
 }
 
 /**
- * A cookie without a `Domain` for which browsers would refuse it (RFC 6265 section 5.3), and with the client's path.
+ * Adapts a `Set-Cookie` to the site. It removes an origin's `Domain`, for which browsers would refuse the cookie (RFC
+ * 6265 section 5.3), and maps `Path` back through the rewrite.
  */
 function siteCookie(cookie: string, hosts: ReadonlySet<string>, { route, site, target }: NamedRequest): string {
   return cookie

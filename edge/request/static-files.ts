@@ -6,7 +6,7 @@ import type { HeadersList } from "../http/headers-list.ts";
 
 const setOf = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.flatMap((line) => line.split(" ")));
 
-/** The parts of pages, and the segments of streams. */
+/** Extensions of the files that pages embed, and of streams' segments. */
 const ASSETS = setOf(
   "css js mjs wasm woff woff2 ttf otf eot",
   "png jpg jpeg gif webp avif jxl svg ico bmp tif tiff",
@@ -36,15 +36,14 @@ export const holdsFile = ({ status, headers }: { readonly status: number; readon
   status < 300 && !PAGE_TYPES.test(headers.get("content-type") ?? "");
 
 /**
- * `asset`: a script, image or the like, by its extension. `download`: any other static file, or an asset that is opened
- * by itself. `embedded`: an asset without an extension. `events`: an event stream. `page`: anything else, API responses
- * included.
+ * What a request is for. `asset`: a script, image or the like, by its extension. `download`: any other static file, or
+ * an asset that is opened by itself. `embedded`: an asset without an extension. `events`: an event stream. `page`:
+ * anything else, API responses included.
  */
 export type RequestPurpose = "asset" | "download" | "embedded" | "events" | "page";
 
 const EMBEDDED = /^(?:image|style|script|font|audio|video|track)$/;
 
-/** What kind of resource a request is for. */
 export function purposeOf(url: string, headers: HeadersList): RequestPurpose {
   const accept = headers.get("accept") ?? "";
   const comma = accept.indexOf(",");

@@ -11,7 +11,7 @@ export type SpanName = (typeof SPANS)[number];
 export interface TraceContext {
   /** 32 hexadecimal digits. */
   readonly traceId: string;
-  /** The client's span, if it continues the client's trace. */
+  /** The id of the client's span, if the request continues the client's trace. */
   readonly parentId?: string;
   /** The flags "sampled" (1) and "random" (2): only these are certain to keep their meaning in later versions. */
   readonly flags: number;
@@ -20,8 +20,9 @@ export interface TraceContext {
 const PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-.*)?$/;
 
 /**
- * The request's trace. `incoming` is the client's `traceparent`. Of new traces, `percent` are sampled: all if Meridian
- * records none, because an origin that samples by parent would otherwise record nothing.
+ * The request's trace. `incoming` is the client's `traceparent`, and `percent` the share of new traces that are
+ * sampled. Leave it at 100 if Meridian records no traces, or an origin that follows the parent's decision would record
+ * nothing.
  */
 export function traceOf(incoming: string | null | undefined, requestId: string, percent = 100): TraceContext {
   const [, version, traceId, parentId, flags] = PATTERN.exec(incoming ?? "") ?? [];
@@ -37,7 +38,10 @@ export function traceparent(...request: Parameters<typeof traceOf>): string {
   return `00-${traceId}-${spanId(request[1], "origin")}-0${flags}`;
 }
 
-/** 16 hexadecimal digits. All zeros would be invalid, but are as unlikely as any other value. */
+/**
+ * A span's id, derived from the request's: 16 hexadecimal digits. All zeros would be invalid, but are as unlikely as
+ * any other value.
+ */
 export const spanId = (requestId: string, name: SpanName): string =>
   [0, 1]
     .map((word) =>
@@ -49,5 +53,8 @@ export const spanId = (requestId: string, name: SpanName): string =>
 
 const isZero = (hex: string | undefined): hex is undefined => hex === undefined || /^0+$/.test(hex);
 
-/** A request's random number, from 0 up to, but not including, 1: the last 32 bits of its id. Samples use it. */
+/**
+ * A random number for sampling a request, at least 0 and below 1. It is taken from the last 32 bits of the request's
+ * id.
+ */
 export const drawOf = (requestId: string): number => Number.parseInt(requestId.slice(-8), 16) / 2 ** 32;

@@ -1,16 +1,20 @@
-// A page and its twins: the URLs under which a framework's router loads the page's data and sends its forms. React
-// Router posts to `/news.data?index` and SvelteKit to `/news?/save`, so RFC 9111 section 4.4 alone would show the sender
-// the old page. The rule: a form that is sent to a page or to one of its twins invalidates them all.
+// A page's *twins* are the URLs under which a framework's router loads the page's data and sends its forms. React
+// Router posts to `/news.data?index` and SvelteKit to `/news?/save`, so RFC 9111 section 4.4 alone would show the
+// sender the old page. The rule: a form that is sent to a page or to one of its twins invalidates them all.
 // **Decided: no request invalidates another path's page, even if `Referer` names it, and a script's request with an
-// unknown query is no form.** Pages send beacons on every view, and shops post to `/?wc-ajax=...`. That would keep the
-// pages out of the cache, and each such request would wait for the edges. URLs here are in the purge spelling.
+// unknown query does not count as a form.** Pages send beacons on every view, and shops post to `/?wc-ajax=...`.
+// Counting those would keep the pages out of the cache, and each such request would wait for the edges. URLs here are
+// normalized by `purgeSpelling`.
 
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 
-/** The end of a data URL's path. */
+/** The ending of a path from which a router loads a page's data, such as `.data` or `__data.json`. */
 const DATA_ENDING = /(?:(?<=\/)_(?:root)?)?\.data$|(?<=\/|\.html)__data\.json$/;
-/** A parameter that selects a part of a page's data. Its values cannot be listed. */
+/**
+ * A query parameter that selects a part of a page's data. Its values are unpredictable, so a purge cannot enumerate
+ * them.
+ */
 const SELECTS_DATA = /^(?:_routes|_data|_rsc|x-sveltekit-[a-z-]+)(?:=|$)/;
 /** A parameter that selects one of a page's forms. */
 const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
@@ -22,15 +26,15 @@ const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
 export const wholeDataUrl = (url: string): string => withoutParameters(SELECTS_DATA, url);
 
 /**
- * The pages to which an unsafe request for `url` has sent a form, with their data URLs; usually three, and at most 21. None if nothing
- * shows that it is a form. `referrer` is the URL in its `Referer`.
+ * The URLs that a submitted form invalidates: its page and that page's data URLs; usually three, and at most 21. None
+ * if nothing shows that the unsafe request for `url` is a form. `referrer` is the URL in its `Referer`.
  */
 export function twinsOfForm(url: string, referrer: string | undefined, request: HeadersList): string[] {
   const { origin } = new URL(url);
   const own = withoutParameters(SELECTS_FORM, wholeDataUrl(url));
   const { path } = partsOfUrl(own);
   const page = path.replace(DATA_ENDING, "");
-  // The sender may be on an alias, so only its path counts.
+  // The referring page may be on an alias, so its host is ignored.
   const from = referrer === undefined ? undefined : { path: partsOfUrl(referrer).path, query: queryOf(referrer) };
   const sender = from !== undefined && stemOf(from.path) === stemOf(page) ? from : undefined;
   const isNavigation = request.has("sec-fetch-mode")
@@ -38,9 +42,9 @@ export function twinsOfForm(url: string, referrer: string | undefined, request: 
     : request.get("accept")?.startsWith("text/html,") === true;
   const isTwin = own !== url || page !== path || request.has("x-sveltekit-action");
   if (!isTwin && !isNavigation && sender?.query !== queryOf(url)) return [];
-  // A data URL may hide its page's closing slash.
+  // A data URL does not always show whether its page's path ends in a slash, so both are included.
   const paths = page === path ? [page] : [stemOf(page) || "/", `${stemOf(page)}/`];
-  // A form's action replaces the query of its page.
+  // A form's URL may lack its page's query, so each likely query is included.
   const queries = [queryOf(own)];
   if (isNavigation) queries.push("");
   if (sender !== undefined) queries.push(withoutParameters(SELECTS_FORM, sender.query));
@@ -56,7 +60,7 @@ function dataPathsOf(page: string): string[] {
 
 const stemOf = (path: string): string => path.replace(/\/$/, "");
 
-/** With its "?"; empty if there is none. */
+/** A URL's query with its "?"; empty if there is none. */
 const queryOf = (url: string): string => (url.includes("?") ? url.slice(url.indexOf("?")) : "");
 
 /** A URL without the parameters whose text, such as `a=1`, matches. */

@@ -1,16 +1,15 @@
 // What happens if a response's `Vary` names a request header that was not sent to the origin (RFC 9111 section 4.1).
-// Fills on cached routes send few headers, so that nothing else can influence shared responses. But a response made
-// without a header cannot serve a request that has it: a full page cannot serve `RSC: 1`. So such a header selects
-// variants, and the request is repeated with it. There are three kinds of headers:
-//   learned    Accept, Accept-Language and Origin, and with `detectVary` all others: later fills of this URL send them,
-//              and its variants are stored by them. That is safe, because everything that a fill sends is a part of its
-//              variant.
-//   unlisted   any other header: the whole request goes to the origin, and only its client gets the response.
-//              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and header: the route should
-//              list the header. Every request has the headers that Meridian sets for its client (client-headers.ts).
-//   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all whose own
-//              responses turn out the same (sharing/traits.ts), and it is reported in the same way.
-//              `key.device` or `variantHeaders` give an origin what it varies by.
+// Fills send few headers, so that nothing else can influence shared responses. But a response made without a header
+// cannot serve a request that has it: a full page cannot serve `RSC: 1`. There are three kinds of such headers:
+// - *learned*: Accept, Accept-Language and Origin, and with `detectVary` others too. The request is repeated with the
+//   header, later fills of the URL send it, and it selects variants. That is safe, because everything that a fill sends
+//   is part of its variant.
+// - *unlisted*: any other header, including those that Meridian sets for each client (client-headers.ts). The whole
+//   request goes to the origin, and only its client gets the response. `Cache-Status` has `detail=vary-withheld`, and a
+//   metric counts it by route and header, so that the owner can list the header.
+// - *constant*: User-Agent, which differs between all clients, so the origin gets Meridian's. Clients share the
+//   response if their own turn out the same (sharing/traits.ts). The header is reported like an unlisted one.
+//   `key.device` or `variantHeaders` lets an origin vary by it.
 // **Decided: only Accept-Encoding is sent before a response has named a header.** Some origins vary by Accept without a
 // `Vary`; if it were always sent, one client's Accept would select what all others get. A scout's response names the
 // headers. Those in `variantHeaders` are always sent and always select.
@@ -25,7 +24,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { clientHeadersOf } from "./client-headers.ts";
 
 /**
- * Request headers beyond the standard ones by which `detectVary` may select variants of one URL: frameworks name up to
+ * The most non-standard request headers by which `detectVary` may select the variants of one URL. Frameworks use up to
  * five.
  */
 export const DETECTED_HEADERS = 8;
@@ -35,17 +34,17 @@ const STANDARD: ReadonlySet<string> = new Set(["accept", "accept-encoding", "acc
 
 /** The request headers that a response varies by and that were not sent to the origin. */
 export interface Withheld {
-  /** Will be sent, and select variants from now on. */
+  /** Headers that fills will send from now on, and that select variants. */
   readonly learned: readonly string[];
-  /** Requires that the whole request is sent, for a response to its client alone. */
+  /** Headers that no fill may send. The whole request must go to the origin, and only its client gets the response. */
   readonly unlisted: readonly string[];
-  /** Never sent. */
+  /** Headers for which fills always send Meridian's own value: only User-Agent. */
   readonly constant: readonly string[];
 }
 
 /** Whether a request header with this lower-case name can select among a route's responses. */
 function selects(route: Route, name: string): boolean {
-  // The key separates tokens already, and a variant would store them as plain text.
+  // If Authorization is in the key, it need not select variants too.
   if (name === "authorization") return !keysByToken(route);
   if (route.forward === "all" || name === "cookie") return true;
   if (candidateNames(route).includes(name)) return true;
@@ -75,9 +74,9 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
 }
 
 /**
- * The headers in `vary` for whose values an origin may have other content, and other uses for a cookie. So each value
- * is compared by itself. Encodings have the same content, and User-Agent has too many values to learn anything about
- * one.
+ * The headers in `vary` that may change a response's content, and so the effect of a cookie. Comparisons are made
+ * separately for each of their values. Accept-Encoding is excluded because it leaves the content the same, and
+ * User-Agent because it has too many values.
  */
 export function contentHeaders(route: Route, vary: readonly string[]): string[] {
   if (route.forward !== "all") return learnable(route, vary);
@@ -107,8 +106,8 @@ export function unlistedIn(route: Route, vary: readonly string[], request: Heade
 }
 
 /**
- * The withheld headers of a request that its response varies by. `sent` lists those sent in addition to the route's
- * own.
+ * The headers in `vary` that a request has, but that its fill did not send. `sent` lists those sent in addition to the
+ * route's own.
  */
 export function withheldFrom(
   route: Route,
@@ -133,7 +132,10 @@ const alwaysSentOf = memoizedFor((route: Route): readonly string[] => [
 const knowsAgent = (route: Route): boolean =>
   route.key.device || isSetHere(route, "user-agent") || alwaysSentOf(route).includes("user-agent");
 
-/** A request with credentials is personal, or its credentials are in the key. */
+/**
+ * Whether a header is Cookie or a credential. Neither is learned from `Vary`: its request is personal, or it is already
+ * in the key.
+ */
 const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);
 
 const isTooLong = (request: HeadersList, name: string): boolean =>
