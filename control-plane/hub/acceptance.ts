@@ -68,7 +68,7 @@ export class Acceptance {
     // Nothing is awaited between here and the append, so two concurrent requests with one key make one purge.
     const found = this.#parts.ports.log.findByKey(by, key);
     if (found === undefined) return this.#append({ ...command, scopes }, digest);
-    // Another release may have logged it, with another digest and another spelling of URLs.
+    // Another release may have logged the earlier purge, with another digest and another spelling of URLs.
     const isRetry = found.requestDigest === digest || requestText(found, unique(found.scopes.map(respelt))) === text;
     if (isRetry) return this.#waitUntilDurable(found);
     return refused("idempotency-conflict", "this idempotency key was used for another purge", found.dot);
@@ -92,7 +92,7 @@ export class Acceptance {
     }
   }
 
-  /** Waits until another hub has stored it. */
+  /** Waits until another hub has stored the purge. */
   async #waitUntilDurable(event: PurgeEvent): Promise<Accepted | RefusedCommand> {
     const { ledger, peers } = this.#parts;
     const hub = ledger.hub;
@@ -136,7 +136,6 @@ export class Acceptance {
   }
 }
 
-/** Removes repeated scopes. */
 function unique(scopes: readonly Scope[]): readonly Scope[] {
   return [...new Map(scopes.map((scope) => [scopeKey(scope), scope])).values()];
 }
@@ -145,6 +144,6 @@ function unique(scopes: readonly Scope[]): readonly Scope[] {
 function requestText(command: PurgeCommand | PurgeEvent, scopes: readonly Scope[]): string {
   const { severity, reason, settleSeconds, minVersion: { notEtags, lastModified } = {} } = command;
   const parts = [scopes.map(scopeKey).sort(), severity, reason, settleSeconds, notEtags, lastModified];
-  // Other requests keep the digests that earlier releases have logged.
+  // `keepImmutable` is added only if set, so that other requests keep the digests that earlier releases logged.
   return JSON.stringify(command.keepImmutable ? [...parts, "keepImmutable"] : parts);
 }

@@ -1,6 +1,6 @@
-// Numbers the region's changes by unsafe methods that concern edges' copies (purge/changes.ts). Every later lease comes
-// with them, so the shard that reports one only has to wait for the earlier leases. The hub shortens that wait by
-// telling their holders at once. Changes stay in their region, and are not part of the log of events.
+// Numbers the region's changes (by a POST, PUT or DELETE) that invalidate edges' copies (purge/changes.ts). Every later
+// lease carries the changes, so the shard that reports one waits only for earlier leases to expire. The hub shortens
+// that wait by notifying the lease holders at once. Changes stay in their region, and are not events of the log.
 
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { type RegionChanges, withChanged } from "../purge/changes.ts";
@@ -10,7 +10,10 @@ import { HUB_LIMITS } from "./limits.ts";
 import type { HubPorts } from "./ports.ts";
 import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 
-/** How long a change by an unsafe method waits for a lease holder's response, before it waits for its lease instead. */
+/**
+ * How long the hub waits for a lease holder to acknowledge a change. After that, the holder's lease must expire
+ * instead.
+ */
 export const TELL_CHANGES_MILLIS = 250;
 
 export class ChangeLog {
@@ -20,7 +23,7 @@ export class ChangeLog {
   readonly #listed: number | undefined;
   #changes: RegionChanges | undefined;
 
-  /** `hub`: the name of the hub's present log. `listed`: fewer changes than usual, in tests. */
+  /** `hub` returns the id of the hub's current log. `listed` lets tests shorten the list of recent changes. */
   constructor(ports: HubPorts, holders: LeaseHolders, hub: () => HubId, listed?: number) {
     this.#ports = ports;
     this.#holders = holders;
@@ -53,7 +56,7 @@ export class ChangeLog {
     return { v: 1, appliesIn: this.#timeUntil(Math.max(earlierEnd, ...ends)) };
   }
 
-  /** Tells a holder. Returns until when its edges may serve responses without the changes. */
+  /** Sends the changes to a lease holder. Returns until when its edges may serve responses without them. */
   async #tell({ isolate, shard, until }: HeldLease, changes: RegionChanges): Promise<number> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], changes } as const;
     const response = await this.#ports.shards.apply(shard, message).catch(() => undefined);

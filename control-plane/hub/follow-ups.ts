@@ -1,8 +1,9 @@
-// The purges that follow the last call of a series. They wait on the hub's disk, and the site keeps its cache meanwhile.
-// - A webhook's purge is repeated. A hosted CMS often calls before its API has the change, so the first purge only caches
-//   the old page again.
-// - Saves that keep coming share a purge. Some programs save while their editor types, and a small origin cannot render
-//   all pages that often. Each host has its own rate.
+// Schedules follow-ups: delayed purges after the last call of a series. They wait on the hub's disk, and the site keeps
+// its cache meanwhile. There are two kinds of series:
+// - A webhook's calls. Their purge is repeated, because a hosted CMS often calls before its API has the change, so that
+//   the old page is cached again.
+// - Saves: changes that purge all pages of a host. Frequent saves share a purge, because some programs save while the
+//   editor types, and a small origin cannot render all pages that often. Each host has its own rate limit.
 
 import { type Bucket, type Rate, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -11,25 +12,38 @@ import { hostOfPagesTag } from "../purge/purge-target.ts";
 import { widened } from "../purge/widen.ts";
 import type { OwedChange } from "../purge/wire.ts";
 
-/** After the last call. Most systems lag by a few seconds, and Contentful's maintainers report up to two minutes. */
+/**
+ * When a webhook's purge is repeated, counted from its last call. Most CMSs lag by a few seconds, and Contentful's
+ * maintainers report up to two minutes.
+ */
 const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
-/** Webhooks with times of their own. Further ones share one, which each of their calls postpones. */
+/**
+ * The most webhooks with their own schedule of repeated purges. Further ones share a schedule, which each of their
+ * calls postpones.
+ */
 export const REPEATED_WEBHOOKS = 16;
 const OTHERS = "*";
 
-/** A shared purge is due this long after the previous purge. */
+/** When a host's pages are purged too often, the next purge is delayed until this long after the previous one. */
 const SAVES_INTERVAL_MILLIS = 30_000;
-/** The saves that purge at once. Only a whole interval without a purge allows another one. */
+/**
+ * The rate limit for immediate purges of all pages of a host. Only a whole interval without a purge restores a token.
+ */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
-/** Hosts whose saves are counted. Saves for further hosts are limited like other changes. */
+/**
+ * The most hosts with their own rate limit for purges of all pages. Further hosts fall under the limit for all changes.
+ */
 export const RATE_LIMITED_HOSTS = 64;
 
-/** The calls of one webhook, or the saves for one host. */
+/** The calls of one webhook, or one host's saves: changes that purge all its pages. */
 export interface Series extends Pick<OwedChange, "by" | "scopes"> {
   readonly calledAt: EpochMillis;
-  /** How many purges have followed that call. */
+  /** How many purges were made since `calledAt`. */
   readonly made: number;
-  /** The bucket is that of the host's last purge. Release 0.16 ignores this, and makes a webhook's repeats instead. */
+  /**
+   * Present if the series limits purges of a host's pages: the host, and its token bucket as of the last purge. Release
+   * 0.16 ignores this, and treats the series as a webhook's.
+   */
   readonly saves?: { readonly host: string; readonly bucket: Bucket } | undefined;
 }
 
@@ -38,22 +52,22 @@ const timesOf = ({ calledAt, saves }: Series): number[] =>
     ? REPEAT_AFTER_MILLIS.map((after) => calledAt + after)
     : [saves.bucket.at + SAVES_INTERVAL_MILLIS];
 
-/** When the purges are due that a series still owes. */
+/** The due times of a series' remaining purges. */
 const owedTimesOf = (series: Series): number[] => timesOf(series).slice(series.made);
 
-/** Whether a series owes a purge, or its bucket is not full yet. */
+/** Whether a series must be kept: a purge is still to come, or its token bucket has not refilled. */
 const isActive = (series: Series, now: EpochMillis): boolean =>
   owedTimesOf(series).length > 0 ||
   takeFrom(series.saves?.bucket, SAVES_RATE, now, SAVES_RATE.burst).kind === "refused";
 
-/** If the clock was set back, a series' times count from now. */
+/** Moves a series' times back to `now` if they lie in the future, because the clock was set back. */
 const notAfter = ({ calledAt, saves, ...rest }: Series, now: EpochMillis): Series => ({
   ...rest,
   calledAt: epochMillis(Math.min(calledAt, now)),
   saves: saves && { ...saves, bucket: { ...saves.bucket, at: epochMillis(Math.min(saves.bucket.at, now)) } },
 });
 
-/** The list after a change, and those of its scopes that do not wait in the list. */
+/** Adds a change to the list of series. Returns the new list, and the change's scopes that need not be delayed. */
 export function afterChange(
   before: readonly Series[],
   { by, scopes, isRepeated }: OwedChange,
@@ -76,7 +90,10 @@ export function afterChange(
   return { list: [...list.filter(({ saves }) => saves === undefined), ...byHost.values()], immediate };
 }
 
-/** A save's purge counts as made at once, unless the bucket is empty or an earlier save still waits. */
+/**
+ * Applies the host's rate limit to a purge of all its pages. Returns `made: 1` to purge at once, or `made: 0` to delay
+ * the purge: if the token bucket is empty, or an earlier purge is still delayed.
+ */
 function afterSave(earlier: Series | undefined, host: string, now: EpochMillis): Pick<Series, "made" | "saves"> {
   const { kind, bucket } = takeFrom(earlier?.saves?.bucket, SAVES_RATE, now);
   if (kind === "refused" || earlier?.made === 0) return { made: 0, saves: earlier?.saves };
@@ -92,7 +109,10 @@ function afterWebhook(list: readonly Series[], name: string, scopes: readonly Sc
   return [...list.filter((one) => one !== earlier), own];
 }
 
-/** The series whose purges are due, and the list afterwards. After a long outage, one purge stands for all that it missed. */
+/**
+ * Returns the series whose purges are due, and the updated list. After a long outage, one purge replaces all that a
+ * series missed.
+ */
 export function takeDue(list: readonly Series[], now: EpochMillis): { due: Series[]; rest: Series[] } {
   const dated = list.map((one) => notAfter(one, now));
   const due = dated.filter((one) => owedTimesOf(one).some((at) => at <= now));

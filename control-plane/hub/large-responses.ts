@@ -1,13 +1,14 @@
-// Sends a large table of hashes only once to the shards of an isolate, which share their purges. A full table takes 8 MB
-// with its records, so sixteen shards that start together would exhaust the memory of their isolate.
+// Limits how often a hub sends shards its table: the hashes of folded purges. A full table takes 8 MB with its purge
+// records, so sixteen shards that start together would exhaust their isolate's memory.
 //
-// The other shards get only the purges after the large response. If that has not arrived yet, theirs leaves a gap and
-// so grants no lease. They then sync again (edge/shard/purges/purge-state.ts). Shards before 0.21 do not, so each
-// of them gets all records, without the hashes that it would ignore.
+// An isolate's shards share their purges, so one shard gets the table, and the others only the later purges. If the
+// table has not arrived yet, their responses leave a gap and grant no lease, so they sync again
+// (edge/shard/purges/purge-state.ts). Shards before 0.21 do not retry, so each gets all records, without the hashes
+// that it would ignore.
 //
-// If many isolates start together, only the first ones get the table. The others get only the records too, so their
-// folded purges are widened. That costs them misses, whereas a queue of tables would cost them their leases.
-// For the same reason, a shard whose table is overdue gets no other: that would be too slow for each retry, too.
+// If many isolates start together, only the first ones get the table. The others get only the records, so their folded
+// purges are widened. That costs misses, whereas queueing for a table would cost them their leases. Likewise, a shard
+// whose table is overdue is not sent another, because each retry would be too slow as well.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, KiB, MiB } from "../../config/runtime/units.ts";
@@ -15,20 +16,28 @@ import type { PurgeSet } from "../purge/purge-set.ts";
 import { coversAll, join, type Vector } from "../purge/vector.ts";
 import type { PurgeDelta, SyncRequest } from "../purge/wire.ts";
 
-/** A response is large from this length of its encoded hashes on: about 6,000 of them. */
+/** A sync response counts as large if its encoded hashes have this many characters: about 6,000 hashes. */
 const LARGE_CHARACTERS = 64 * KiB;
-/** One for each shard of the largest region. */
+/** The most isolates that are tracked: one for each shard of the largest region. */
 const MAX_ISOLATES = 256;
-/** After this time, one further shard gets the table. It is half of `syncTimeoutMillis`, so that the others are still waiting. */
+/**
+ * After this time a large response counts as lost, and another shard of the isolate gets one. It is half of
+ * `syncTimeoutMillis`, so that the others are still waiting.
+ */
 const LOST_AFTER_MILLIS = 750;
-/** No further table is sent while this much is in transit. The four shards of a usual region can each get a full one. */
+/**
+ * No further table of hashes is sent while this many characters are in transit. A usual region's four shards can each
+ * get a full table.
+ */
 const TRANSIT_CHARACTERS = 20 * MiB;
-/** A table counts as in transit until its sync would time out. */
+/** A large response counts as in transit until its sync would time out. */
 const TRANSIT_MILLIS = 2 * LOST_AFTER_MILLIS;
 
 interface SentResponse {
   readonly shard: number;
-  /** This shard, and those of its isolate whose tables had not arrived before. */
+  /**
+   * The isolate's shards that were sent the hashes: `shard`, and earlier ones whose responses did not arrive in time.
+   */
   readonly tried: readonly number[];
   readonly vector: Vector;
   readonly at: EpochMillis;
@@ -36,7 +45,7 @@ interface SentResponse {
 }
 
 export class LargeResponses {
-  /** The latest one to each isolate. */
+  /** The latest large response to each isolate. */
   readonly #sent = new Map<string, SentResponse>();
   readonly #transitCharacters: number;
 
@@ -72,7 +81,10 @@ export class LargeResponses {
     return delta;
   }
 
-  /** The shards whose tables the isolate should have by now, but lacks. An earlier request may just overlap another. */
+  /**
+   * The shards of the requester's isolate whose large responses are overdue. Empty until then, because a request may
+   * merely have crossed a response in transit.
+   */
   #triedInVain({ isolate, vector }: SyncRequest, now: EpochMillis): readonly number[] {
     const sent = this.#sent.get(isolate);
     return sent === undefined || coversAll(vector, sent.vector) || !isLost(sent, now) ? [] : sent.tried;

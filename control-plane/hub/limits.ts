@@ -7,10 +7,10 @@ export const HUB_LIMITS = {
   // --- a shard
   /**
    * Added when waiting for other nodes' leases to expire. Two clocks may drift apart by 60 ms over a lease. The rest is
-   * for a clock that is set, and for an edge that computes before it sends (leases/lease-times.ts).
+   * for a clock that is adjusted, and for an edge that computes before it sends (leases/lease-times.ts).
    */
   leaseMarginMillis: 400,
-  /** Added to longer times, as a share of them: two clocks may drift apart by 3 %. */
+  /** The fraction that is added to longer waits for leases: two clocks may drift apart by 3 %. */
   driftMargin: PURGE_LIMITS.driftMargin,
   /** How long a sync waits for hubs that were not heard recently: two of the longest round trips on earth. */
   hearTimeoutMillis: 800,
@@ -19,7 +19,8 @@ export const HUB_LIMITS = {
 
   // --- a hub
   /**
-   * Scopes of a purge that lists read whole (purge-summary.ts): those of a hundred purges are then less than a megabyte.
+   * A purge with more scopes counts as large, and lists read only its summary (purge-summary.ts). A hundred smaller
+   * purges take less than a megabyte.
    */
   fewScopes: 100,
   /**
@@ -29,16 +30,18 @@ export const HUB_LIMITS = {
   logEvents: 20_000,
   logBytes: 16 * MiB,
   /**
-   * Tokens that were created at run time and are valid: isolates of the control API get all of them each second in
-   * which they need them.
+   * The most valid tokens created at run time. Each isolate of the control API fetches them all, up to once a second.
    */
   tokens: 256,
-  /** With many hubs: how many of them one message lists as having all of the sender's events; 8 KB. */
+  /** The most hubs that one gossip message lists as having all the sender's events: 8 KB. Used only with many hubs. */
   gossipHolders: 256,
   /** Events and bytes of one message between hubs: a peer far behind catches up in several. */
   gossipBatchEvents: 1_000,
   gossipBatchBytes: 2 * MiB,
-  /** Messages in flight to one peer, or one if it fails: as many as their pauses fit into the longest round trip. */
+  /**
+   * The most messages in flight to a responding peer: as many as are sent during the longest round trip. A failing peer
+   * gets one at a time.
+   */
   gossipInFlight: 16,
   /** Timeout for a peer's response to one message. */
   peerTimeoutMillis: 2_000,
@@ -54,13 +57,16 @@ export const HUB_LIMITS = {
   applyTimeoutMillis: 1_000,
   /** How long lease holders may take to acknowledge unshielded URLs. Then the POST waits for the shields instead. */
   unshieldTimeoutMillis: 250,
-  /** How far the clocks of two machines may differ on which a hub runs one after the other: both are synchronised. */
+  /** The greatest clock skew between two machines that run a hub one after the other. Both clocks are synchronised. */
   restartSkewMillis: 5_000,
-  /** Added when a hub waits for responses that shards have sent: two clocks over a second, and a pause on the way. */
+  /**
+   * A margin on the wait for responses that shards sent before a purge. It covers a second's clock drift, and a pause
+   * in transit.
+   */
   sentMarginMillis: 100,
   /**
-   * How far ahead a hub writes down until when leases may exist. A busy hub writes one row in this time. A hub that
-   * restarts in another isolate later than that after its last lease or purge need not wait for any.
+   * How far ahead a hub logs the end of its leases, so that a busy hub writes only once in this time. A hub that was
+   * idle for longer need not wait for earlier leases when it restarts in another isolate.
    */
   leasesNotedMillis: 10_000,
   /** Purges in one query for their states. */

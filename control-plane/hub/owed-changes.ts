@@ -1,12 +1,10 @@
-// Turns changes by unsafe methods into purges: those that a region has missed, those of routes with
-// `invalidation: "everywhere"` or `"site"`, those that an origin announces, and calls of webhooks. They enter the log
-// at a limited rate. The others wait on the hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a
-// change leaves a queue only as part of a purge that covers it.
-// **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
-// the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one
-// disk.
-// After the first ten, a purge is sent once a second, and a widened one once a minute. For a silent region, that is
-// once a minute and once an hour, and also when it returns.
+// Turns changes into purges: changes by unsafe methods that a region has missed, those on routes with `invalidation:
+// "everywhere"` or `"site"`, those that an origin announces, and calls of webhooks. The purges are rate-limited: after
+// the first ten, one a second, and a widened one a minute. Meanwhile changes wait in a queue on the hub's disk, merged
+// and if necessary widened (purge/widen.ts). Invariant: a change leaves a queue only as part of a purge that covers it.
+// **Decided**: changes that only unreachable regions have missed wait in a slower queue, `held`. It yields one purge a
+// minute and a widened one an hour, and is flushed when a region returns. Such a region cannot get the purge yet, and a
+// widened one would only empty the healthy regions. The queue still drains, because it is on only one disk.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { describeStorageError } from "../../config/runtime/platform/storage-error.ts";
@@ -20,19 +18,21 @@ import { afterChange, nextDueAt, type Series, takeDue } from "./follow-ups.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { awaitPeers } from "./peers/peer-wait.ts";
 
-/** Purges of changes that a hub logs at once, and a second in the long run. Further changes share a later one. */
+/**
+ * The rate limit for purges made from changes: this burst, then `OWED_PER_SECOND`. Further changes share a later purge.
+ */
 export const OWED_BURST = 10;
 export const OWED_PER_SECOND = 1;
-/** A larger purge counts as several, by its size. */
+/** For the rate limit, a purge whose scopes exceed this many bytes counts as several, in proportion to its size. */
 export const OWED_PURGE_BYTES = 4_096;
 /** The pause between purges with widened scopes, which invalidate pages that nobody has changed. */
 const WIDENED_PURGE_MILLIS = 60_000;
 /**
- * How many times slower both are for regions whose hubs are silent. A day of that takes 1,440 of `logEvents`, and
- * 6 MB of `logBytes` at most.
+ * How many times more slowly purges are logged for regions whose hubs do not respond. A day's outage then takes at most
+ * 1,440 of `logEvents` and 6 MB of `logBytes`.
  */
 const HELD_SLOWDOWN = 60;
-/** The pause between queries to such a hub: after a recent change, and at most. */
+/** The shortest pause between probes of a hub whose region has missed a change. It grows as the last change ages. */
 export const AWAY_PROBE_MILLIS = 2_000;
 const AWAY_PROBE_MAX_MILLIS = 30_000;
 
@@ -40,11 +40,16 @@ interface Queue {
   readonly scopes: readonly Scope[];
   /** Who requests the purge. */
   readonly by: string;
-  /** It is below zero after a large purge. */
+  /** The rate limit's token bucket. A large purge can overdraw it. */
   readonly bucket?: Bucket;
-  /** When widened scopes last left the queue. For the held queue, at first when the outage began. */
+  /**
+   * When widened scopes were last purged from this queue. In the `held` queue, it starts as the time when the outage
+   * began.
+   */
   readonly wideAt?: EpochMillis;
-  /** An origin has announced some of the scopes, so the next purge has the wide ones too. */
+  /**
+   * Set if an origin announced some of the scopes. The next purge then includes the wide scopes, which otherwise wait.
+   */
   readonly isAnnounced?: true | undefined;
 }
 
@@ -56,7 +61,7 @@ interface Owed {
   readonly away: readonly RegionId[];
   /** When the latest change arrived. */
   readonly changedAt?: EpochMillis;
-  /** Webhooks' calls and editors' saves that a purge may have to follow. */
+  /** The series of calls that may need a delayed purge (follow-ups.ts). */
   readonly repeats?: readonly Series[] | undefined;
 }
 
@@ -64,7 +69,10 @@ type QueueName = "prompt" | "held";
 
 const EMPTY: Queue = { scopes: [], by: "" };
 const SLOWDOWN = { prompt: 1, held: HELD_SLOWDOWN } as const;
-/** The requester of a purge with the changes of several routes, and of one to which a webhook has added. */
+/**
+ * The requester's name for a purge that merges several routes' changes. If a webhook has contributed, it is
+ * `SEVERAL_REQUESTERS`.
+ */
 const SEVERAL_ROUTES = "route:*";
 const SEVERAL_REQUESTERS = "*";
 
@@ -82,7 +90,7 @@ export class OwedChanges {
     this.#plan();
   }
 
-  /** Takes a change, which is on this hub's disk afterwards. Rejects if the disk fails. */
+  /** Stores a change on the hub's disk, and purges it at once if the rate limit allows. Rejects if the disk fails. */
   async take(change: OwedChange): Promise<OwedResponse> {
     const { by, extent, missed, isAnnounced } = change;
     const { ports, peers } = this.#parts;
@@ -106,8 +114,8 @@ export class OwedChanges {
   }
 
   /**
-   * A region's hub has responded, or has sent a request. Call this before responding to that hub, which then gets the
-   * purge at once.
+   * Notes that a region's hub is reachable. If the region has missed changes, releases them from the slow queue. Call
+   * this before responding to that hub, so that it gets the purge at once.
    */
   heard(region: RegionId): void {
     const { prompt, held, away } = this.#owed;
@@ -131,7 +139,7 @@ export class OwedChanges {
     await Promise.all(this.#owed.away.map((region) => this.#probe(region)));
   }
 
-  /** The hub has begun a new log, which lacks the queues. */
+  /** Stores the queues again, after the hub has begun a new log. */
   restart(): void {
     if (this.#owed.changedAt !== undefined) this.#save(this.#owed);
   }
@@ -146,7 +154,7 @@ export class OwedChanges {
 
   async #probe(region: RegionId): Promise<void> {
     const { peers } = this.#parts;
-    // A deploy may have removed the region, while others still wait for the same changes.
+    // A region that a deploy has removed counts as back, since other regions may wait for the same changes.
     if (!peers.others.includes(region) || (await peers.exchangeWith(region))) this.heard(region);
   }
 
@@ -177,7 +185,7 @@ export class OwedChanges {
     return event;
   }
 
-  /** Sets the alarm while anything is owed. The longer no change has come, the less often it probes. */
+  /** Sets the alarm while anything is owed. Probes of unreachable hubs become rarer as the last change ages. */
   #plan(): void {
     const { ports, peers } = this.#parts;
     // The hub of a removed region cannot log a purge. It keeps what it owes, in case a deployment brings the region back.
@@ -185,7 +193,7 @@ export class OwedChanges {
     if (peers.joining.isRemoved) return;
     const { prompt, away, changedAt = 0, repeats = [] } = this.#owed;
     const [now, repeatAt] = [ports.now(), nextDueAt(repeats)];
-    // A follow-up stays due while the disk is full.
+    // A delayed purge stays overdue while the disk is full, so the alarm pauses before it retries.
     if (repeatAt !== undefined)
       peers.wakeBy(repeatAt > now ? repeatAt : addMillis(now, millis(1000 / OWED_PER_SECOND)));
     if (prompt.scopes.length === 0 && away.length === 0) return;

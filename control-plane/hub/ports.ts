@@ -50,13 +50,13 @@ export type HubNote =
   | {
       readonly kind: "emptied";
       readonly region: RegionId;
-      /** The region whose hub reported it. */
+      /** The region whose hub reported the dropped events. */
       readonly by: RegionId;
       readonly lacked: Vector;
     }
   /**
-   * These purges had too many scopes: older scopes were folded into hosts that cover them, or into everything, as often
-   * as `folds` says.
+   * These purges overflowed the purge set, so older scopes were folded into wider ones, such as hosts. `folds` counts
+   * the folds by the kind of the wider scope.
    */
   | {
       readonly kind: "folded";
@@ -66,11 +66,11 @@ export type HubNote =
       readonly folds: PurgeSet["folds"];
     };
 
-/** Permits for long leases, which came with at least the events of `vector` (leases/long-leases.ts). */
+/** A group of permits for long leases (leases/long-leases.ts). Those leases reflect at least the events of `vector`. */
 export interface LongLeasePermits {
   readonly vector: Vector;
   readonly length: Millis;
-  /** When the last lease under them has expired. */
+  /** When the last lease under these permits has expired. */
   readonly until: EpochMillis;
   /** `until` includes `restartSkewMillis`, which further restarts must not add again. */
   readonly hasSkew?: true;
@@ -79,11 +79,11 @@ export interface LongLeasePermits {
 /** What an isolate still knows when the platform has evicted its hub, and starts it again in the same isolate. */
 export interface HubMemory {
   /**
-   * When the last lease expires, and what the log noted for it. Another instance that has granted leases since noted
-   * something else.
+   * When the last lease expires. `noted` is the value that this isolate logged for it. If the log has another, a
+   * different instance has granted leases since.
    */
   leases?: { readonly until: EpochMillis; readonly noted: string };
-  /** The same for long leases. */
+  /** The permits for long leases. They are outdated if the log's value differs from `noted`. */
   longLeases?: { readonly permits: readonly LongLeasePermits[]; readonly noted: string; readonly notedUntil: number };
   /** When the heartbeat last touched the shards; before that, when the first visitor came. */
   touchedAt?: EpochMillis;
@@ -95,26 +95,25 @@ export interface HubPorts {
   readonly peers: PeerPort;
   readonly shards: ShardPort;
   now(): EpochMillis;
-  /** From 0 up to 1, unpredictable: incarnations are made from it. */
+  /** A number from 0 up to 1. It must be unpredictable, because the ids of logs are made from it. */
   random(): number;
   timer(duration: Millis): Timer;
   /**
-   * Has `Hub.alarm` called at `at` or soon after, even if this instance is gone by then. Replaces an earlier alarm.
+   * Schedules `HubCore.alarm` for `at` or soon after, even if this instance is gone by then. Replaces any alarm that
+   * was set before.
    */
   setAlarm(at: EpochMillis): void;
   /** The time of the stored alarm, if one is set. Absent where a hub is never evicted. */
   getAlarm?(): Promise<EpochMillis | undefined>;
-  /** Logs a message for the operator. */
   note(note: HubNote): void;
-  /** What the regions' meters have counted; absent where no version is tried. Never rejects. */
+  /** Reads the regions' counts of requests and errors; absent where no canary runs. Never rejects. */
   counts?(): Promise<CountsByRegion>;
-  /** How late these counts may be; not at all if absent. */
+  /** How far `counts` may lag behind the requests; zero if absent. */
   readonly countsLate?: Millis;
   /** SHA-256 of UTF-8 text, in hexadecimal. */
   sha256(text: string): Promise<string>;
 }
 
-/** A hub's region, and the configured regions. */
 export interface HubSetup {
   readonly region: RegionId;
   /** All configured regions, including its own. */
@@ -123,23 +122,27 @@ export interface HubSetup {
   readonly shards: number | readonly number[];
   /** How long a shard may use a stored response; seven days if absent. */
   readonly maxRetentionSeconds?: number;
-  /** How long new owners consult the earlier ones; shorter than usual in tests. */
+  /** How long a moved key's new shard consults its previous shard. Tests shorten it. */
   readonly ringOverlap?: Millis;
   /** Whether some route serves stored responses while its region is cut off. If absent, one may. */
   readonly servesWhenCutOff?: boolean;
   /**
-   * Whether every hub's receipts wait for such a route, so that this hub may grant provisional leases; true if absent.
-   * That takes a route of the compiled configuration, since another hub may lack a version.
+   * Whether all hubs make purges wait for a route that serves while cut off; true if absent. Only then may this hub
+   * grant provisional leases. The route must be in the compiled configuration, since another hub may lack a version
+   * applied at run time.
    */
   readonly allWaitForServing?: boolean;
   /** How long the heartbeat outlasts the last visitor; shorter than usual in tests. */
   readonly heartbeatFor?: Millis | undefined;
-  /** The lease that the compiled routes need (`permittedLeaseOf`); absent if none has a long one. */
+  /**
+   * The length of the long leases that the deployed configuration's routes need (`permittedLeaseOf`); absent if none
+   * has one.
+   */
   readonly longLease?: Millis | undefined;
-  /** Which versions of the configuration its release can use; absent where there are none. */
+  /** Which versions of the configuration this release can use; absent where there are none. */
   readonly usable?: Usable;
-  /** How long its log may grow; smaller than usual in tests. */
+  /** How long the hub's log may grow; smaller than usual in tests. */
   readonly logLimits?: LogLimits;
-  /** How many changes by unsafe methods it lists; fewer than usual in tests. */
+  /** How many recent changes by unsafe methods the hub sends with a lease. Tests lower it. */
   readonly listedChanges?: number | undefined;
 }

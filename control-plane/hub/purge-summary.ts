@@ -1,6 +1,6 @@
-// What lists and the audit log read of a purge. An import leaves purges of thousands of scopes, and lists are requested
-// every few seconds. So the log keeps a summary beside each large purge. A summary is only shown: it is never applied
-// or sent to another hub.
+// Summarizes large purges for lists and the audit log. A site's bulk import can cause purges of thousands of scopes,
+// and lists are requested every few seconds. So the log keeps a summary beside each large purge. A summary is only
+// shown: it is never applied or sent to another hub.
 
 import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { SCOPE_FIELDS } from "../purge/scope.ts";
@@ -12,7 +12,7 @@ export const SUMMARY_SCOPES = 10;
 /** How many scopes of each kind a summary leaves out. */
 export type OmittedScopes = Readonly<Record<"urls" | "prefixes" | "tags" | "hosts", number>>;
 
-/** A purge that lacks some of its scopes if it has `omittedScopes`. */
+/** A purge for display. `omittedScopes` is present if some of its scopes were left out. */
 export interface PurgeSummary extends PurgeEvent {
   readonly omittedScopes?: OmittedScopes;
 }

@@ -1,10 +1,10 @@
-// The URLs that the region fetches from the origin itself, because its shields may lack a change by an unsafe method.
-// With them a POST waits only for its client's region, and the shields are notified after the response
+// Lists the URLs that the region fetches directly from the origin, because its shields may lack a change by an unsafe
+// method. This lets a POST wait only for its client's region: the shields are notified after the response
 // (edge/changes/report-change.ts). Every response to a sync has the list, and lease holders get each edit at once.
-// Invariant: a URL stays until the shields have confirmed its latest change, or can have no response from before it. A
-// shard that may lack the list, because its hub has not responded since its start or its last such change, treats all
-// URLs so.
-// **Decided: the list is on the hub's disk.** With a hold in the shards' memory, a restarted shard would refill from a
+// Invariant: a URL stays listed until the shields have confirmed its latest change, or can have no response from before
+// it. A shard bypasses the shields for all URLs if its hub has not responded since the shard's start or its last such
+// change.
+// **Decided: the list is on the hub's disk.** If it were in the shards' memory, a restarted shard would refill from a
 // shield that lacks the change.
 
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
@@ -16,20 +16,23 @@ import type { HubPorts, HubSetup } from "./ports.ts";
 import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 import { retentionOf } from "./region-ring.ts";
 
-/** A URL is usually listed for less than a second. While the list is full, a POST waits for the shields. */
+/**
+ * The most URLs that can be unshielded at once. Each is usually listed for less than a second. While the list is full,
+ * a POST waits for the shields.
+ */
 export const MAX_UNSHIELDED = 256;
 /** A shield may store a response this long after its fetch began. */
 const LONGEST_FETCH_MILLIS = 3_600_000;
 
 interface Listed {
-  /** By `scopeHash`. */
+  /** The URL's `scopeHash`. */
   readonly scope: number;
-  /** The list's count at the URL's latest change. */
+  /** The list's edit counter at the URL's latest change. */
   readonly count: number;
   readonly at: EpochMillis;
 }
 
-/** What the hub stores. Each edit raises the count, so a shard can tell the later of two lists. */
+/** The stored list of unshielded URLs. Each edit raises `count`, so a shard can tell which of two lists is newer. */
 interface List extends ChangeCount {
   readonly urls: readonly Listed[];
 }
@@ -41,7 +44,7 @@ export class UnshieldedUrls {
   readonly #hub: () => HubId;
   #stored: List | undefined;
 
-  /** `hub`: the name of the hub's present log. */
+  /** `hub` returns the id of the hub's current log. */
   constructor(setup: HubSetup, ports: HubPorts, holders: LeaseHolders, hub: () => HubId) {
     this.#setup = setup;
     this.#ports = ports;
@@ -98,7 +101,7 @@ export class UnshieldedUrls {
     this.#stored = list;
   }
 
-  /** Whether all lease holders have the list within a short time. */
+  /** Sends the list to all lease holders, and returns whether all confirmed it in time. */
   async #tellHolders(): Promise<boolean> {
     const timeout = this.#ports.timer(millis(HUB_LIMITS.unshieldTimeoutMillis));
     const told = Promise.all(this.#holders.leases.map((lease) => this.#tell(lease)));
@@ -107,7 +110,7 @@ export class UnshieldedUrls {
     return !confirmations.includes(false);
   }
 
-  /** Whether the holder has the list now. Its shard may have moved to another isolate. */
+  /** Sends the list to one lease holder. Returns false if that fails, or if its shard has moved to another isolate. */
   async #tell({ isolate, shard }: HeldLease): Promise<boolean> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], unshielded: this.described } as const;
     const response = await this.#ports.shards.apply(shard, message).catch(() => undefined);
