@@ -1,7 +1,7 @@
 // Limits of the audit log.
 
 export const AUDIT_LIMITS = {
-  /** Characters of each subject that an entry names. */
+  /** The most characters of a subject, such as a purged URL, in an audit entry. */
   auditCharacters: 200,
   /** Entries on a page. */
   auditPage: 200,

@@ -1,13 +1,13 @@
 // Selects the refused requests that are logged, so that an attacker can neither fill the audit log nor keep the hubs
-// busy. For each name it selects a burst, and then one request at intervals. Each entry counts the requests that were
-// left out since the one before. Requests without a valid token share one name, so they cannot hide what a stolen token
-// tries.
+// busy. For each token's name it selects a burst, and then one request at intervals. Each entry counts the requests
+// that were left out since the one before. Requests without a valid token share one name, so they cannot hide what a
+// stolen token tries.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, type Rate, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 
-/** Names whose refusals are counted apart. Only valid tokens have names. */
+/** The most token names whose refusals are sampled separately. Only valid tokens have names. */
 const REFUSAL_NAMES = 256;
 
 interface Sampled {
@@ -24,7 +24,7 @@ export class RefusalSampler {
     this.#rate = rate;
   }
 
-  /** How many requests the entry to log now stands for; 0 if none is to be logged. */
+  /** Counts refused requests. Returns 0 to log nothing, or else how many requests the new entry represents. */
   take(name: string, now: EpochMillis, count = 1): number {
     const before = this.#names.get(name);
     const { kind, bucket } = takeFrom(before?.bucket, this.#rate, now);
