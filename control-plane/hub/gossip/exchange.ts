@@ -8,7 +8,7 @@ import { formatDot, type HubId, type Vector } from "../../purge/vector.ts";
 /** Reads a log: at most `limit` events of one hub, in order, after counter `after`. */
 export type ReadEvents = (hub: HubId, after: number, limit: number) => readonly ControlEvent[];
 
-/** The size of one message. The first event always fits. */
+/** The size limits of one message. The first event is sent whatever its size. */
 export interface BatchLimits {
   readonly events: number;
   readonly bytes: number;
@@ -44,9 +44,9 @@ export function withEvents(vector: Vector, events: readonly ControlEvent[]): Vec
 }
 
 export interface Sorted {
-  /** To be logged, in this order. */
+  /** The new events, in the order in which to log them. */
   readonly fresh: readonly ControlEvent[];
-  /** Known by their dots: to be compared, since one dot never identifies two events. */
+  /** Events whose dots are already logged. The caller compares them with the log, to detect a reused dot. */
   readonly repeated: readonly ControlEvent[];
 }
 

@@ -1,16 +1,22 @@
-// Chooses the hubs to notify at once, and the wait before a retry. With few hubs it notifies all of them, which is
-// fastest and a handful of messages; with more, a random few, which notify a random few in turn: all have the event
-// after about log2 n + ln n rounds (Pittel 1987). Comparing vectors finds the hubs that were missed.
-// Such hubs also forward the list of hubs known to have the events: otherwise each would have to hear from every other
-// before it could be idle. No deployment has enough regions for this.
+// Chooses the hubs that are sent a new event at once, and the delay before a retry. With few hubs, all are notified,
+// which is fastest. With many, a random few are, and each forwards the event likewise: all have it after about log2 n +
+// ln n rounds (Pittel 1987). Comparing vectors finds the hubs that were missed. They then also forward the list of hubs
+// known to have the events, or each would have to hear from every other before it could be idle. No deployment has that
+// many regions.
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 
-/** Other hubs that are all notified directly; beyond it a random few are, and forward it. */
+/** Up to this many other hubs are all sent an event directly. With more, a random few get it and forward it. */
 export const GOSSIP_DIRECT = 16;
-/** The fan-out then: two would suffice, four lose less time to message loss. */
+/**
+ * How many random hubs are sent an event when there are too many to notify all. Two would suffice, but four lose less
+ * time to lost messages.
+ */
 export const GOSSIP_FAN_OUT = 4;
-/** The first repair after a new event: by then the accepting hub has notified all, if it is alive. */
+/**
+ * The delay between a new event and the first repair, which resends it to hubs that lack it. By then the accepting hub
+ * has notified all, if it is alive.
+ */
 export const GOSSIP_REPAIR_FIRST_MILLIS = 2_000;
 /** The longest time between repairs while a hub lacks events: a region that returns is updated by then. */
 export const GOSSIP_REPAIR_MAX_MILLIS = 60_000;
@@ -32,7 +38,8 @@ export function sample<Peer>(peers: readonly Peer[], count: number, random: () =
 }
 
 /**
- * How long to wait before the next repair, after `attempts` that left a hub behind: doubles, up to half of it random.
+ * The delay before events are resent to hubs that lack them. It doubles with each failed attempt, and jitter removes up
+ * to half.
  */
 export function repairDelay(attempts: number, random: number): Millis {
   const full = Math.min(GOSSIP_REPAIR_MAX_MILLIS, GOSSIP_REPAIR_FIRST_MILLIS * 2 ** Math.min(attempts, 30));

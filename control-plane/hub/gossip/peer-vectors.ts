@@ -1,6 +1,6 @@
 // The events that each region's hub is known to have durably, from its own messages or another hub's report. They
-// determine which hubs lack events, and so whether work is pending; a hub that lacks nothing is never called. A
-// region's new incarnation starts from its own report, since its predecessor's log is gone.
+// determine which hubs lack events, and so whether work is pending; a hub that lacks nothing is never called. When a
+// region's hub begins a new log, its own report replaces what was known of the lost log.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -13,18 +13,15 @@ export interface HeldBy {
   readonly region: RegionId;
   readonly hub: HubId;
   readonly vector: Vector;
-  /** The regions with which it was configured when it reported that. */
+  /** The regions that the other hub was configured with when `vector` was reported. */
   readonly regions: RegionSet;
-  /** Since when, at the latest, this hub has known that vector, by its own clock. */
+  /** Since when, at the latest, this hub has known `vector`, by its own clock. */
   readonly since: EpochMillis;
-  /**
-   * When it last sent a message itself, by the receiver's clock; undefined if only others reported it, or before a
-   * restart.
-   */
+  /** When the other hub's last message arrived here; undefined if none has since this hub started. */
   readonly heardAt?: EpochMillis;
 }
 
-/** The vectors of other hubs that a message reports. `holders` have at least the sender's own vector. */
+/** The vectors of other hubs that a message reports. Hubs listed in `holders` count as having the sender's vector. */
 export const reportedVectors = ({
   held,
   holders,
@@ -47,7 +44,7 @@ export class PeerVectors {
     return this.#byRegion.get(region);
   }
 
-  /** Records a hub's own report. Returns its state now, and whether to store it. */
+  /** Records a hub's report about itself. Returns the hub's updated record, and whether that has news worth storing. */
   record(report: OwnReport, heardAt: EpochMillis): { readonly peer: HeldBy; readonly grew: boolean } {
     const { region, hub, vector, regions } = report;
     const before = this.#byRegion.get(region);
@@ -61,8 +58,8 @@ export class PeerVectors {
   }
 
   /**
-   * Adds what another hub, which has these `regions`, reports about others at `since`. Ignores incarnations other than
-   * the known one, and replaced ones. Returns the hubs of which more is known now.
+   * Merges one hub's reports about other hubs, received at `since`. `regions` is the reporting hub's set of regions.
+   * Ignores reports about a replaced log, or another log than the known one. Returns the records that changed.
    */
   addReports(
     held: HeldVectors,
@@ -96,15 +93,15 @@ export class PeerVectors {
     return regions.filter((region) => !coversAll(this.#byRegion.get(region)?.vector ?? {}, vector));
   }
 
-  /** The vectors of all known hubs that have these `regions`, for a message. */
+  /** The vectors of all known hubs that are configured with `regions`, for a message. */
   report(regions: RegionSet): HeldVectors {
     const peers = [...this.#byRegion.values()].filter((peer) => peer.regions === regions);
     return Object.fromEntries(peers.map(({ region, hub, vector }) => [region, { hub, vector }]));
   }
 
   /**
-   * The same for many hubs, as a list of those that have all of `vector`: a random choice if there are more than
-   * `max`.
+   * Lists the hubs known to have all of `vector`, or a random `max` of them. With many hubs, messages carry this
+   * instead of their vectors.
    */
   reportHolders(vector: Vector, max: number, random: () => number): Holders {
     const holders = [...this.#byRegion].filter(([, { vector: theirs }]) => coversAll(theirs, vector));
