@@ -1,17 +1,18 @@
-// How long after it stored a purge a hub is certain that no earlier lease remains, and how long for an unreachable
-// region. These times assume the following of clocks:
-// - They run at the same rate, to 3 %, and none is set by more than 400 ms within a lease.
+// Computes how long after a purge all earlier leases have certainly expired, even in an unreachable region. The times
+// assume the following of clocks:
+// - Their rates differ by at most 3 %, and none is adjusted by more than 400 ms during a lease.
 // - While a cache waits for a slow fetch, its clock loses less than 60 ms against the next tier's. That is 0.2 % in 30
 //   seconds, and quartz clocks keep to about 0.01 %.
-// - Those of a hub's successive machines differ by less than 5 seconds. So do those of a data centre, for long leases.
-//   With a cache in front of the origin, those of hubs and shards differ by less than 4.
-// - Only an overdue timer holds one back: at its due time, until the next event after it or until it is cleared. This is
-//   from workerd's source, because the deployed clock is not public.
+// - The clocks of a hub's successive machines differ by less than 5 seconds. For long leases, so do those within a data
+//   centre. With a cache in front of the origin, hubs and shards differ by less than 4 seconds.
+// - Only an overdue timer holds a clock back: at the timer's due time, until the next event after it or until it is
+//   cleared. This is from workerd's source, because the deployed clock is not public.
 //
 // A clock stands still while its node computes, and a fold of purges can take longer than any margin. That prolongs no
-// lease. A hub dates the purge by its last input, but every lease without the purge was requested before that input, and
-// counts from its request. A shard may send late, but the edge counts `validFor` from its own request, on its own clock.
-// Only a hit that is served while cut off has no `validFor`. It can leave as much later as its shard has computed.
+// lease. A hub dates a purge by its last input, but every lease without the purge was requested before that input, and
+// counts from its request. A shard may respond late, but the edge counts the remaining lease (`validFor`) from its own
+// request, on its own clock. Only a hit in a cut-off region has no `validFor`, so it can be late by the shard's
+// computing time.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
@@ -22,33 +23,38 @@ import type { HubSetup } from "../ports.ts";
 // mutant: no-drift-margin, with millis(LIMITS.leaseMillis)
 export const LEASES_EXPIRE_AFTER = millis(LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis);
 
-/** How long after a hub permitted leases of `length` the last has expired: a shard grants it at the end of its own. */
+/**
+ * How long after a hub's permit all long leases of `length` have expired. A shard may grant one at the very end of its
+ * own lease.
+ */
 export function longExpireAfter(length: Millis): Millis {
   // mutant: no-margin-for-long-leases
   const margin = length * HUB_LIMITS.driftMargin;
   return millis(Math.ceil(LEASES_EXPIRE_AFTER + length + margin));
 }
 
-/** What may outlast a shard's lease in a region. */
+/** The features that let a region serve responses after its shards' leases have expired. */
 export interface Outlasting extends Pick<HubSetup, "servesWhenCutOff"> {
   readonly hasLongLeases?: boolean;
 }
 
-/** For how long it may. The two do not add up: a shard without a lease grants none. */
+/**
+ * How long a region may serve after its shards' leases have expired: while cut off, or under edges' long leases. The
+ * two do not add up, since a shard without a lease grants none.
+ */
 const outlastsFor = ({ servesWhenCutOff = true, hasLongLeases = false }: Outlasting): number =>
   Math.max(servesWhenCutOff ? LIMITS.cutOffServeMillis : 0, hasLongLeases ? LIMITS.edgeLeaseSeconds.max * 1_000 : 0);
 
 /**
- * How long after its hub had a purge an unreachable region can still release responses that the purge invalidates: its
- * last lease without the purge, and what may outlast that. Its hub may have been lost before it could send the purge to
- * its shards.
+ * How long an unreachable region can still serve purged responses, counted from when its hub had the purge. That hub
+ * may have failed before notifying its shards. So the time is a lease, plus any long lease or serving while cut off.
  */
 export const heldExpireAfter = (outlasting: Outlasting): Millis =>
   millis(LEASES_EXPIRE_AFTER + outlastsFor(outlasting) * (1 + HUB_LIMITS.driftMargin));
 
 /**
- * How long after a majority had a purge an unreachable region can still release responses that the purge invalidates:
- * its hub's hearing, a lease, what may outlast that, and a margin.
+ * How long an unreachable region can still serve purged responses, counted from when a majority had the purge. It adds
+ * up a hearing, a lease, any long lease or serving while cut off, and a margin.
  */
 export function unreachedExpireAfter(outlasting: Outlasting): Millis {
   const longest = LIMITS.hearingMillis + LIMITS.leaseMillis + outlastsFor(outlasting);
@@ -57,5 +63,5 @@ export function unreachedExpireAfter(outlasting: Outlasting): Millis {
   return millis(longest + margin);
 }
 
-/** No later instant matters for receipts. */
+/** The longest that a receipt waits for an unreachable region's leases to expire. */
 export const ALL_EXPIRE_AFTER = unreachedExpireAfter({ servesWhenCutOff: true });

@@ -1,9 +1,10 @@
-// Until when edges may hold long leases (`edgeLeaseSeconds`) from this hub's region, and which events these leases may
-// lack. A shard may grant them while its own lease lasts, if the hub permitted that with it. Edges cannot be notified,
-// so no acknowledgement ends this wait, and it does not matter what becomes of the shard. The log has each permit
-// before the shard does. Without such a route nothing is written, and nothing waits.
-// An edge counts from before its request, and uses the shorter of the permitted length and its route's. So long leases under a
-// permit have expired after `leaseMillis`, its margin, the length and 3 % of it, whatever the configuration is by then.
+// Tracks until when edges may hold long leases (`edgeLeaseSeconds`) from this region, and which purges those leases may
+// lack. A shard may grant them during its own lease, if that came with the hub's permit. The hub logs each permit
+// before sending it. Edges cannot be notified, so a purge must wait for their leases to expire, whatever becomes of the
+// shard. If no route has long leases, nothing is written and nothing waits.
+// An edge counts its lease from before its request, and uses the shorter of the permitted length and its route's. So a
+// permit's leases have expired after `leaseMillis`, its margin, and the length plus 3 %, whatever the configuration is
+// by then.
 // **Decided: every purge waits**, not only those of routes with long leases. A tag may match any route, and purges
 // match more spellings of a URL than routes do.
 
@@ -15,19 +16,21 @@ import type { HubPorts, LongLeasePermits } from "../ports.ts";
 import { longExpireAfter } from "./lease-times.ts";
 
 /**
- * For this share of a long lease, further permits count as lacking the same purges. A purge waits that much longer,
- * and the log has about 20 entries for them, however many purges arrive.
+ * Permits within this fraction of a long lease's length share one log entry. A purge may wait that much longer, but the
+ * log needs only about 20 entries, however many purges arrive.
  */
 export const LONG_LEASE_SHARE = 0.05;
 
-/** The parts of the hub that `LongLeases` uses. */
 export interface LongLeasesContext {
   readonly ports: Pick<HubPorts, "log" | "memory" | "now">;
   /** The longest lease of the routes that the region uses now; undefined if none has a long one. */
   wanted(): Millis | undefined;
 }
 
-/** What the log keeps. `serial` differs in each write, so that an isolate notices when its memory is outdated. */
+/**
+ * The permits as stored in the log. `serial` differs in each write, so that an isolate notices when its memory is
+ * outdated.
+ */
 interface Noted {
   readonly serial: number;
   readonly permits: readonly LongLeasePermits[];
@@ -39,7 +42,7 @@ export class LongLeases {
   readonly #context: LongLeasesContext;
   /** Oldest first. */
   #permits: readonly LongLeasePermits[];
-  /** Until when the log covers the last of them; 0 until this instance has written. */
+  /** The expiry that the log has for the newest permit; 0 until this instance has written. */
   #notedUntil = 0;
 
   constructor(context: LongLeasesContext) {
@@ -65,8 +68,8 @@ export class LongLeases {
   }
 
   /**
-   * When the last long lease expires that may lack the event at `dot`, or the last of all; undefined if none is valid.
-   * For an event that the hub has, later permits do not change it.
+   * When the last long lease expires; undefined if none is valid. With `dot`, only leases that may lack that event
+   * count. Once the hub has the event, later permits do not change the result.
    */
   until(dot?: Dot): EpochMillis | undefined {
     const now = this.#context.ports.now();
@@ -77,13 +80,17 @@ export class LongLeases {
     return last;
   }
 
-  /** A shard gets a lease with the events of `vector`, and may grant leases of `length`. Must precede the response. */
+  /**
+   * Records a permit for long leases of `length`, for a shard that gets the events of `vector`. Call this before
+   * responding to the shard.
+   */
   permit(vector: Vector, length: Millis): void {
     const now = this.#context.ports.now();
     const until = addMillis(now, longExpireAfter(length));
     const valid = this.#permits.filter((permits) => permits.until > now);
     const newest = valid.at(-1);
-    // A margin for the last restart must not be used up: the next restart needs one, too.
+    // A permit with a restart's margin for clock skew is not reused: that would use up the margin, which the next
+    // restart needs too.
     const last = newest?.length === length && newest.hasSkew === undefined ? newest : undefined;
     if (last !== undefined && until <= last.until) return;
     if (last !== undefined && coversAll(last.vector, vector)) {
@@ -91,25 +98,34 @@ export class LongLeases {
       this.#keep([...valid.slice(0, -1), { vector: last.vector, length, until }], isNoted ? "noted" : "new");
       return;
     }
-    // The next permits count as lacking the same events, so that many purges do not cause as many writes.
+    // The entry lasts a little longer, so that the next permits share it and many purges cause few writes.
     const shared = millis(Math.ceil(length * LONG_LEASE_SHARE));
     this.#keep([...valid, { vector, length, until: addMillis(until, shared) }], "new");
   }
 
-  /** An earlier log of this region is lost. Its hub may have permitted leases of `length`, which lack any event. */
+  /**
+   * Records an assumed permit for leases of `length` that lack all events, because a lost log of this region may have
+   * given one.
+   */
   inherit(length: Millis = LONGEST): void {
     const now = this.#context.ports.now();
     const inherited = { vector: EMPTY_VECTOR, length, until: addMillis(now, longExpireAfter(length)) };
     this.#keep([inherited, ...this.#permits.filter(({ until }) => until > inherited.until)], "new");
   }
 
-  /** The log was abandoned, so the next permits may lack events that earlier ones had. */
+  /**
+   * Treats all permits so far as lacking every event. Called when the hub abandons its log, since the new log may lack
+   * events that they had.
+   */
   restart(): void {
     const permits = this.#permits.map((earlier) => ({ ...earlier, vector: EMPTY_VECTOR }));
     if (permits.length > 0) this.#keep(permits, "new");
   }
 
-  /** Writes ahead of time, so that a busy hub without purges writes one row in `leasesNotedMillis`. */
+  /**
+   * Keeps the permits, and logs them if they are `new`. The logged expiry is `leasesNotedMillis` later, so a busy hub
+   * without purges writes only once in that time.
+   */
   #keep(permits: readonly LongLeasePermits[], state: "noted" | "new"): void {
     const { log, memory } = this.#context.ports;
     let noted = log.remembered("longLeases");
@@ -126,7 +142,9 @@ export class LongLeases {
   }
 }
 
-/** The logged permits, for a hub that starts at `startedAt`. The one that wrote them may have had another clock. */
+/**
+ * The logged permits, for a hub that starts at `startedAt`. Allows for the clock skew of the machine that wrote them.
+ */
 function permitsIn(noted: string | undefined, startedAt: EpochMillis): readonly LongLeasePermits[] {
   if (noted === undefined) return [];
   return (JSON.parse(noted) as Noted).permits.map((permits) => {
