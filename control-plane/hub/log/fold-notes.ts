@@ -1,5 +1,5 @@
-// Tells the operator and their authors which purges made the purge set widen older ones, because its hashes overflowed.
-// Shards widen the same ones.
+// Reports the purges that overflowed the purge set's hashes, so that older purges were widened. The operator gets a log
+// message, and the purge's author sees it in the receipt. Shards widen the same purges.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -10,16 +10,16 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { HubNote } from "../ports.ts";
 import type { Ledger } from "./ledger.ts";
 
-/** Purges of which a hub remembers that they had older scopes widened, for repetitions of their requests. */
+/** For how many purges a hub remembers the widening that they caused, so that a retried request reports it too. */
 const WIDENED_PURGES = 64;
 
 export class FoldNotes {
   readonly #region: RegionId;
   readonly #ledger: Ledger;
   readonly #note: (note: HubNote) => void;
-  /** The purge set's folds at the last note. */
+  /** The purge set's counts of folds at the last report. */
   #folds: PurgeSet["folds"];
-  /** By the ids of the latest such purges, the coarser scopes. */
+  /** The wider scopes that recent purges caused, by the purge's id. */
   readonly #widened = new Map<string, readonly Scope[]>();
 
   constructor(region: RegionId, ledger: Ledger, note: (note: HubNote) => void) {
@@ -29,12 +29,14 @@ export class FoldNotes {
     this.#folds = ledger.purges.folds;
   }
 
-  /** The scopes into which this purge had older ones folded, if this instance of the hub has seen that. */
+  /**
+   * The wider scopes into which older purges were folded because of this one, if that happened since the hub started.
+   */
   widenedBy(dot: Dot): readonly Scope[] | undefined {
     return this.#widened.get(formatDot(dot));
   }
 
-  /** Notes the folds since the last note, if there were any. `events`: those that were just logged. */
+  /** Reports any new folds, and attributes them to the purges among `events`, which were just logged. */
   noteIfAny(events: readonly ControlEvent[]): void {
     const { folds } = this.#ledger.purges;
     const isSame = (Object.keys(folds) as (keyof typeof folds)[]).every((into) => folds[into] === this.#folds[into]);

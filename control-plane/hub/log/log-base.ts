@@ -1,5 +1,5 @@
-// The base of a hub's log, which replaces dropped events: the parts needed in memory, and its replacement by a later
-// one. compaction.ts decides when and how much is dropped.
+// Reads and replaces the base of a hub's log, the snapshot that stands for dropped events, and caches its small parts
+// in memory. compaction.ts decides when and how much is dropped.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -23,7 +23,7 @@ export class BaseCache {
     return this.#known;
   }
 
-  /** Of each hub, the last event that was dropped. */
+  /** The vector of the events that were dropped from the log. */
   get vector(): Vector {
     return this.#known?.vector ?? EMPTY_VECTOR;
   }
@@ -43,8 +43,8 @@ export class BaseCache {
   }
 
   /**
-   * Drops the events that `vector` covers. `standing` and `records` are the hub's whole state. `by` is given if this
-   * hub missed events that are lost: the region whose hub reported that.
+   * Replaces the events that `vector` covers by a new base. `membership` and `records` are the hub's whole state. `by`
+   * is given if this hub has missed events that are lost: the region whose hub reported that.
    */
   replace(vector: Vector, membership: MembershipState, records: readonly PurgeRecord[], by?: RegionId): void {
     const at = this.#now();
@@ -62,7 +62,6 @@ export class BaseCache {
     return { vector, ...within(membership, vector), settles };
   }
 
-  /** The log was abandoned. */
   forget(): void {
     this.#known = undefined;
   }
@@ -73,7 +72,7 @@ export class BaseCache {
   }
 }
 
-/** The part of the membership that follows from dropped events. */
+/** The part of the membership state that results from the events that `dropped` covers. */
 const within = ({ events, replaced }: MembershipState, dropped: Vector): MembershipState => ({
   events: events.filter(({ dot }) => covers(dropped, dot)),
   replaced,

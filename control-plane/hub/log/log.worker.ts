@@ -19,20 +19,25 @@ import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
 import { TextParts } from "./parts.worker.ts";
 
 /**
- * Entries that a hub keeps of changes other than purges, as many of refused requests, and as many of warming. They
- * are apart from its log, so that no number of purges displaces them: years of a team's work, and a week of an
- * attack.
+ * How many audit entries a hub keeps of each kind: changes other than purges, refused requests, and warming. That is
+ * years of a team's work, or a week of an attack. They have their own table, so purges cannot displace them.
  */
 export const AUDIT_ENTRIES = 10_000;
-/** A group of records is closed once it has this many characters: it is parsed at once, and is billed as a row. */
+/** The size of the groups in which purge records are stored. Each group is parsed at once, and billed as one row. */
 const GROUP_CHARACTERS = 256 * KiB;
-/** The number of the text with all of a base or a checkpoint except its records. */
+/** The number under which a base's or checkpoint's head is stored: everything except its purge records. */
 const HEAD = 0;
-/** Names of texts in parts. The second is also that of a remembered value, the `LogCounts` at the checkpoint. */
+/**
+ * The names under which the base and the checkpoint are stored in `TextParts`. `CHECKPOINT` also names the stored
+ * `LogCounts` of the checkpoint.
+ */
 const [BASE, CHECKPOINT] = ["base", "checkpoint"];
-/** The name of the texts that summarize a hub's large purges. */
+/** The name under which `TextParts` stores the summaries of a hub's large purges. */
 const summariesOf = (hub: HubId): string => `summaries ${hub}`;
-/** The stand-in for a base's text. An earlier release does not start with it, and so cannot misread it. */
+/**
+ * The placeholder in the row of a base that is stored in parts. An earlier release fails to start on it, instead of
+ * misreading it.
+ */
 const LATER_BASE = { v: 2 };
 
 interface LogCounts {
@@ -57,13 +62,13 @@ export class SqlLog implements EventLog {
   readonly #trail: Trail;
   readonly #parts: TextParts;
   #vector: Record<HubId, number> = {};
-  /** Of each hub, the last event that was dropped. */
+  /** The vector of the events that were dropped from the log. */
   #dropped: Vector = EMPTY_VECTOR;
   #length = 0;
   #bytes = 0;
   readonly #metadata = new Map<string, string>();
 
-  /** Opens the log in this object's storage. An empty one has no identity yet. */
+  /** Opens the log in this object's storage. An empty log has no identity yet. */
   constructor(storage: DurableObjectStorage) {
     this.#storage = storage;
     this.#sql = storage.sql;
@@ -176,11 +181,11 @@ export class SqlLog implements EventLog {
         const [by, key] = event.kind === "purge" ? [event.by, event.idempotencyKey ?? null] : [null, null];
         const text = JSON.stringify(event);
         bytes += text.length;
-        // Only a purge or a version can be too long. An earlier release then purges more than was requested, never
-        // less, and refuses the version.
+        // The placeholder for an event that is too long for its row, which only a purge or a version can be. An earlier
+        // release reads it instead, and so purges everything, or refuses the version.
         const short = event.kind === "version" ? { ...event, settings: "" } : { ...event, scopes: [EVERYTHING] };
         const body = this.#parts.rowFor([hub, counter], text, short);
-        // The audit log shows no settings, and keeps far more versions than a hub has room for.
+        // A version is audited without its settings: the audit log never shows them, and has no room for so many.
         const audited = event.kind === "version" ? JSON.stringify(short) : body;
         this.#sql.exec(
           "INSERT INTO events (hub, counter, at, kind, body, by, key) VALUES (?, ?, ?, ?, ?, ?, ?)",
@@ -313,7 +318,10 @@ export class SqlLog implements EventLog {
     return row === undefined ? undefined : parse<Omit<LogBase, "records">>(this.#parts.textOf([BASE, HEAD], row.body));
   }
 
-  /** The counts at the checkpoint, unless events were dropped since. An earlier release leaves it behind then. */
+  /**
+   * The counts at the checkpoint; undefined if events were dropped since. An earlier release drops events without
+   * deleting the checkpoint.
+   */
   #checkpointCounts(): LogCounts | undefined {
     const text = this.#metadata.get(CHECKPOINT);
     const counts = text === undefined ? undefined : parse<LogCounts>(text);
@@ -373,7 +381,7 @@ const parse = <T>(body: string): T => JSON.parse(body) as T;
 // displace a change by a flood of other requests.
 
 const NEWEST_FIRST = "ORDER BY at DESC, hub DESC, counter DESC";
-/** After all others. */
+/** A position later than every event, where a newest-first list begins. */
 const END = { at: Number.MAX_SAFE_INTEGER, dot: { hub: "", counter: 0 } };
 
 class Trail {
@@ -383,7 +391,10 @@ class Trail {
     this.#sql = sql;
   }
 
-  /** Called within the append's transaction. A log that begins anew gets events again that are here already. */
+  /**
+   * Adds an event, within the append's transaction. Ignores duplicates, which arrive when a new log fetches old events
+   * again.
+   */
   add(event: AuditedEvent, body: string): void {
     const kind = entryKind(event);
     const { hub, counter } = event.dot;

@@ -1,15 +1,15 @@
 // Texts of a hub's log that may not fit into a row, which the platform limits to 2 MB (Cloudflare, "Limits" of Durable
-// Objects). Such a text is stored in parts, and its own row has a stand-in. **Decided: this is no new format**, so that
-// a deployment can go back. A text that fits stays in its row, and earlier releases ignore the table and read the
-// stand-in (docs/reference/upgrading.md). Call all methods that write within the transaction of that row.
+// Objects). Such a text is stored in parts, and its own row has a placeholder, the stand-in. **Decided: this is no new
+// format**, so that a deployment can go back. A text that fits stays in its row, and earlier releases ignore the table
+// and read the stand-in (docs/reference/upgrading.md). Call all methods that write within the transaction of that row.
 
-/** The text or value in one row. The platform allows 2 MB, with the row's other columns. */
+/** The most bytes of a value in one SQLite row. The platform allows 2 MB, including the other columns. */
 export const ROW_BYTES = 1_900_000;
 
-/** Whose text it is: an event's hub and counter, or a name that no hub has and a number. */
+/** The key of a stored text: an event's hub and counter, or another name, such as `base`, and a number. */
 export type PartsOwner = readonly [name: string, number: number];
 
-/** How a stand-in begins, and no other row. */
+/** The prefix that marks a row as a placeholder for a text in parts. No other row begins with it. */
 const STAND_IN = '{"inParts":true,';
 
 export class TextParts {
@@ -23,8 +23,8 @@ export class TextParts {
   }
 
   /**
-   * What to store in the row for a JSON text: the text, or else `standIn`, while the text is stored here. `standIn`
-   * must have a member.
+   * Returns the value to store in a JSON text's row: the text itself if it fits. Otherwise stores the text in parts,
+   * and returns the placeholder `standIn`, which must have at least one property.
    */
   rowFor(owner: PartsOwner, text: string, standIn: object): string {
     // A code unit takes three bytes at most.
@@ -56,7 +56,7 @@ export class TextParts {
     return text;
   }
 
-  /** The bytes of a name's texts with a greater number than this owner's. */
+  /** The total bytes of the texts with `owner`'s name and a greater number. */
   bytesAfter(owner: PartsOwner): number {
     const query = "SELECT TOTAL(LENGTH(body)) AS bytes FROM parts WHERE name = ? AND number > ?";
     return this.#sql.exec<{ bytes: number }>(query, ...owner).toArray()[0]?.bytes ?? 0;
