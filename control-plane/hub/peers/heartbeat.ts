@@ -23,13 +23,19 @@ export const HEARTBEAT_MILLIS = millis(
 const EARLY_MILLIS = 1_000;
 /** How long the heartbeat outlasts the region's last visitor. */
 export const HEARTBEAT_FOR = millis(86_400_000);
-/** The last visit is logged so often in that time, so the heartbeat ends up to ten minutes early. */
+/**
+ * How many times a visit is logged in `HEARTBEAT_FOR`, at most. That is every ten minutes, so the heartbeat may end
+ * that much early.
+ */
 const LOGGED_VISITS = 144;
 
 /** How many other hubs one beat queries, if all respond. One or two regions need no heartbeat. */
 export const hubsPerBeat = (regions: number): number => quorumOf(regions) - 1;
 
-/** A region with more shards than the default is not quiet. */
+/**
+ * The heartbeat touches shards only in regions with at most this many, the default. A larger region is assumed to be
+ * busy.
+ */
 const MAX_TOUCHED_SHARDS = 4;
 
 /** How many of a region's shards one beat touches. */
@@ -41,7 +47,7 @@ export class Heartbeat {
   readonly #setup: HubSetup;
   readonly #ports: HubPorts;
   readonly #hearings: Hearings;
-  /** Zero if a beat would spare no visitor a wait. */
+  /** How long the heartbeat outlasts the last visit; zero if it would spare no visitor a wait. */
   readonly #lastsFor: Millis;
   #visitedAt: EpochMillis;
 
@@ -54,7 +60,7 @@ export class Heartbeat {
     this.#visitedAt = epochMillis(Number(ports.log.remembered("visited") ?? Number.NEGATIVE_INFINITY));
   }
 
-  /** A shard requests a lease. */
+  /** Notes that a shard has requested a lease, which prolongs the heartbeat. */
   visited(): void {
     const now = this.#ports.now();
     if (this.#ports.shards.touch !== undefined) this.#ports.memory.touchedAt ??= now;
@@ -66,22 +72,25 @@ export class Heartbeat {
   /** When the next beat is due; undefined once the heartbeat has ended. A failed beat is not repeated early. */
   get nextAt(): EpochMillis | undefined {
     const heardAt = this.#recentHearing ?? this.#ports.now();
-    // Visitors of one shard renew the hearing, which must not put off the touch of the others.
+    // Traffic on one shard renews the hearing, but that must not postpone touching the idle shards.
     const lastAt = epochMillis(Math.min(heardAt, this.#ports.memory.touchedAt ?? heardAt));
     // mutant: no-heartbeat
     return this.#isRunning ? addMillis(lastAt, HEARTBEAT_MILLIS) : undefined;
   }
 
-  /** The hub's alarm has fired, perhaps for other work. The region now has this many `shards`. */
+  /**
+   * Renews the hearing and touches the shards, if that is due. Called at every alarm, with the region's number of
+   * shards.
+   */
   async beat(shards: number): Promise<void> {
     if (!this.#isRunning) return;
     const needsHearing = this.#recentHearing === undefined;
-    // After a touch with the hearing, one alarm serves both again.
+    // Shards are also touched whenever the hearing is renewed, so that both are next due at the same alarm.
     if (needsHearing || !this.#isRecent(this.#ports.memory.touchedAt)) void this.#touch(shards);
     if (needsHearing) await this.#hearings.hearFrom(nearestFirst(this.#setup));
   }
 
-  /** One shard at a time, because a purge may need the hub's connections. */
+  /** Touches one shard at a time, because a purge may need the hub's connections. */
   async #touch(shards: number): Promise<void> {
     const { touch } = this.#ports.shards;
     if (touch === undefined) return;

@@ -1,15 +1,14 @@
-// Whether this hub may take part: grant leases, accept purges, and be heard by others. Two kinds of hubs first have to
-// join.
-// 1. One with a new log. It may lack purges that are complete, because an earlier log of its region is lost. It joins
-//    once it has heard so many joined hubs that one of them has each such purge: one more than can lack a purge that a
-//    majority has. Each of them logs the new hub's identity before it responds, so no hub counts the lost log any more
-//    (quorum.ts). If a majority has new logs, nobody may have those purges. Then the hub purges everything, and joins.
-//    That also happens when all regions start for the first time, and their caches are empty.
-// 2. One that was configured with other regions before. Hubs rely only on hubs with the same regions as their own,
-//    since others count other majorities. It joins once a majority of the earlier regions has the new ones. The rest
-//    can then grant no lease and complete no purge any more, and some hub of that majority has each purge that is
-//    complete. If most of the earlier regions or their logs are gone, the hub waits for all that are left, and purges
-//    everything.
+// Decides when a hub has joined. Only then may it grant leases, accept purges, and count in others' hearings. Two kinds
+// of hubs must join:
+// 1. A hub with a new log. It may lack complete purges, because its region's earlier log is lost. It joins once so many
+//    joined hubs have responded that one of them belongs to every majority, and so has each complete purge. Each logs
+//    the new hub's id before it responds, and stops counting the lost log (quorum.ts). If a majority has new logs,
+//    those purges may be gone, so the hub purges everything and joins. That also happens at the very first start, when
+//    the caches are empty.
+// 2. A hub whose set of regions has changed. Hubs rely only on hubs with the same set, since others count different
+//    majorities. It joins once a majority of the old regions uses the new set. The rest can then grant no lease and
+//    complete no purge, and some hub of that majority has each complete purge. If most of the old regions or their logs
+//    are gone, the hub waits for all that are left, and purges everything.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -23,7 +22,7 @@ import type { EventLog } from "../log/log.ts";
 import type { HubSetup } from "../ports.ts";
 import type { LeaseClaims } from "./lease-claims.ts";
 
-/** `purges-lost`: it may join, but purges that were complete may be lost. */
+/** `purges-lost`: the hub may join, but purges that were complete may be lost. */
 type JoinDecision = "waits" | "joins" | "purges-lost";
 
 type Claims = Pick<LeaseClaims, "outlastingIn">;
@@ -37,7 +36,7 @@ export class Joining {
   readonly #now: () => EpochMillis;
   /** The states of hubs with the same regions that have responded since this hub started or began its log. */
   readonly #responses = new Map<RegionId, JoiningWith | "joined">();
-  /** The latest end of earlier leases of which these hubs know. */
+  /** When the last lease from an earlier set of regions expires, as far as this hub and the responding hubs know. */
   #earlierLeasesUntil = epochMillis(0);
 
   constructor(ledger: Ledger, log: EventLog, setup: HubSetup, now: () => EpochMillis, claims: Claims) {
@@ -65,12 +64,15 @@ export class Joining {
     return !this.#setup.regions.includes(this.#setup.region);
   }
 
-  /** Until when leases may be valid that hubs granted by the majority of an earlier set of regions. */
+  /** Until when leases may be valid that were granted before the set of regions changed. */
   get earlierLeasesUntil(): EpochMillis {
     return epochMillis(Number(this.#log.remembered("earlierLeasesUntil") ?? 0));
   }
 
-  /** What other hubs need to know about it. */
+  /**
+   * This hub's report to others: why it has not joined, or else how long leases from an earlier set of regions may
+   * last.
+   */
   report(): Pick<ExchangeResponse, "joining" | "earlierLeasesFor"> {
     if (!this.isDone) return { joining: this.#log.remembered("joined") === undefined ? "new-log" : "new-regions" };
     const left = this.earlierLeasesUntil - this.#now();
@@ -78,8 +80,8 @@ export class Joining {
   }
 
   /**
-   * A hub with the same regions responded to a query that was sent since this log began. This hub has all events that
-   * the response named.
+   * Counts another hub's response towards joining. That hub must have the same regions, the query must be from this
+   * log, and this hub must have all events that the response named.
    */
   responded({ region, vector, joining, earlierLeasesFor = millis(0) }: ExchangeResponse): void {
     if (this.isDone || !covers(vector, { hub: this.#ledger.hub, counter: 1 })) return;
@@ -88,7 +90,7 @@ export class Joining {
     this.#decide();
   }
 
-  /** The log was abandoned, and a new one begun. */
+  /** Starts joining again, after the hub has abandoned its log for a new one. */
   restart(): void {
     this.#responses.clear();
     this.#decide();
@@ -100,7 +102,8 @@ export class Joining {
     const decision = before === undefined ? this.#withNewLog() : this.#withNewRegions(regionsIn(before));
     if (decision === "waits") return;
     if (decision === "purges-lost") this.#ledger.appendJoin("everything");
-    // So the second event of a log is never a user's purge: edge/shard/purges/settling.ts relies on that.
+    // A second join ensures that a log's second event is never a user's purge. edge/shard/purges/settling.ts relies on
+    // that.
     else if (before === undefined) this.#ledger.appendJoin();
     // mutant: earlier-regions-are-over
     if (before !== undefined)

@@ -1,11 +1,12 @@
-// Which hubs may have permitted long leases (leases/long-leases.ts). A hub that counts a region out by time alone
-// must wait for them, whatever configuration it has itself. So a hub first opens a *claim*, and permits long leases
-// only once every other hub has stored it. It closes the claim when it permits none any more and the last has expired.
-// A claim is a counter, odd while it is open. All claims are a vector, which every exchange carries in both directions,
-// and which merges by maxima. A release without long leases does not return it, so none are permitted beside its hubs.
-// The minute for a claim and that for `whenCutOff: "serve"` do not add up, because a region that is cut off permits nothing.
-// A hub that finds an open claim of an earlier log of its region assumes a permit of a minute that lacks every purge. In case
-// no claim is left, a new log also assumes one of the deployed length.
+// Tracks which hubs may have permitted long leases (leases/long-leases.ts). A hub that waits for an unreachable
+// region's leases to expire must allow for long ones, whatever its own configuration says. So a hub first announces
+// them by opening a *claim*, and permits them only once every other hub has stored it. It closes the claim when it has
+// stopped permitting them and the last has expired.
+// A claim is a counter, odd while open. All claims form a vector, which every exchange carries both ways and merges by
+// maxima. A release without long leases does not return the vector, so none are permitted while one of its hubs runs.
+// A purge waits a minute for a claim or for `whenCutOff: "serve"`, never two, because a cut-off region permits nothing.
+// A hub that finds an open claim of its region's earlier log assumes one-minute leases that lack every purge. In case
+// no claim has survived, a new log also assumes leases of the deployed length.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -18,13 +19,14 @@ import type { Ledger } from "../log/ledger.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
 import type { Quorum } from "./quorum.ts";
 
-/** How often a hub with traffic sends its claim to hubs that have not returned it: they are down, or older. */
+/**
+ * How often a hub with traffic resends its announcement of long leases to hubs that have not confirmed it. Those are
+ * down, or run an older release.
+ */
 export const CLAIM_RETRY_MILLIS = 5_000;
 
-/** The hub's own long leases, as claims need them. */
 export type OwnLongLeases = Pick<LongLeases, "isInUse" | "inherit">;
 
-/** The parts of the hub that `LeaseClaims` uses. */
 interface LeaseClaimsParts {
   readonly setup: HubSetup;
   readonly ports: Pick<HubPorts, "log" | "now">;
@@ -52,20 +54,23 @@ export class LeaseClaims {
     return this.#parts.ports.log.remembered("claims") === undefined ? undefined : this.#stored;
   }
 
-  /** Stores the claims of a message. Must precede its events, which may count as applied at once. */
+  /** Stores a message's claims. Call this before logging its events, which may otherwise count as applied too early. */
   merge(theirs: Vector | undefined): void {
     if (theirs === undefined || coversAll(this.#stored, theirs)) return;
     const claims = { ...join(this.#stored, theirs) };
     const { hub } = this.#parts.ledger;
     const lost = openIn(claims).filter((other) => other !== hub && regionOf(other) === this.#parts.setup.region);
-    // The log that recorded their leases is lost. This hub's claim replaces theirs, in the same vector.
+    // These claims belong to lost logs of this region. This hub takes over their long leases, and closes the claims.
     // mutant: lost-logs-had-no-long-leases
     if (lost.length > 0) this.#parts.own.inherit();
     for (const other of lost) claims[other] = (claims[other] as number) + 1;
     this.#store(claims);
   }
 
-  /** Another hub has responded. If it lacks this hub's claim, it may have been replaced by an earlier release. */
+  /**
+   * Records the claims in another hub's response. If this hub's claim is missing, it must be confirmed again: the other
+   * hub may have gone back to an earlier release.
+   */
   responded({ region, hub, claims = {} }: ExchangeResponse): void {
     const { log } = this.#parts.ports;
     this.#returned.set(region, { hub, claims });
@@ -94,7 +99,9 @@ export class LeaseClaims {
     return this.#lacking();
   }
 
-  /** What may outlast a shard's lease in one of these regions. */
+  /**
+   * Whether any of these regions may serve after its shards' leases have expired: while cut off, or under long leases.
+   */
   outlastingIn(regions: readonly string[]): Outlasting {
     const { setup, own } = this.#parts;
     // mutant: claims-are-ignored
@@ -108,7 +115,7 @@ export class LeaseClaims {
     const { region: own, regions } = this.#parts.setup;
     const hasIt = (region: RegionId): boolean => {
       const returned = this.#returned.get(region);
-      // A log that was lost meanwhile may have been replaced with the help of hubs that lacked the claim.
+      // A lost log's confirmation does not count: its successor may have joined through hubs that lacked the claim.
       return returned !== undefined && covers(returned.claims, claim) && !this.#parts.quorum.isLost(returned.hub);
     };
     return regions.filter((region) => region !== own && !hasIt(region));

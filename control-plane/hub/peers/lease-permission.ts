@@ -8,13 +8,14 @@
 //
 // After a pause in traffic, older hearings still allow provisional leases. Those count only for routes that serve while
 // their region is cut off, for which a purge's completion waits `cutOffServeMillis` longer anyway
-// (leases/lease-times.ts). heartbeat.ts keeps the hearings recent enough for that.
-// The minute in which such a route serves without a lease follows only a full lease, so the two minutes do not add up.
+// (leases/lease-times.ts). heartbeat.ts keeps the hearings recent enough for that. Such a route also serves for a
+// minute without a lease, but only after a full lease, so the two allowances do not add up.
 //
 // **Decided: a hub need not hear every hub.** Otherwise one lost region would stop all leases, and the first request
-// after a pause would wait for the farthest region. A hub cannot rely on pushed purges, because silence looks like a
-// cut. Longer hearings would prolong both old responses in a minority and the wait for a lost region. Hearings are in
-// the log, because an idle isolate may be dropped, and its memory outlives writes that never became durable.
+// after a pause would wait for the farthest region. A hub cannot rely on pushed purges, because silence may mean a
+// broken link. With longer hearings, a cut-off minority would serve old responses for longer, and purges would wait
+// longer for a lost region. Hearings are in the log, because an idle isolate may be dropped, and its memory outlives
+// writes that never became durable.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -27,7 +28,6 @@ import type { HubSetup } from "../ports.ts";
 import type { Joining } from "./joining.ts";
 import { isFailing, isUntried, type PeerLink, silentSince } from "./peer-link.ts";
 
-/** The exchange with other hubs, as this class needs it. */
 export interface PeerExchange {
   now(): EpochMillis;
   link(region: RegionId): PeerLink;
@@ -61,7 +61,10 @@ export class LeasePermission {
     this.#logged = new LoggedHearing(log, this.#regions);
   }
 
-  /** A hub responded to a query sent at `requestedAt`, and this hub has all events that the response named. */
+  /**
+   * Records a hearing: a hub responded to a query sent at `requestedAt`, and this hub has all events that the response
+   * named.
+   */
   heard(response: ExchangeResponse, requestedAt: EpochMillis): void {
     // mutant: other-regions-are-heard
     if (response.regions !== this.#regions) return;
@@ -71,11 +74,12 @@ export class LeasePermission {
     // mutant: hearing-from-the-response, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, requestedAt);
     const since = this.#hearing.since(this.#needed);
-    // Until enough responses to this round of queries have arrived, `since` belongs to an earlier round.
+    // `since` is logged only if it is recent. It dates from an earlier round of queries until enough hubs have
+    // responded to this one.
     if (since !== undefined && requestedAt - since < HEARING / 2) this.#logged.note(since);
   }
 
-  /** The log was abandoned, and its hearings with it. */
+  /** Forgets all hearings. Called when the hub abandons its log. */
   forget(): void {
     this.#hearing.forget();
     this.#logged.forget();
@@ -107,9 +111,9 @@ export class LeasePermission {
   }
 
   /**
-   * The result for a cache that does not want to wait while other hubs are queried. `provisional`: it gets a
-   * provisional lease. `hearing`: it gets none yet. `decided`: the caller should use `mayLease`, either because that
-   * need not wait, or because this hub has not joined, so its purges are of no use yet.
+   * Decides on a lease without waiting for other hubs. `provisional`: the shard gets a provisional lease. `hearing`: it
+   * gets none yet. `decided`: the caller should use `mayLease`, either because that need not wait, or because this hub
+   * has not joined, so its purges are of no use yet.
    */
   atOnce(): "decided" | "provisional" | "hearing" {
     this.#renew();
@@ -220,7 +224,6 @@ class Hearing {
     if (before === undefined || requestedAt > before) this.#requestedAt.set(region, requestedAt);
   }
 
-  /** The log was abandoned, and its hearings with it. */
   forget(): void {
     this.#requestedAt.clear();
   }
@@ -271,7 +274,7 @@ class LoggedHearing {
     this.#isWanted = true;
   }
 
-  /** Enough hubs have been heard by queries sent at `at` or later. */
+  /** Logs that enough hubs have responded to queries sent at `at` or later, if a write was requested and is due. */
   note(at: EpochMillis): void {
     if (!this.#isWanted || (this.at !== undefined && Math.abs(at - this.at) < HEARING / 2)) return;
     this.#log.remember("heard", JSON.stringify({ regions: this.#regions, at }));
@@ -279,7 +282,6 @@ class LoggedHearing {
     this.#isWanted = false;
   }
 
-  /** The log was abandoned. */
   forget(): void {
     this.at = undefined;
     this.earlierAt = undefined;

@@ -1,6 +1,6 @@
 // Builds the content of a message to another hub: the events that it lacks, as many as fit, and a base if it lacks
-// dropped events. It also notices by a message that this hub's log is an old copy, which may lack complete purges, and
-// whose next dots may be in use. It only reads the log and derived state.
+// dropped events. Also detects from a message that this hub's log was restored from a backup. Such a log may lack
+// complete purges, and reuse dots. This file only reads the log and derived state.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
@@ -56,7 +56,10 @@ export function holdingsFor(
   return { holders: held.reportHolders(vector, HUB_LIMITS.gossipHolders, random) };
 }
 
-/** Whether this hub's log is an old copy: another hub has more of its events, or knows that it once had more events. */
+/**
+ * Whether this hub's log was restored from a backup: another hub has more of its events, or knows that it once had more
+ * events.
+ */
 export function isOldCopy(
   { hub, vector }: Ledger,
   region: RegionId,
@@ -68,8 +71,8 @@ export function isOldCopy(
 }
 
 /**
- * What the log says about other hubs, for a hub that started at `startedAt`. It may have run on a machine with another
- * clock before.
+ * The logged vectors of other hubs, for a hub that started at `startedAt`. Their times allow for the clock skew of the
+ * machine that wrote them.
  */
 export const rememberedPeers = (log: EventLog, startedAt: EpochMillis): readonly HeldBy[] =>
   log.peers().map((peer) => {

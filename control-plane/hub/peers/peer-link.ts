@@ -8,15 +8,14 @@ import type { Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 
 /**
- * The pause between two messages to one peer. New events are batched meanwhile: hundreds a second take fifty
- * messages.
+ * The pause between two pushes to one peer. New events are batched meanwhile, so a peer gets at most fifty pushes a
+ * second.
  */
 export const GOSSIP_PAUSE_MILLIS = 20;
 
 export interface PeerLink {
   /** The peer's vector once all messages in flight have arrived. Later events are sent next. */
   sent: Vector;
-  /** Messages in flight. */
   inFlight: number;
   /** When new events were last sent. */
   pushedAt?: EpochMillis;
@@ -24,7 +23,7 @@ export interface PeerLink {
   isPausing: boolean;
   /** When a query last failed. A message from the peer clears it: the link may work again. */
   failedAt?: EpochMillis;
-  /** The same, but nothing clears it. */
+  /** When a query last failed. Unlike `failedAt`, this is never cleared. */
   lastFailedAt?: EpochMillis;
   /** When the peer last responded to a query. */
   respondedAt?: EpochMillis;
@@ -35,7 +34,6 @@ export interface PeerLink {
 /** A link to a hub that is known to have `held`. */
 export const newLink = (held: Vector): PeerLink => ({ sent: held, inFlight: 0, isPausing: false });
 
-/** The other hub responded at `now`. */
 export function noteResponse(link: PeerLink, now: EpochMillis): void {
   link.failedAt = undefined;
   link.silentSince = undefined;
@@ -65,7 +63,7 @@ export function pauseLeft({ pushedAt }: PeerLink, now: EpochMillis): Millis {
 }
 
 /**
- * Whether it failed so recently that waiting for it is pointless. After a longer time without queries it may have
+ * Whether the peer failed so recently that waiting for it is pointless. After a longer time without queries it may have
  * recovered.
  */
 export function isFailing({ silentSince: since, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
@@ -80,7 +78,10 @@ export function isFailing({ silentSince: since, lastFailedAt }: PeerLink, now: E
 export const silentSince = (link: PeerLink, now: EpochMillis): EpochMillis | undefined =>
   isFailing(link, now) ? link.silentSince : undefined;
 
-/** Whether the link's state is too old for monitoring. A failure expires sooner than a response. */
+/**
+ * Whether monitoring should probe the peer: nothing is in flight, and there is no recent response or very recent
+ * failure.
+ */
 export function isUntried({ inFlight, respondedAt, lastFailedAt }: PeerLink, now: EpochMillis): boolean {
   const isWithin = (at: EpochMillis | undefined, duration: number): boolean =>
     at !== undefined && now >= at && now - at < duration;

@@ -8,7 +8,10 @@ import { millis } from "../../../config/runtime/units.ts";
 import type { Condition } from "../wait-until.ts";
 import type { Peers } from "./peers.ts";
 
-/** The time before that exchange: as long as a deployment waits at most, so a short outage has the same outcome. */
+/**
+ * How long a local run waits before it tries one last exchange with each hub. This equals a deployment's longest wait,
+ * so a short outage has the same outcome.
+ */
 const LAST_EXCHANGE_AFTER_MILLIS = 2_500;
 
 interface WaitingHub {

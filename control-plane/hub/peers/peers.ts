@@ -33,7 +33,7 @@ import { isOpen, newLink, noteFailure, noteResponse, type PeerLink, pauseLeft } 
 import { Quorum } from "./quorum.ts";
 import { RepairAlarm } from "./repair-alarm.ts";
 
-/** Messages of one exchange, each way; the next repair sends the rest. */
+/** The most round trips in one exchange with a hub. The next repair sends the remaining events. */
 const GOSSIP_ROUNDS = 64;
 
 /** The hub's reactions to messages from peers. */
@@ -41,13 +41,13 @@ export interface PeersEvents {
   /** These events were received and logged. */
   received(events: readonly ControlEvent[]): void;
   /**
-   * Events up to these are lost, since `by` and all other queried hubs have dropped them. They may have purged
+   * Called when this hub has missed the events up to `upTo`, and the hub of `by` has dropped them. They may have purged
    * anything.
    */
   emptied(upTo: readonly Dot[], by: RegionId): void;
   /** The log was abandoned and a new one begun. */
   restarted(): void;
-  /** Something is known that was not before. */
+  /** Called after each exchange, so that waiting requests check their conditions again. */
   changed(): void;
 }
 
@@ -98,7 +98,7 @@ export class Peers {
     return this.#link(region).failedAt !== undefined;
   }
 
-  /** Whether `region`'s hub is known to have the event at `dot`. The log of a replaced incarnation is lost. */
+  /** Whether `region`'s hub is known to have the event at `dot`. A lost log does not count. */
   holds(region: RegionId, dot: Dot): boolean {
     const hub = this.#held.get(region)?.hub;
     return hub !== undefined && !this.#ledger.replaced.has(hub) && this.#held.holds(region, dot);
@@ -135,7 +135,7 @@ export class Peers {
         // A response to a query from before an abandoned log proves nothing about the new one.
         if (this.#ledger.hub === hub) this.#hear(response, requestedAt);
         this.#events.changed();
-        // An abandoned log needs no more messages; the new one has its own links.
+        // If this hub abandoned its log meanwhile, the exchange ends, and the new log's events are pushed instead.
         if (this.#ledger.hub !== hub) this.push();
         if (this.#ledger.hub !== hub) break;
         if (
@@ -168,7 +168,8 @@ export class Peers {
     if (stored.fresh.length > 0 && !areFew(this.others.length)) this.push();
     this.plan(stored.fresh.length > 0 ? "soon" : "as-before");
     const { hub, vector, settled } = this.#ledger;
-    // The sender gets other hubs' new events from them, so the response has only those that it must have missed.
+    // New events reach the sender from the hubs that logged them. So the response to a push has only settled events,
+    // which it must have missed.
     const upTo = request.news === true ? settled : vector;
     const { base, ...batch } = deltaFor(this.#ledger, this.#ports.log, upTo, request.vector);
     const state = { base, ...this.#holdings() };
@@ -189,7 +190,7 @@ export class Peers {
     await Promise.all(others.map((region) => this.exchangeWith(region)));
   }
 
-  /** Sets the alarm if a hub lacks events, or this one has not joined. `soon`: some are new. */
+  /** Schedules a repair if a hub lacks events, or this one has not joined. Pass `soon` after new events. */
   plan(when: "soon" | "as-before" = "as-before"): void {
     if (this.#isPending()) this.#alarm.set(when);
   }
@@ -199,13 +200,13 @@ export class Peers {
     this.#alarm.by(at);
   }
 
-  /** A shard requests a lease, which starts or prolongs the heartbeat. */
+  /** Notes that a shard has requested a lease, which starts or prolongs the heartbeat. */
   visited(): void {
     this.#heartbeat.visited();
     this.#planBeat();
   }
 
-  /** The alarm fired. The region now has this many `shards`. */
+  /** Handles the alarm: runs a repair and the heartbeat. `shards` is the region's number of shards. */
   async alarm(shards: number): Promise<void> {
     this.#alarm.fired();
     await Promise.all([this.#repair(), this.#heartbeat.beat(shards)]);
@@ -243,12 +244,12 @@ export class Peers {
     });
   }
 
-  /** A hub responded to a query sent at `requestedAt`. */
+  /** Records a response as a hearing from `requestedAt`, if this hub has all the events that it names. */
   #hear(response: ExchangeResponse, requestedAt: EpochMillis): void {
     const before = this.#ledger.vector;
     if (!coversAll(before, response.vector)) return;
     this.leasePermission.heard(response, requestedAt);
-    // Other hubs need the purge of everything with which this hub may have joined.
+    // Joining may have logged an event, even a purge of everything, which other hubs need.
     if (this.#ledger.vector !== before) this.push();
   }
 
@@ -312,7 +313,7 @@ export class Peers {
     const stored = this.#ledger.receive(events);
     if (stored.conflicting.has(this.#ledger.hub)) this.#restart();
     if (stored.fresh.length > 0) this.#events.received(stored.fresh);
-    // The ledger has joined again, having learned of earlier incarnations of its region. Other hubs need that event.
+    // The ledger has logged another join, to replace its region's earlier logs. Other hubs need that event.
     if (formatDot(joinedBefore) !== formatDot(this.#ledger.joinDot)) this.push();
     return stored;
   }
@@ -343,7 +344,6 @@ export class Peers {
 // Gets events that this hub lacks, although a shard or a client refers to them: first from the hubs that logged them,
 // then from all.
 
-/** The parts of a hub that take part. */
 interface CatchingUp {
   readonly ledger: Pick<Ledger, "vector">;
   readonly peers: Pick<Peers, "consult" | "others">;
@@ -366,5 +366,4 @@ export async function catchUp({ ledger, peers, condition }: CatchingUp, want: Ve
   }
 }
 
-/** The regions of these hubs. */
 const regionsOf = (hubs: readonly HubId[]): readonly RegionId[] => [...new Set(hubs.map(regionOf))].filter(isRegionId);

@@ -1,8 +1,8 @@
-// Since when a majority of all regions' hubs has had a purge, by each hub's last report. It sends nothing. Reports of
-// different times count together only if no counted hub has lost its log in between. A hub that begins a new log has
-// other hubs log its new identity before it takes part, and a vector names all identities that its hub knows. So if
-// another hub stored the purge after it had met the new log, its report names that log, and the report of the earlier
-// one does not count.
+// Computes since when a majority of the hubs has had a purge, from each hub's last report. It sends nothing.
+// Reports from different times may be added up only if no counted hub has lost its log in between. To reveal such a
+// loss, a hub with a new log has other hubs log its id before it takes part, and a vector names every id that its hub
+// knows. So if a hub stored the purge after meeting the new log, its report names that log, and the lost log's report
+// stops counting.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -17,7 +17,7 @@ import type { HubSetup } from "../ports.ts";
 
 interface Identities {
   readonly replaced: ReadonlySet<HubId>;
-  /** All others that any known vector names. */
+  /** The ids of the logs that some known vector names, and that are not replaced. */
   readonly current: readonly HubId[];
 }
 
@@ -30,8 +30,8 @@ export class Quorum {
   /** What is known of the hubs' identities; computed when it is needed after new events. */
   #identities: Identities | undefined;
   /**
-   * Of recently queried events, since when a majority has had them. That stays true, because a new log begins with
-   * them.
+   * A cache of since when a majority has had each recently queried event. An entry stays true even if a log is lost,
+   * because its successor fetches the event when it joins.
    */
   readonly #since = new Map<string, EpochMillis>();
 
@@ -83,12 +83,11 @@ export class Quorum {
     return replaced.has(hub) || current.some((other) => other !== hub && regionOf(other) === regionOf(hub));
   }
 
-  /** This hub has new events, or has learned what others have. */
+  /** Invalidates the cached ids of hubs. Call this after new events or reports. */
   learned(): void {
     this.#identities = undefined;
   }
 
-  /** The log was abandoned. */
   clear(): void {
     this.#since.clear();
     this.learned();

@@ -15,12 +15,15 @@ export class RepairAlarm {
   readonly #beatAt: () => EpochMillis | undefined;
   /** When the alarm will fire at the latest; undefined if this instance knows of none. */
   #at: EpochMillis | undefined;
-  /** While the stored alarm is being read, `#at` is only noted. */
+  /** True while the stored alarm is being read. Meanwhile `#at` is updated, but no alarm is set. */
   #isReading = false;
-  /** False if it is set only for other work, which may be due much later. */
+  /** Whether the alarm is set for a repair. An alarm for other work may be due much later. */
   #isRepairPlanned = false;
 
-  /** `beatAt`: when the heartbeat needs the alarm, which an earlier instance may have set for it. */
+  /**
+   * `beatAt` returns when the next heartbeat is due. No alarm is set later, since an earlier instance may have set one
+   * for that time.
+   */
   constructor(ports: HubPorts, beatAt: () => EpochMillis | undefined = () => undefined) {
     this.#ports = ports;
     this.#beatAt = beatAt;
@@ -59,14 +62,13 @@ export class RepairAlarm {
     if (!this.#isReading) this.#ports.setAlarm(this.#at);
   }
 
-  /** The alarm has fired. */
   fired(): void {
     this.#at = undefined;
     this.#isReading = false;
     this.#isRepairPlanned = false;
   }
 
-  /** A repair has ended. */
+  /** Counts consecutive repairs that left a hub behind, which lengthen the next delay. */
   repaired(outcome: "some-behind" | "all-reached"): void {
     const failures = this.#failures();
     if (outcome === "some-behind") this.#ports.log.remember("repairs", `${failures + 1}`);
