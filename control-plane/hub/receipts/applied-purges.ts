@@ -1,7 +1,7 @@
-// When purges were applied in this hub's region: once no isolate can release responses that ignore them
-// (lease-holders.ts), and no edge under a long lease (long-leases.ts). Then they are complete here. The log keeps the
-// instants. The end of long leases is logged in advance, because the hub may be evicted by then.
-// A purge that waits for a short lease to expire has a timer. Otherwise it would get the time of its next reader.
+// Records in the log when each purge was applied, and so complete, in this hub's region. That is once no isolate can
+// release a response that ignores the purge (lease-holders.ts), and no edge can under a long lease (long-leases.ts).
+// The end of long leases is logged in advance, because the hub may be evicted by then. For short leases a timer is set.
+// Otherwise the purge would be dated by whichever request next reads its state.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { between, type EpochMillis, epochMillis, type Millis } from "../../../config/runtime/units.ts";
@@ -13,7 +13,6 @@ import type { EventLog } from "../log/log.ts";
 import type { Timer } from "../ports.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
 
-/** The parts of the hub that `AppliedPurges` uses. */
 export interface AppliedPurgesContext {
   readonly log: EventLog;
   readonly holders: LeaseHolders;
@@ -22,7 +21,7 @@ export interface AppliedPurgesContext {
   timer(duration: Millis): Timer;
   /** When events were last dropped from the log. */
   droppedAt(): EpochMillis | undefined;
-  /** A purge is now applied. */
+  /** Called when a purge has become applied. */
   changed(): void;
 }
 
@@ -32,7 +31,7 @@ export class AppliedPurges {
   readonly #pending = new Map<string, Dot>();
   /** When recent purges were applied: a cache of the log. */
   readonly #appliedAt = new Map<string, EpochMillis>();
-  /** When purges may become applied without a message, as of the last `mark`. */
+  /** When the passing of time may next make a purge applied, for example as a lease expires. Computed by `mark`. */
   #nextChangeAt = epochMillis(0);
   /** The timer for the next `mark`, while purges are pending. */
   #nextMark: { readonly at: EpochMillis; readonly timer: Timer } | undefined;
@@ -43,7 +42,7 @@ export class AppliedPurges {
     this.#context = context;
   }
 
-  /** Newly logged purges. */
+  /** Starts tracking newly logged purges. */
   add(dots: readonly Dot[]): void {
     for (const dot of dots) this.#pending.set(formatDot(dot), dot);
     this.mark();
@@ -58,7 +57,8 @@ export class AppliedPurges {
   #planMark(): void {
     const at = this.#nextChangeAt;
     const delay = between(this.#context.now(), at);
-    // No lease lasts longer, unless the clock was set back. The timer would then keep the hub billed for that long.
+    // The delay exceeds a lease only if the clock was set back. A timer would then keep the hub running, and billed,
+    // for that long.
     const isNeeded = this.#pending.size > 0 && delay <= LEASES_EXPIRE_AFTER;
     if (isNeeded && this.#nextMark !== undefined && this.#nextMark.at <= at) return;
     this.#nextMark?.timer.cancel();
@@ -101,7 +101,6 @@ export class AppliedPurges {
     return at;
   }
 
-  /** The log was abandoned. */
   clear(): void {
     this.#pending.clear();
     this.#appliedAt.clear();
@@ -115,7 +114,7 @@ export class AppliedPurges {
     if (this.#pending.has(name)) return undefined;
     const known = this.#appliedAt.get(name) ?? this.#context.log.appliedAt(dot);
     if (known !== undefined) {
-      // The log keeps the instant in the purge's row, behind all of its scopes.
+      // Cached, because reading the time from the log means reading past all the purge's scopes.
       this.#remember([dot], known);
       return known;
     }

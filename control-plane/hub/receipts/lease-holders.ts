@@ -1,12 +1,12 @@
-// The isolates that may hold a lease from this hub, and the purges they have acknowledged. The shards of a region that
-// share an isolate share its lease. One of them syncs for all, which makes the isolate a holder for a lease and its
-// margin, and that shard is sent new purges. A purge is applied in the region once every holder has acknowledged it or
-// its lease has expired. An acknowledgement counts only for the isolate that it names: a shard may have moved to
-// another one, while the old isolate still releases responses under its lease. It counts once the responses are over
-// that the isolate sent to edges before it knew the purge. A shard without a lease may release what it has just
-// fetched, so one that does not acknowledge is waited for as if it had synced when the purge was logged.
-// The list is in memory. So a restarted hub first waits until all earlier leases have expired, unless its log says that
-// there were neither leases nor purges lately.
+// Tracks the *holders*: the isolates that may have a lease from this hub, and the purges that each has acknowledged. A
+// region's shards in one isolate share a lease. One of them syncs for all, and is sent new purges. A purge is applied
+// in the region once every holder has acknowledged it, or its lease has expired, with a margin.
+// An acknowledgement counts only for the isolate that it names: a shard may have moved, while its old isolate still
+// serves under its lease. It takes effect once edges can no longer release the responses that the isolate sent before
+// it knew the purge. Even a shard without a lease may release what it has just fetched. So if it does not acknowledge,
+// the hub waits as if it had synced when the purge was logged.
+// The list is in memory. A restarted hub therefore waits until all earlier leases have expired, unless its log shows no
+// recent leases or purges.
 // **Decided: acknowledgements only end the wait early.** Without leases, they would be wrong as soon as a node restarts
 // or does not respond.
 
@@ -20,9 +20,12 @@ import type { EventLog } from "../log/log.ts";
 import type { HubMemory, ShardPort, Timer } from "../ports.ts";
 import { PurgedEntryCounts } from "./purged-entry-counts.ts";
 
-/** Messages in a row to a shard that makes no progress. */
+/** The hub stops sending purges to a shard after this many messages without progress. */
 const APPLY_ROUNDS = 4;
-/** Acknowledgements of one isolate that wait for responses on their way; beyond it, the last two count together. */
+/**
+ * The most acknowledgements of one isolate that are waiting to take effect at the edges. A further one is merged into
+ * the last.
+ */
 const MAX_ACKNOWLEDGEMENTS = 16;
 
 interface Acknowledgement {
@@ -31,22 +34,24 @@ interface Acknowledgement {
 }
 
 interface Holder {
-  /** The shard that synced last: it is sent the purges. */
+  /** The isolate's shard that synced last, to which new purges are sent. */
   shard: number;
   /**
-   * The shard has not synced lately, so its isolate is unknown. It has no lease, but it may be fetching a response
-   * while it is cut off. It may lack earlier purges, too, and needs none of them now.
+   * Whether this entry stands for a shard that has not synced recently, so that its isolate is unknown. The shard has
+   * no lease, but may be fetching a response while cut off. It need not be sent earlier purges.
    */
   readonly isIdle: boolean;
-  /** The events that it knows, or must apply before it uses stored responses. */
+  /** The events that the isolate knows, or must apply before it uses stored responses. */
   known: Vector;
-  /** Those that are in effect at the edges as well. */
+  /** The events that are in effect both in the isolate and at the edges that it has responded to. */
   applied: Vector;
-  /** Events that it knows, and since when they are in effect, in that order. */
+  /**
+   * Acknowledged events that are not yet in effect at the edges, each with the time when they will be, oldest first.
+   */
   coming: Acknowledgement[];
-  /** When one of its shards last synced; for an idle one, when the latest purge was logged. */
+  /** When one of the isolate's shards last synced. For an idle shard, when the latest purge was logged. */
   syncedAt: EpochMillis;
-  /** The version of the drained regions that it has. */
+  /** The value of `#drainsVersion` when the isolate was last sent the drained regions. */
   drains: number;
 }
 
@@ -57,7 +62,6 @@ export interface HeldLease {
   readonly until: EpochMillis;
 }
 
-/** The parts of the hub that `LeaseHolders` uses. */
 export interface LeaseHoldersContext {
   readonly log: Pick<EventLog, "remembered" | "remember">;
   readonly memory: HubMemory;
@@ -69,13 +73,13 @@ export interface LeaseHoldersContext {
   purges(): PurgeSet;
   /** What shards must know besides purges. */
   regionState(): Pick<ApplyRequest, "drained" | "versions">;
-  /** Some holder has acknowledged purges. */
+  /** Called when a holder has acknowledged purges. */
   acknowledged(): void;
 }
 
 export class LeaseHolders {
   readonly #context: LeaseHoldersContext;
-  /** By the name of the isolate (`idleShard`). */
+  /** The holders, by their isolate's name. An idle shard has the key from `idleShard`. */
   readonly #holders = new Map<string, Holder>();
   /** The number of entries that purges invalidated. */
   readonly entryCounts: PurgedEntryCounts;
@@ -86,7 +90,10 @@ export class LeaseHolders {
   #drainsVersion = 0;
   /** When the latest purge was logged. */
   #purgedAt = epochMillis(0);
-  /** The hub's events at each of the recent purges, and when it stops waiting for idle shards to acknowledge them. */
+  /**
+   * For each recent purge, the hub's vector at that time, and when the hub stops waiting for idle shards to acknowledge
+   * it.
+   */
   #deadlines: Acknowledgement[] = [];
 
   constructor(context: LeaseHoldersContext) {
@@ -96,15 +103,15 @@ export class LeaseHolders {
   }
 
   /**
-   * A shard syncs; the response will contain all purges that it lacks. Must precede the response, which may grant a
-   * lease.
+   * Records a syncing shard's isolate as a lease holder. Call this before responding to the sync, since the response
+   * may grant a lease.
    */
   hold(request: Pick<SyncRequest, "shard" | "isolate" | "vector" | "appliesIn">): void {
     const { shard, isolate } = request;
     const syncedAt = this.#context.now();
     const before = this.#live().get(isolate);
-    // A new holder cannot use stored responses without this response. One that renews its lease can, with the purges it
-    // had before.
+    // A new holder serves nothing stored until the sync's response brings it all purges, so they count as applied. A
+    // holder that renews its lease keeps serving meanwhile, so only what it reports counts.
     if (before === undefined) {
       const { vector } = this.#context.purges();
       const common = { shard, syncedAt, drains: this.#drainsVersion };
@@ -135,13 +142,13 @@ export class LeaseHolders {
     else this.entryCounts.skip(dots);
     this.#purgedAt = this.#context.now();
     this.#deadlines.push({ vector: this.#context.purges().vector, at: addMillis(this.#purgedAt, LEASES_EXPIRE_AFTER) });
-    // After a restart, too, shards without a lease must be waited for.
+    // A purge is logged like a lease, so that a restarted hub also waits for shards without a lease.
     this.#noteLeases(this.#purgedAt);
     this.#holdIdle(dots);
     for (const holder of this.#live().values()) void this.#send(holder);
   }
 
-  /** Those of `dots` that no isolate can ignore any more. */
+  /** The purges among `dots` that every holder has applied. */
   applied(dots: Iterable<Dot>): readonly Dot[] {
     const live = [...this.#live().values()];
     return [...dots].filter((dot) => live.every(({ applied }) => covers(applied, dot)));
@@ -168,15 +175,13 @@ export class LeaseHolders {
     return this.#shardsOf([...this.#live().values()].filter(({ applied }) => !covers(applied, dot)));
   }
 
-  /**
-   * Whether no lease from before `at` is valid any more. If `at` is absent: none of an earlier instance of this hub.
-   */
+  /** Whether all leases granted before `at` have expired. Without `at`: all leases from before this hub started. */
   areLeasesOver(at?: EpochMillis): boolean {
     const now = this.#context.now();
     return now >= this.earlierLeasesUntil && (at === undefined || now - at >= LEASES_EXPIRE_AFTER);
   }
 
-  /** The log was abandoned, and the holders with it. */
+  /** Forgets all holders. Called when the hub abandons its log. */
   clear(): void {
     this.#holders.clear();
     this.#deadlines = [];
@@ -189,7 +194,7 @@ export class LeaseHolders {
     for (const holder of this.#live().values()) void this.#send(holder);
   }
 
-  /** Waits for the shards that have not synced lately as well. */
+  /** Adds the shards that have not synced recently as idle holders, so that the purges wait for them too. */
   #holdIdle(dots: readonly Dot[]): void {
     const inUse = this.list();
     const known = { ...this.#context.purges().vector };
@@ -206,10 +211,9 @@ export class LeaseHolders {
   }
 
   /**
-   * Holders are held in memory, so a restarted hub waits until its predecessor's leases have expired. That takes no
-   * time if the hub was idle before. The platform evicts a hub after ten idle seconds, and its isolate remembers when
-   * the last lease expired. In another isolate, the log has an instant after which there were none. A new log gets one,
-   * too, for regions that no client uses.
+   * Computes when all leases from before this start have expired, since a restart loses the list of holders. After an
+   * idle period there is nothing to wait for. If the hub restarts in the same isolate, its memory has the last lease's
+   * expiry. Otherwise the log has an upper bound. A new log is given that bound too, for regions that no client uses.
    */
   #endOfEarlierLeases(): EpochMillis {
     const { log, memory, now } = this.#context;
@@ -226,9 +230,8 @@ export class LeaseHolders {
   }
 
   /**
-   * Writes down until when leases may exist: ahead of time, so that a busy hub writes one row in ten seconds. A hub
-   * that starts in another isolate writes with its first lease, and never what was written before: so the earlier
-   * isolate finds that its memory is outdated.
+   * Logs an upper bound on the leases' expiry, ten seconds ahead, so that a busy hub rarely writes. In a new isolate,
+   * the first lease always logs a new value, by which the earlier isolate can tell that its memory is outdated.
    */
   #noteLeases(syncedAt: EpochMillis): void {
     const { log, memory } = this.#context;
@@ -260,7 +263,10 @@ export class LeaseHolders {
     return this.#holders;
   }
 
-  /** An isolate knows these events now; responses that it sent before may be released for `appliesIn` more. */
+  /**
+   * Records that an isolate has the events of `vector`. They take effect after `appliesIn`, when edges can no longer
+   * release its earlier responses.
+   */
   #acknowledged(holder: Holder, { vector, appliesIn = millis(0) }: Pick<ApplyResponse, "vector" | "appliesIn">): void {
     if (coversAll(holder.applied, vector)) return;
     holder.known = join(holder.known, vector);

@@ -1,7 +1,8 @@
-// Counts the entries that each purge invalidated or marked stale in the region's shards: known if every shard, in use
-// or not, was notified of this purge alone and counted. Counting makes a shard scan all its entries, and wakes an idle
-// one, so at most one purge a second is counted. The count is information for people, not part of any guarantee.
-// Finished counts are stored in one row of the log, because the platform evicts an idle hub within seconds.
+// Counts the entries that each purge invalidated or marked stale in the region's shards. The count is known only if
+// every shard, even an idle one, was sent this purge by itself and reported a number. Counting makes a shard scan all
+// its entries, and wakes an idle one, so at most one purge a second is counted. The count is information for people,
+// not part of any guarantee. Finished counts are stored in one row of the log, because the platform evicts an idle hub
+// within seconds.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -13,7 +14,7 @@ import type { EventLog } from "../log/log.ts";
  * wake up.
  */
 export const COUNT_ENTRIES_MILLIS = 1_000;
-/** Purges that keep their count, in about 40 bytes each. */
+/** For how many recent purges the count is kept. Each takes about 40 bytes. */
 export const COUNTED_PURGES = 500;
 
 type CountLog = Pick<EventLog, "remembered" | "remember">;
@@ -21,18 +22,18 @@ type ByShard = Readonly<Record<number, number>>;
 
 interface Count {
   entries: number;
-  /** Absent unless a shard has spared immutable files, or would have. */
+  /** How many immutable files the purge spared; absent unless it has `keepImmutable`. */
   spared?: number;
 }
 
 export class PurgedEntryCounts {
   readonly #shards: () => number;
   readonly #log: CountLog;
-  /** Counts that lack a shard, by purge, the latest last. */
+  /** Counts that still wait for some shard, by purge id, oldest first. */
   readonly #counts = new Map<string, Count & { readonly shards: Set<number> }>();
   readonly #finished: Map<string, Count>;
   #lastBegunAt: EpochMillis | undefined;
-  /** The events that were last sent to the shards, and those that were sent before them. */
+  /** The events most recently sent to the shards. `#previous` has the batch before. */
   #latest: readonly Dot[] = [];
   #previous: readonly Dot[] = [];
 
@@ -43,7 +44,7 @@ export class PurgedEntryCounts {
     this.#finished = new Map(JSON.parse(log.remembered("purged") ?? "[]"));
   }
 
-  /** Starts to count the entries of these new purges, if it is a single one and the last count is not too recent. */
+  /** Starts counting a new purge's entries, unless several purges arrived together or the last count was too recent. */
   begin(purges: readonly Dot[], now: EpochMillis): void {
     this.skip(purges);
     const [only, ...more] = purges;
@@ -53,14 +54,17 @@ export class PurgedEntryCounts {
     setLatest(this.#counts, formatDot(only), { shards: new Set<number>(), entries: 0 }, COUNTED_PURGES);
   }
 
-  /** The shards are sent events without a receipt, such as a hub's join. They leave the count to the next purge. */
+  /**
+   * Notes events that are sent to the shards without being counted, such as a hub's join. They do not delay the next
+   * purge's count.
+   */
   skip(events: readonly Dot[]): void {
     [this.#previous, this.#latest] = [this.#latest, events];
   }
 
   /**
-   * The purge whose entries a shard should count that is sent what lies between these vectors; undefined if it is not
-   * the only one. Events that purge nothing, such as a new token, may come with it.
+   * The purge whose entries a shard should count when it is updated from vector `before` to `after`; undefined if the
+   * update has several purges. Events that purge nothing, such as a new token, do not matter.
    */
   counted(before: Vector, after: Vector): Dot | undefined {
     const [dot] = this.#latest;

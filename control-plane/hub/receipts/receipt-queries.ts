@@ -11,7 +11,7 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { PeerPort } from "../ports.ts";
 import type { Completions } from "./completions.ts";
 
-/** Queries for purges' states that are held open at once, one per region: enough for nine regions. */
+/** The most queries that other hubs may hold open at once. With one per region, that is enough for nine regions. */
 const AWAIT_CONCURRENCY = 8;
 
 /** Called with a region's response to a query for `dots`. */
@@ -37,7 +37,10 @@ export class ReceiptQueries {
   readonly #peers: PeerPort;
   readonly #onResponse: OnResponse;
   readonly #completions: Completions;
-  /** By region and kind, the least recently served first. */
+  /**
+   * Each region's two queues, for queries that are held open and for immediate ones. The least recently served comes
+   * first.
+   */
   readonly #queues = new Map<string, Queue>();
   #held = 0;
 
