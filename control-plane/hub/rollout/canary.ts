@@ -14,7 +14,7 @@ export const CANARY_ERRORS = 5;
 /** How much the share of errors may rise: to twice the usual share, plus this. */
 const CANARY_ERROR_SHARE = 0.02;
 
-/** A region that tries a version. */
+/** A canary: one region uses a configuration version before the others. */
 export interface Canary {
   readonly dot: Dot;
   readonly at: EpochMillis;
@@ -48,7 +48,7 @@ export type CanaryVerdict =
 
 const NO_COUNTS: RequestCounts = { requests: 0, errors: 0, originRequests: 0, originErrors: 0 };
 
-/** The counts in a region's metrics. */
+/** Extracts the counts of requests and errors from a region's metrics. */
 export function countsIn(counters: Readonly<Record<string, number>>): RequestCounts {
   const counts = { ...NO_COUNTS };
   for (const [key, value] of Object.entries(counters)) {
@@ -78,7 +78,10 @@ function combined(one: RequestCounts, other: RequestCounts, sign: 1 | -1): Reque
   return Object.fromEntries(entries) as Record<(typeof NAMES)[number], number>;
 }
 
-/** The counts of `region` and of all others. With `before`: what was counted since, by the regions that are in both. */
+/**
+ * Sums the counts of `region`, and those of all other regions. With `before`, sums only the increase, and skips regions
+ * that either snapshot lacks.
+ */
 export function countsOfCanary(region: RegionId, now: CountsByRegion, before?: CountsByRegion): CanaryCounts {
   const sum = { region: NO_COUNTS, others: NO_COUNTS };
   for (const [id, counts] of Object.entries(now) as [RegionId, RequestCounts][]) {
@@ -90,8 +93,8 @@ export function countsOfCanary(region: RegionId, now: CountsByRegion, before?: C
 }
 
 /**
- * Evaluates a canary of `duration` that has lasted for `elapsed`. `before` was counted until it began, and `counts`
- * since. Errors end it as soon as there are enough of them. `proven`: the requests that certainly came after it began.
+ * Decides whether a canary has passed, has failed or continues. `before` has the counts up to its start, and `counts`
+ * those since. Enough errors fail it at once. `proven` is the number of requests that certainly came after its start.
  */
 export function evaluateCanary(
   before: CanaryCounts,

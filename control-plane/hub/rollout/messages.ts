@@ -26,10 +26,9 @@ export interface VersionSummary {
   readonly replaces: VersionId;
 }
 
-/** A version with its content. */
 export interface KnownVersion extends VersionSummary, VersionContent {}
 
-/** One region's change to a version. */
+/** An entry in the history: one region switched to a version. */
 export interface ActivationSummary {
   readonly at: EpochMillis;
   readonly region: RegionId;
@@ -45,11 +44,11 @@ export interface CanaryState {
   readonly version: VersionId;
   readonly since: EpochMillis;
   readonly seconds: Seconds;
-  /** What was counted since; absent until the hub has read the meters. */
+  /** The requests and errors since the canary began; absent until the hub has read the meters. */
   readonly counts?: { readonly region: RequestCounts; readonly others: RequestCounts };
 }
 
-/** What a region's own nodes use. */
+/** The configuration version that a hub's own region uses. */
 export interface OwnVersion {
   readonly version: VersionId;
   /**
@@ -57,7 +56,7 @@ export interface OwnVersion {
    * no other one.
    */
   readonly inForceAt?: EpochMillis;
-  /** Whether that is so now. */
+  /** Whether every new request in the region uses this version. */
   readonly isInForce: boolean;
   /** Why the region remains on this version although another one was decided. */
   readonly problem?: string;
@@ -70,7 +69,7 @@ export interface RolloutState {
   readonly own: OwnVersion;
   /** The version that was decided for each region. */
   readonly active: ActiveVersions;
-  /** The version of all regions, except one that tries another. */
+  /** The version of all regions, except one that runs a canary. */
   readonly settled: VersionId;
   /** The known versions, newest first. */
   readonly versions: readonly VersionSummary[];
@@ -80,16 +79,16 @@ export interface RolloutState {
   readonly versionBytes?: number;
 }
 
-/** 409: `trial-under-way`, or `version-replaced` if another version was applied meanwhile. */
+/** Why a hub refuses a new version, with status 409: a canary is running, or another version was applied meanwhile. */
 export interface RolloutRefusal {
   readonly code: "trial-under-way" | "version-replaced";
   readonly detail: string;
 }
 
-/** What a hub's release can use. */
+/** Decides which configuration versions the deployed release can use. */
 export interface Usable {
-  /** The name of its compiled settings (config/version/settings.ts). */
+  /** The name that identifies the settings compiled into this deployment (config/version/settings.ts). */
   readonly compiled: string;
-  /** Why it cannot use a version; undefined if it can. */
+  /** Why this release cannot use a version; undefined if it can. */
   errorOf(version: VersionContent): string | undefined;
 }

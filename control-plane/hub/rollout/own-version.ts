@@ -1,7 +1,7 @@
-// The version that a region uses, by the region's own hub. It is the latest decision, unless this release cannot use
-// that version: then the region keeps the one that it has, and reports why. Each lease brings a shard the present
-// state, so no shard uses an earlier one for longer than a lease. An edge uses none for longer than `versionHeldMillis`
-// after a shard confirmed it, except for hits under a long lease. When both are over, the version is in force.
+// Determines which configuration version a hub's own region uses. That is the latest decided one, unless this release
+// cannot use it: then the region keeps its current version, and reports why. Each lease tells a shard the version, so
+// shards switch within a lease. An edge keeps the old version for at most `versionHeldMillis` after a shard last
+// confirmed it, except for hits under a long lease. Once shards and edges have switched, the version is *in force*.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -19,18 +19,18 @@ import type { LongLeases } from "../leases/long-leases.ts";
 import type { EventLog } from "../log/log.ts";
 import type { OwnVersion, Usable } from "./messages.ts";
 
-/** What was decided. */
+/** The configuration versions that the logged decisions assign to the regions. */
 export interface DecidedVersions {
-  /** The version of all regions that try none. */
+  /** The version of every region that runs no canary. */
   readonly settled: VersionId;
-  /** The version of each of the regions. */
+  /** Each region's version. Regions on the compiled configuration are absent. */
   readonly versions: ActiveVersions;
 }
 
 /**
- * What was decided for `regions`. The latest decision for all of them is in effect in each one, except where a canary
- * came later. So regions that did not reach each other agree as soon as they do, and one that was added since then uses
- * the same version. A decision from before a deployment with other compiled settings is void.
+ * Computes the version of each of `regions`. The latest decision for all regions applies to each, except where a canary
+ * began later. So regions agree as soon as they reach each other, and a newly added region gets the same version. A
+ * decision made under other compiled settings is ignored.
  */
 export function decidedVersions(
   membership: MembershipState,
@@ -66,7 +66,7 @@ interface UsedVersion {
 
 const COMPILED_ONLY: UsedVersion = { version: COMPILED, since: epochMillis(0) };
 
-/** The version that the hub took over last. */
+/** The version that this hub last switched to, from its log. */
 export function usedVersion(log: Pick<EventLog, "remembered">): UsedVersion {
   const stored = log.remembered("version");
   return stored === undefined ? COMPILED_ONLY : (JSON.parse(stored) as UsedVersion);
@@ -74,16 +74,18 @@ export function usedVersion(log: Pick<EventLog, "remembered">): UsedVersion {
 
 export class OwnVersionKeeper {
   readonly #context: OwnVersionContext;
-  /** Validation delays leases, so each version in use is validated once. */
+  /** The cached result of validating the version in use. Validation delays leases, so it runs once per version. */
   #checked: Pick<OwnVersion, "version" | "problem"> | undefined;
-  /** The same for a decided version that the region cannot use, which is looked up for every lease. */
+  /**
+   * The cached error of a decided version that the region cannot use. Every lease would otherwise validate it again.
+   */
   #refused: Pick<OwnVersion, "version" | "problem"> | undefined;
 
   constructor(context: OwnVersionContext) {
     this.#context = context;
   }
 
-  /** Takes over what was decided, if possible, and returns what the region uses. */
+  /** Switches to the decided version if this release can use it, and returns the version in use. */
   state(decided: ActiveVersions, membership: MembershipState): OwnVersion {
     const { setup, ports } = this.#context;
     const wanted = versionIn(decided, setup.region);
@@ -96,13 +98,13 @@ export class OwnVersionKeeper {
     const edgesUntil = isLater ? last : present.edgesUntil;
     if (isChanged || isLater)
       ports.log.remember("version", JSON.stringify({ version, since, edgesUntil } satisfies UsedVersion));
-    // At the end of its lease, a shard may still confirm the version before to an edge.
+    // At the end of its lease, a shard may still confirm the previous version to an edge.
     const inForceAt = epochMillis(Math.max(since + LEASES_EXPIRE_AFTER + LIMITS.versionHeldMillis, edgesUntil ?? 0));
     const isInForce = ports.now() >= inForceAt;
     return { version, inForceAt: since > 0 || edgesUntil !== undefined ? inForceAt : undefined, isInForce, problem };
   }
 
-  /** The same for people. It also checks the version in use, which another release may have taken over. */
+  /** Like `state`, for display. Also validates the version in use, which another release may have switched to. */
   report(decided: ActiveVersions, membership: MembershipState): OwnVersion {
     const own = this.state(decided, membership);
     if (this.#checked?.version !== own.version) {
@@ -113,8 +115,8 @@ export class OwnVersionKeeper {
   }
 
   /**
-   * When the last long lease expires that is from before a decision about any region: an edge uses the version of its
-   * nearest region, but may have its lease from this one.
+   * When the last long lease expires that predates any region's latest version switch. All regions count, because an
+   * edge uses its nearest region's version, but may have its lease from this region.
    */
   #outdatedUntil(membership: MembershipState): EpochMillis | undefined {
     const { longLeases } = this.#context;

@@ -15,8 +15,8 @@ import { type CountsByRegion, countsIn, type RequestCounts } from "./canary.ts";
 import type { Usable } from "./messages.ts";
 
 /**
- * How late the regions' counts may be, in a deployment and in the local run: until then, they may be of requests from
- * before the canary.
+ * How far the meters' counts may lag in a deployment. For this long after a canary starts, new counts may still be of
+ * earlier requests.
  */
 const COUNTS_LATE_MILLIS = 30_000;
 const COUNTS_LATE_LOCAL_MILLIS = 5_000;
@@ -31,7 +31,7 @@ export const usableBy = (env: Environment): Usable => ({
   },
 });
 
-/** How late counts may be. */
+/** How far the meters' counts may lag behind the requests in this environment. */
 export const countsLateIn = (env: Environment): Millis =>
   millis(ownRegion(env) === undefined ? COUNTS_LATE_MILLIS : COUNTS_LATE_LOCAL_MILLIS);
 

@@ -1,8 +1,10 @@
-// Keeps a version that a deployment has replaced from returning with the files under which it was applied. A hub notes
-// such versions when it starts with other compiled settings, and logs their end when it starts with theirs again.
-// Only the hub's own change is evidence: a version under other settings may be of a deployment that has yet to arrive.
-// **Decided: the end is logged on the way back.** Otherwise the first new hub of a gradual deployment would take an
-// applied access rule from all old ones. Releases up to 0.17.0 note nothing, so their versions end at once.
+// Keeps a version applied at run time from coming back. A deployment with other compiled settings replaces such a
+// version, but deploying the old settings again would revive it. So a hub notes the version when it starts with other
+// settings, and logs the version's end when it starts with the old ones again. A hub trusts only its own change of
+// settings: a version under other settings may belong to a deployment that has yet to arrive.
+// **Decided: the end is logged only when the old settings return.** Otherwise the first new hub of a gradual deployment
+// would take an applied access rule from all old ones. Releases up to 0.17.0 note nothing, so their versions end at
+// once.
 
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
@@ -12,16 +14,22 @@ import type { Ledger } from "../log/ledger.ts";
 import type { EventLog } from "../log/log.ts";
 import { usedVersion } from "./own-version.ts";
 
-/** The reason of such an end in the history. */
+/** The reason that the history shows for a version that a deployment ended. */
 export const REPLACED_REASON = "a deployment replaced the applied version";
 
-/** The name of the compiled settings at a hub's last start, and the replaced versions that could still return. */
+/**
+ * Which compiled settings the hub last started with, and the applied versions that deployments have replaced but that
+ * could still return.
+ */
 interface Deployed {
   readonly compiled: string;
   readonly replaced: readonly VersionId[];
 }
 
-/** Call this when a hub starts, before it receives events. Returns the events that it has logged. */
+/**
+ * Ends the applied versions that must not return after a deployment, and returns the events that it logged. Call this
+ * when a hub starts, before it receives events.
+ */
 export function endReplacedVersions(
   ledger: Ledger,
   log: Pick<EventLog, "remembered" | "remember">,
@@ -51,7 +59,7 @@ export function endReplacedVersions(
   return ends;
 }
 
-/** The decisions for an applied version that no later one overrides: one for all regions, and a canary in each. */
+/** The decisions that still put an applied version in use: at most one for all regions, and one canary per region. */
 function activeDecisions(membership: MembershipState): readonly ActivationEvent[] {
   const canaries = [...activationsOf(membership).values()].filter(
     ({ trialSeconds: canarySeconds }) => canarySeconds !== undefined,
@@ -60,7 +68,10 @@ function activeDecisions(membership: MembershipState): readonly ActivationEvent[
   return forAll === undefined || forAll.version === COMPILED ? canaries : [forAll, ...canaries];
 }
 
-/** Dated right after the decision, its end loses against later ones, which this hub may not have received yet. */
+/**
+ * Logs the return to the compiled configuration. The event is dated just after the decision that it ends, so that later
+ * decisions win, even those that this hub has not received yet.
+ */
 function end(
   ledger: Ledger,
   { at, region, compiled, by, trialSeconds: canarySeconds }: ActivationEvent,

@@ -51,11 +51,14 @@ import type {
 import { type DecidedVersions, decidedVersions, OwnVersionKeeper } from "./own-version.ts";
 import { endReplacedVersions } from "./replaced-versions.ts";
 
-/** How long after a canary's latest end any hub ends it, if its region is silent: enough for a hub to restart. */
+/**
+ * If a canary's region reports no result, any hub ends the canary this long after its maximum duration. That is enough
+ * for a hub to restart.
+ */
 const CANARY_LOST_MILLIS = 30_000;
-/** The pause between two looks at the regions' counts. */
+/** The shortest pause between two readings of the meters during a canary. */
 const CANARY_LOOK_MILLIS = 1_000;
-/** Activations that the history lists, newest first. */
+/** The most version switches that the history lists. */
 const ACTIVATIONS_LISTED = 50;
 
 export interface RolloutContext {
@@ -69,7 +72,7 @@ export interface RolloutContext {
   isCurrent(): Promise<boolean>;
 }
 
-/** What follows from the logged decisions. */
+/** The regions' versions and the running canary, cached for the membership state `from`. */
 interface Decided extends DecidedVersions {
   readonly from: MembershipState;
   readonly canary: Canary | undefined;
@@ -89,7 +92,7 @@ export class Rollout {
     this.#watch = new CanaryWatch(ports);
   }
 
-  /** The hub starts, or begins another log. */
+  /** Ends versions that a deployment has replaced. Called when the hub starts, or begins a new log. */
   start(): void {
     const { setup, ports, ledger } = this.#context;
     try {
@@ -181,15 +184,15 @@ export class Rollout {
 
   /**
    * Ends a canary by command. The canary may have passed without this hub's knowledge, so the hub queries the others
-   * first. Then there is none to end, and the version is in use everywhere. A hub that is cut off ends the canary
-   * nevertheless, which has no effect if it has passed.
+   * first. If it has passed, there is none to end, and the version is in use everywhere. A hub that is cut off ends the
+   * canary nevertheless, which has no effect if it has passed.
    */
   async endCanary(how: Omit<EndCanaryCommand, "v">): Promise<void> {
     await this.#context.isCurrent();
     await this.#returnToSettled(how);
   }
 
-  /** Has the region that tries a version return to the one that is decided for all. */
+  /** Returns the canary's region to the version that the other regions use. */
   async #returnToSettled(how: Omit<EndCanaryCommand, "v">): Promise<void> {
     const { canary, settled } = this.#read();
     if (canary === undefined) return;
@@ -201,7 +204,7 @@ export class Rollout {
     const { membership } = ledger;
     if (this.#decided?.from === membership) return this.#decided;
     const { settled, versions } = decidedVersions(membership, setup.regions, setup.usable?.compiled ?? "");
-    // Two, if two users have applied versions in regions that did not reach each other.
+    // There can be two canaries, if two users applied versions in regions that could not reach each other.
     const canaries = [...activationsOf(membership).values()].flatMap(
       ({ trialSeconds: canarySeconds, ...activation }): Canary[] => {
         const isInEffect = versionIn(versions, activation.region) === activation.version;
@@ -220,7 +223,8 @@ export class Rollout {
   ): ControlEvent {
     const { ledger, setup, ports } = this.#context;
     const compiled = setup.usable?.compiled ?? "";
-    // Even by a slow clock, it comes after the last decision, and after an end of that one (replaced-versions.ts).
+    // Even with a slow clock, the event must follow the region's last decision. It adds 2 ms, because
+    // replaced-versions.ts may date that decision's end 1 ms after it.
     const at = epochMillis(Math.max(ports.now(), (activationsOf(ledger.membership).get(region)?.at ?? 0) + 2));
     return ledger.append<ActivationEvent>({ kind: "activation", region, version, compiled, ...how }, at);
   }
@@ -236,8 +240,8 @@ export class Rollout {
     const { canary, versions } = this.#read();
     if (canary === undefined) return;
     const by = canary.by;
-    // The region may be lost, perhaps because of the version. Any hub may end its canary. They take turns, to log that
-    // once.
+    // Any hub ends an overdue canary, since its region may be lost, perhaps because of the version. The hubs' deadlines
+    // are staggered, so that only one logs the end.
     const turn = 2 * CANARY_LOOK_MILLIS * setup.regions.indexOf(setup.region);
     if (between(canary.at, ports.now()) > longestCanary(canary.seconds) + turn)
       return this.#returnToSettled({ by, reason: `${canary.region} has reported no result` });
@@ -245,7 +249,7 @@ export class Rollout {
     const { problem } = this.#own.state(versions, ledger.membership);
     if (problem !== undefined)
       return this.#returnToSettled({ by, reason: `${canary.region} cannot use it: ${problem}` });
-    // The first look comes before the shards use the version, so that its errors do not count as usual.
+    // The meters are first read before the shards use the version, so that its errors stay out of the baseline.
     const verdict = await this.#watch.evaluate(canary);
     if (verdict === undefined || verdict.kind === "continues") return;
     // Others may have ended the canary while this region did not reach them. That must not bring the version back.
@@ -257,7 +261,7 @@ export class Rollout {
   }
 }
 
-/** After this time, a region that reports no result is lost. */
+/** How long a canary may run without a result before its region counts as lost. */
 const longestCanary = (duration: Seconds): Millis =>
   millis(toMillis(duration) * ROLLOUT_LIMITS.canaryExtensions + CANARY_LOST_MILLIS);
 
@@ -288,14 +292,14 @@ const activationOf = ({
 // Watches a canary: remembers what the meters had counted when it began, which survives a restart of the hub, and looks
 // at them again while the hub is in use.
 
-/** When a canary began to count, and what had been counted until then. */
+/** A canary's baseline: when the meters were first read for it, and their counts then. */
 interface CanaryBeginning {
   readonly activation: string;
   readonly at: EpochMillis;
   readonly counts: CountsByRegion;
   /**
-   * What had been counted when no request from before the canary could be missing any more. Only later ones prove the
-   * version.
+   * The meters' counts once all requests from before the canary had been reported. Only later requests count towards
+   * passing it.
    */
   readonly settled?: CountsByRegion;
 }
@@ -309,12 +313,15 @@ class CanaryWatch {
     this.#ports = ports;
   }
 
-  /** What was counted since a canary began; undefined if this instance has not looked yet. */
+  /** The requests and errors since a canary began; undefined if the hub has not read them since it started. */
   countsOf({ dot }: Canary): CanaryCounts | undefined {
     return this.#latest?.activation === formatDot(dot) ? this.#latest.counts : undefined;
   }
 
-  /** Looks at the meters, at most once a second. Undefined if there is nothing to evaluate yet. */
+  /**
+   * Reads the meters, at most once a second, and returns the canary's verdict; undefined if there is nothing to
+   * evaluate yet.
+   */
   async evaluate({ dot, region, seconds }: Canary): Promise<CanaryVerdict | undefined> {
     const { log, now, counts, countsLate = 0 } = this.#ports;
     if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < CANARY_LOOK_MILLIS) return undefined;
