@@ -1,6 +1,7 @@
-// What remains in effect after its events are dropped from a log: hubs, decisions about regions, versions of the
-// configuration, and tokens. A hub derives it from all events that its vector covers. So if one of two hubs covers an
-// event but no longer has its effect, the effect is void, even if the other hub still has it.
+// The membership state: what a log's events establish besides purges, and what must survive when they are dropped. That
+// is the hubs, decisions about regions, versions of the configuration, and tokens. A hub derives it from all events
+// that its vector covers. So when two states are merged, an event that one covers but no longer contains is obsolete,
+// even if the other still has it.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, MiB } from "../../config/runtime/units.ts";
@@ -20,19 +21,22 @@ import { covers, formatDot, type HubId, type Vector } from "../purge/vector.ts";
 import { replacedHubs } from "./membership.ts";
 import { tokenEventsInEffect } from "./tokens.ts";
 
-/** Versions that hubs keep besides those in use, and their characters together: a hub has all of them in memory. */
+/**
+ * How many recent configuration versions a hub keeps besides those in use. Their total size is limited too, because all
+ * are in memory.
+ */
 export const RETAINED_VERSIONS = 6;
 export const RETAINED_VERSION_CHARACTERS = 6 * MiB;
 
 export interface MembershipState {
   readonly events: readonly MembershipEvent[];
-  /** Former incarnations, except those that a join in `events` replaces. There is one for each lost disk. */
+  /** The ids of replaced logs, apart from those that a join in `events` names. There is one for each lost disk. */
   readonly replaced: readonly HubId[];
 }
 
 export const NO_MEMBERSHIP_STATE: MembershipState = { events: [], replaced: [] };
 
-/** The state after `event`. Purges and logged requests change nothing, and events of a later version are not read. */
+/** The state after `event`. Purges and logged requests change nothing, and events in a later format are not read. */
 export function withEvent(state: MembershipState, event: ControlEvent): MembershipState {
   if (event.v !== 1 || event.kind === "purge" || event.kind === "request") return state;
   const events = [...state.events, event];
@@ -51,7 +55,10 @@ export const shardsOf = (state: Events): Decisions<ShardsEvent> => decisionsIn(s
 /** Which version of the configuration each region uses, where that was decided at run time. */
 export const activationsOf = (state: Events): Decisions<ActivationEvent> => decisionsIn(state, "activation");
 
-/** The latest decision about the version of all regions, of which one event is as good as the others. */
+/**
+ * The latest activation of a version for all regions, not for a canary. Such a decision logs one equivalent event per
+ * region, and this returns one of them.
+ */
 export const activationForAll = ({ events }: Events): ActivationEvent | undefined =>
   events
     .filter((event): event is ActivationEvent => event.kind === "activation")
@@ -67,7 +74,7 @@ const decisionsIn = <Of extends RegionDecision>({ events }: Events, ...kinds: re
     .filter((event): event is MembershipEvent & Of => (kinds as readonly string[]).includes(event.kind))
     .reduce<Decisions<Of>>(withDecision, new Map());
 
-/** The decisions in effect that are about the same question as `decision`. */
+/** Each region's current decision of the given kind. `drain` and `undrain` count as one kind. */
 export const decisionsLike = (state: Events, { kind }: Pick<RegionDecision, "kind">): Decisions<RegionDecision> =>
   kind === "drain" || kind === "undrain" ? drainsOf(state) : decisionsIn(state, kind);
 
@@ -80,7 +87,7 @@ export const versionsOf = ({ events }: Events): ReadonlyMap<VersionId, VersionEv
       .map((event) => [formatDot(event.dot), event]),
   );
 
-/** Versions are large, so only the latest are retained, those in use, and those that these replaced. */
+/** Drops old configuration versions, which are large. Keeps the latest ones, those in use, and their predecessors. */
 function withoutOldVersions(events: readonly MembershipEvent[]): readonly MembershipEvent[] {
   const versions = versionsOf({ events });
   const decisions = [...activationsOf({ events }).values(), activationForAll({ events })];

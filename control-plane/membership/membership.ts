@@ -1,5 +1,6 @@
-// The current hubs, from logged join events: one member for each region, its newest incarnation. Wall clocks only break
-// ties between incarnations that do not know of each other.
+// Derives each region's current hub from the logged join events. A hub that loses its log continues under a new id, as
+// a new *incarnation*, and only the newest one is a member. Wall clocks only break ties between incarnations that do
+// not know of each other.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { JoinEvent } from "../purge/event.ts";
@@ -7,8 +8,8 @@ import { isLater } from "../purge/log-order.ts";
 import type { HubId } from "../purge/vector.ts";
 
 /**
- * The member of each region: the incarnation that no other has replaced. `joins` may be in any order and repeated;
- * `before` lists incarnations that were replaced by joins which are no longer known.
+ * The id of each region's current hub: the one that no other has replaced. `joins` may be in any order and repeated.
+ * `before` lists ids that were replaced by joins which have been dropped.
  */
 export function members(joins: readonly JoinEvent[], before: readonly HubId[] = []): ReadonlyMap<RegionId, HubId> {
   const replaced = replacedHubs(joins, before);
@@ -20,13 +21,14 @@ export function members(joins: readonly JoinEvent[], before: readonly HubId[] = 
   return new Map([...newest].map(([region, event]) => [region, event.dot.hub]));
 }
 
-/** Incarnations that were replaced. */
+/** The ids of the hubs' logs that newer ones have replaced. */
 export function replacedHubs(joins: readonly JoinEvent[], before: readonly HubId[] = []): ReadonlySet<HubId> {
   return new Set([...before, ...joins.flatMap((event) => event.replaces)]);
 }
 
 /**
- * Earlier incarnations of a hub's own region that its join events do not replace yet. If there are any, it joins again.
+ * The ids of a region's earlier logs that the joins of its hub `own` do not replace yet. If there are any, the hub
+ * joins again.
  */
 export function unreplaced(
   joins: readonly JoinEvent[],

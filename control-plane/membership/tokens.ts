@@ -6,7 +6,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { MembershipEvent, RevokeEvent, TokenEvent, TokenGrant } from "../purge/event.ts";
 import { covers, formatDot, type Vector } from "../purge/vector.ts";
 
-/** A token that is not over: it may not be valid yet. */
+/** A token that has neither expired nor been revoked. Its `validFrom` may still lie ahead. */
 export interface ActiveToken extends TokenGrant, Pick<TokenEvent, "creators"> {
   /** Its event's dot, as `formatDot` writes it. */
   readonly id: string;
@@ -16,7 +16,7 @@ export interface ActiveToken extends TokenGrant, Pick<TokenEvent, "creators"> {
   readonly replaced: boolean;
 }
 
-/** The tokens that are not over at `now`, in alphabetical order of their names. */
+/** The tokens that are neither expired nor revoked at `now`, in alphabetical order of their names. */
 export function activeTokens(events: readonly MembershipEvent[], now: EpochMillis): readonly ActiveToken[] {
   const revoked = revocations(events);
   return tokensWhere(events, (event) => !isOver(event, revoked, now));
@@ -49,9 +49,9 @@ function tokensWhere(
 }
 
 /**
- * Which of these events must be retained when the log drops all events up to `dropped`: those of tokens that are not
- * over, and revocations whose token's event has not been dropped. That event may still arrive, and would otherwise
- * revive the token.
+ * The token events to keep when the log drops all events up to `dropped`. These are the creations and scheduled ends of
+ * active tokens, and revocations whose token's creation is not among the dropped events. That creation may still
+ * arrive, and would otherwise revive the token.
  */
 export function tokenEventsInEffect(
   events: readonly MembershipEvent[],
@@ -75,7 +75,7 @@ export function tokenEventsInEffect(
 
 type Revocations = ReadonlyMap<string, readonly RevokeEvent[]>;
 
-/** By the dots of their tokens. */
+/** Groups the revocations by their token's dot. */
 const revocations = (events: readonly MembershipEvent[]): Revocations =>
   Map.groupBy(
     events.filter((event) => event.kind === "revoke"),
@@ -88,8 +88,8 @@ function isOver({ dot, expiresAt }: TokenEvent, revoked: Revocations, now: Epoch
 }
 
 /**
- * What people read in a name: letters' case, separators, and characters that look alike do not distinguish two. Tokens
- * created at run time must differ in it, since names say in receipts and in the audit log who did something.
+ * Normalizes a token's name, ignoring case, separators and look-alike characters, such as `0` and `o`. Tokens created
+ * at run time must differ in this form, since receipts and the audit log identify requesters by name.
  */
 export const nameAsRead = (name: string): string =>
   name
