@@ -1,9 +1,8 @@
-// The advisor: finds the settings or headers that would turn observed misses into hits, how many, and at what price. A
-// *remedy* is one such change (remedies.ts). Misses that need the same remedies make one piece of *advice*, such as
-// "give /logo.png and /app.js a route with `ttl.fileSeconds`". It is checked once more in the form in which it is
-// printed.
-// Invariant: advice turns a miss into a hit under the routes in use, or prevents wrong or old pages. So it ends once
-// followed, except for lines that the owner leaves as comments.
+// The advisor finds the changes to settings or headers that would turn observed misses into hits. One such change is a
+// *remedy* (remedies.ts). Misses that need the same remedies form one piece of *advice*, such as "give /logo.png and
+// /app.js a route with `ttl.fileSeconds`". Advice states its gain in hits and its *price*, that is, its drawbacks.
+// Invariant: advice turns a miss into a hit under the present routes, or prevents wrong or outdated pages. So it
+// disappears once the site's owner follows it, except for lines that stay commented out.
 
 import { type Advice, type AdviceStep, HEADING_PATHS } from "../../config/runtime/explain/advice.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
@@ -55,17 +54,24 @@ import {
 import { asComments, changeSteps, confirmationStep, freeName, nameFor } from "./route-steps.ts";
 import { RECIPE_PAGE } from "./withheld.ts";
 
-/** The most pieces of advice at a time, and the most cookies that each asks about. */
+/** The most pieces of advice at a time, and the most cookies that one piece asks the site's owner to confirm. */
 const MAX_ADVICE = 8;
 const MAX_COOKIES = 24;
 /**
- * A change at the origin or a check is advised only for this share of all requests, unless the user asks about its URL.
+ * Advice to change the origin, or to check something, must concern at least this share of all requests. Advice for one
+ * given URL has no minimum.
  */
 const MIN_SHARE = 0.02;
-/** Advice without a gain is dropped after this many misses. With fewer, a repeated request may be still to come. */
+/**
+ * Advice that would gain no hits is dropped once it rests on this many misses. With fewer, a URL may not have been
+ * requested again yet.
+ */
 const TELLING_MISSES = 20;
 
-/** The advice: against wrong pages, for a shop, for editors, then by gain. With `about`, only that for this URL's path. */
+/**
+ * Returns the advice in this order: against wrong pages, for shops that give every guest a session, for purging after
+ * edits, and the rest by gain. `about` limits it to one URL's path.
+ */
 export function advise(evidence: Evidence, about?: string): Advice[] {
   const byRoute = Map.groupBy(routedMisses(evidence), ({ route }) => route);
   const names = new Set(evidence.routes.map(({ name }) => name));
@@ -126,7 +132,6 @@ const pathsOf = (misses: readonly RoutedMiss[]): string[] => [...new Set(misses.
 
 interface Surroundings {
   readonly evidence: Evidence;
-  /** All misses of the route. */
   readonly ofRoute: readonly RoutedMiss[];
   readonly remedied: RemediedMisses;
   /** The route names that are taken, including those in earlier advice. */
@@ -176,7 +181,10 @@ function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAd
   };
 }
 
-/** Names the paths for which the origin has to change. That change needs no list, so it is advised without one too. */
+/**
+ * The step that lists the paths for which the origin has to change. If they are too many to print, it gives their
+ * number.
+ */
 function listStep(group: RemediedMisses, surroundings: Surroundings): AdviceStep {
   const paths = pathsOf(missesIn(group));
   const list = [paths, patternsOf(group, surroundings)].find(
@@ -199,7 +207,10 @@ const SHOP_RECIPE: AdviceStep = {
   lines: [],
 };
 
-/** A route-wide setting such as `ignoreCookies` covers all misses, so that no piece of advice undoes another. */
+/**
+ * The misses from which a remedy's value is computed. A route-wide setting such as `ignoreCookies` takes those of all
+ * groups, so that one piece of advice does not undo another.
+ */
 const missesFor = (remedy: Remedy, group: RemediedMisses, { remedied }: Surroundings): Misses =>
   missesIn(
     (isSetting(remedy) && !isForPaths(remedy) ? remedied : group).filter((member) => member.remedies.includes(remedy)),
@@ -215,7 +226,8 @@ function routeSteps(
   const { evidence, names, ofRoute } = surroundings;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
-  // The advice against wrong pages changes only the present route, so a new one for pages or data repeats it.
+  // The advice to set `bypassCookies` (changing-cookies.ts) changes only the existing route. A new route for pages or
+  // data needs those cookies too.
   const present = misses.some(({ miss }) => isRendered(miss)) ? withCookieBypass(route, ofRoute, evidence) : route;
   const bypassCookies = [...new Set([...changed.bypassCookies, ...present.bypassCookies])];
   const added = paths && {
@@ -235,20 +247,24 @@ function routeSteps(
   const exceptions = exceptionSteps({ route, target: confirmed, misses }, ofRoute, evidence, names);
   const steps = added ? routeAddition(route, added) : changeSteps(before, target);
   if (exceptions === undefined || steps === undefined) return undefined;
-  // If the lifetime comes from the origin, the route only guards it, and must never be left out.
+  // Only a TTL on the route is commented out for the owner to confirm. If the origin is to send the TTL, the route's
+  // settings are safeguards and must stay.
   const isComment = isToConfirm(group, evidence) && !remedies.some(isAtOrigin);
   const confirmation = cookies.length > 0 ? [confirmationStep(target, cookies.slice(0, MAX_COOKIES))] : [];
   return [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation];
 }
 
-/** The paths of a new route for these misses, as far as they fit a screen; undefined if their present route will do. */
+/**
+ * The path patterns of a new route for these misses, cut to a printable number. Undefined if no new route is needed.
+ */
 function ownPaths(group: RemediedMisses, surroundings: Surroundings): string[] | undefined {
   const remedies = remediesOf(group);
   if (remedies.includes(PAGE_LIFETIME) || givesSessions(group) || !remedies.some(isForPaths)) return undefined;
   const patterns = patternsOf(group, surroundings);
   const misses = missesIn(group);
   if (misses[0].route.match.paths?.every(matcherOf(patterns))) return undefined;
-  // A blog has a feed for each post and category. They fit no pattern, and must not cost the main feed its advice.
+  // A blog has a feed for each post and category, too many to list. Keep the busiest, so that the main feed still gets
+  // advice.
   return printable(misses.every(isFeed) ? withBusiestPaths(patterns, misses) : patterns);
 }
 
@@ -267,7 +283,8 @@ function patternsOf(group: RemediedMisses, { evidence }: Surroundings): string[]
   // `variantHeaders` harms no path, so it may cover a whole folder.
   const isHarmless =
     remedies.some(isForPaths) && remedies.filter(isForPaths).every((remedy) => remedy === VARIANT_HEADERS);
-  // No rule tells the page `/shop/7` from the cart at `/shop/warenkorb`, and a handler may lie beside a file.
+  // List exact paths: a pattern for the page `/shop/7` would match a cart at `/shop/warenkorb`, and a file's folder may
+  // hold a script.
   const isExact = group.some((member) => isHtml(member.one.miss) || isUncheckedFile(member));
   const widen = isExact ? (): string[] => [] : patternsLike;
   return patternsFor(wanted, others, route, isHarmless ? folderPatterns : widen);

@@ -15,7 +15,10 @@ const DIFFERENCES = ["compared", "cookie", "private", "no-store"];
 
 const PRICE =
   "Such visitors get no hits. A currency belongs in key.cookies instead, and a cookie that the origin never reads in ignoreCookies.";
-/** Traffic shows a nonce only by its header. The doctor requests a page twice, and so finds one in the body too. */
+/**
+ * A caveat for advice from real traffic, which reveals a nonce only if it is in a header. `doctor` fetches a page
+ * twice, so it also finds one in the body.
+ */
 const RUN_THE_DOCTOR =
   "A page with a nonce or a timestamp differs for every cookie: `npx meridian doctor --url PATH` can tell more.";
 
@@ -35,7 +38,9 @@ function changingNames(route: Route, misses: readonly RoutedMiss[], { traffic }:
   return suspects.filter((name) => !isDueToNonce(name));
 }
 
-/** A route once this advice is followed. `misses`: those of the route. */
+/**
+ * Returns the route, changed so that cookies which alter its pages bypass the cache. `misses` are the route's misses.
+ */
 export function withCookieBypass(route: Route, misses: readonly RoutedMiss[], evidence: Evidence): Route {
   const names = changingNames(route, misses, evidence);
   if (names.length === 0) return route;
@@ -53,7 +58,7 @@ export function changingCookiesAdvice(
   if (names.length === 0) return undefined;
   const steps = changeSteps(route, withCookieBypass(route, misses, evidence));
   const seen = [...new Set(having(misses, names).map(({ path }) => path))];
-  // A difference is remembered for longer than its miss.
+  // The misses that showed the difference may have been forgotten by now. Then name the route's paths.
   const paths = seen.length > 0 ? seen : (route.match.paths ?? ["/*"]);
   return {
     kind: "setting",

@@ -36,7 +36,7 @@ interface Evidence {
   readonly traffic?: { readonly saves?: readonly Save[] };
 }
 
-/** An observed write, with the route that would take it now, or purge for it. */
+/** An observed POST, PUT or the like, with the route that applies to it in the present configuration. */
 interface RoutedWrite extends Omit<Save, "route"> {
   readonly route: Route;
   readonly path: string;
@@ -49,7 +49,8 @@ function writesOf({ routes, traffic }: Evidence, ...kinds: Save["kind"][]): Rout
   return (traffic?.saves ?? []).flatMap((write) => {
     const { host, path } = partsOfUrl(write.url);
     if (!kinds.includes(write.kind) || path.includes("*")) return [];
-    // The routes may have changed since. The route that took the write shows its method and the conditions that it met.
+    // The configuration may have changed since the write. Its method and conditions are inferred from the route that
+    // handled it then.
     const taken = routes.find(({ name }) => name === write.route);
     const meets = (when: unknown): boolean => JSON.stringify(when) === JSON.stringify(taken?.match.when);
     const matches = writeMethodsOf(taken).map((method) => matchRoute(routes, { host, path, method, meets }));
@@ -74,11 +75,14 @@ export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWri
     if (ofGuests.has(url) || near.some((other) => ofGuests.has(other.url))) return true;
     const pages = guestsMisses(evidence).filter(({ host, miss }) => host === partsOfUrl(url).host && isHtml(miss));
     if (2 * pages.filter(({ miss }) => miss.setCookies.some(mayBeSession)).length <= pages.length) return false;
-    // This site gives most guests a session, so a cookie does not prove a login. A write then counts as an editor's
-    // only in a folder apart from the guests' pages.
+    // This site gives most guests a session, so a cookie does not prove a login. Count the write as an editor's only if
+    // it is in a folder without guests' pages, and no page in another folder sent it.
     return near.length > 0 || ["", ...pages.map((one) => firstFolderOf(one.path))].includes(firstFolderOf(path));
   }
-  /** Whether the owner keeps a write from purging: by an earlier route, or by conditions that public pages do not meet. */
+  /**
+   * Whether the configuration deliberately keeps this write from purging the site, by an earlier route or by a `when`
+   * condition.
+   */
   const isLeftOut = ({ url, route }: RoutedWrite): boolean =>
     isExempted(evidence.routes, route, url) ||
     (route.invalidation !== "site" &&
@@ -122,8 +126,8 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
     };
     const patterns = [...new Set(saves.flatMap(backOfficeOf))];
     const isWhole = (route.match.paths ?? ["/*"]).every(matcherOf(patterns));
-    // Writes by the public must not purge, so they get a route of their own. Logins and carts need none if the route is
-    // for the whole site, because only there does Meridian recognize them by their names.
+    // Visitors' writes, such as comments, must not purge the site, so they get a separate route. Logins and carts need
+    // none if the purging route covers `/*`, because there Meridian recognises them by name.
     const exceptions = writesOf(evidence, "public")
       .filter((one) => one.route === route && matcherOf(patterns)(one.path))
       .filter(({ url }) => !(patterns.includes("/*") && namesNoEdit(url)));

@@ -28,7 +28,6 @@ interface ComparedCookie {
 }
 
 export interface Evidence {
-  /** The routes in use. */
   readonly routes: readonly Route[];
   readonly misses: readonly ObservedMiss[];
   /** All observed requests, hits included. */
@@ -51,13 +50,16 @@ export interface Evidence {
   readonly isPurged: boolean;
 }
 
-/** The causes in `Cache-Status` that a comparison can have. */
+/** The causes of a miss that may mean that comparisons have not cleared the visitor's traits. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
 
 /** The condition of the route `pages` that earlier releases advised, as lower-case JSON. */
 const FOR_PAGES = '{"fields":{"accept":["text/html*"]}}';
 
-/** The present route of a URL. Beyond `FOR_PAGES`, the request meets only the `when` of the route where it was seen. */
+/**
+ * The route that a GET of `url` matches in the present configuration. The request is assumed to meet only the `when` of
+ * the route on which it was `seen`, and `FOR_PAGES` if it accepted HTML.
+ */
 export function routeOf(
   routes: readonly Route[],
   url: string,
@@ -90,7 +92,8 @@ export function routedMisses(evidence: Evidence): RoutedMiss[] {
   const isDevelopment = [...byPath.keys(), ...hitUrls].some(isOfDevelopment);
   const classified = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
-    // A cookie for each guest may belong to a CSRF token, so such a page counts as unshared until its body was read.
+    // A page that sets a cookie for each guest may have a CSRF token. Assume that it has one until its body has been
+    // read.
     const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
       form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
     const reasonOf = (one: RoutedMiss): Unshared | undefined =>
@@ -119,8 +122,8 @@ function completed(
   guestCookies: ReturnType<typeof guestCookiesOf>,
 ): RoutedMiss {
   const latestFirst = ofPath.map(({ miss }) => miss).sort((a, b) => b.lastAt - a.lastAt);
-  // If every visitor of this path already had `guest_id`, assume that it sets the cookie as other paths do. Not so for
-  // a page with a nonce: there the mere guess would lead to advice to change the origin.
+  // Whether this path sets the cookie for new visitors. If all its visitors already had the cookie, assume so, as other
+  // paths do. Do not guess for a page with a nonce, where that would lead to advice to change the origin.
   const isSetHere = (name: string): boolean =>
     latestFirst.find(({ cookies }) => !cookies.includes(name))?.setCookies.includes(name) ?? !one.miss.isUnsteady;
   const fillCookies = (guestCookies.get(kindOf(one)) ?? []).filter(isSetHere);
@@ -134,7 +137,7 @@ function completed(
 
 const steady = ({ miss: { isUnsteady: _, ...miss } }: RoutedMiss): Miss => miss;
 
-/** A 304 lacks the media type. */
+/** Gives a 304, which has no Content-Type, the type of a full response for the same path. */
 function withType(miss: Miss, ofPath: readonly Miss[]): Miss {
   if (miss.status !== 304) return miss;
   const whole = ofPath.find(({ status }) => status !== 304)?.fields ?? (miss.wants === "page" ? PAGE : {});

@@ -1,8 +1,9 @@
-// The check that all advice passes before it lets a route share more. It takes the private paths (private-paths.ts) out
-// of the change, by an earlier route with the present settings. It does the same for pages that were seen to be unsafe
-// for `ttl.pageSeconds`. Carts, accounts and forms with tokens need no exception from that TTL, which leaves them out.
-// Invariant: followed as printed, advice shares nothing more at such a path. If that needs more exceptions than fit a
-// screen, it is dropped.
+// Keeps advice from sharing private responses. Before advice lets a route share more, it adds an *exception*: an
+// earlier route that keeps the present settings for the private paths (private-paths.ts). Pages that were seen to be
+// unsafe for `ttl.pageSeconds` are excepted too. Carts, accounts and forms with tokens need no exception from that TTL,
+// which skips them anyway.
+// Invariant: advice, followed as printed, shares nothing more at a private path. If it needs too many exceptions to
+// print, it is dropped.
 
 import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
@@ -19,7 +20,7 @@ import { additionSteps, freeName } from "./route-steps.ts";
 /** What a piece of advice does to a route. */
 export interface RouteChange {
   readonly route: Route;
-  /** The route afterwards, or a new one before it. */
+  /** The changed route, or a new route that is inserted before `route`. */
   readonly target: Route;
   /** The misses that the change is for. */
   readonly misses: readonly RoutedMiss[];
@@ -34,8 +35,8 @@ function sharingSettingsOf({ route, target }: RouteChange): string[] {
 }
 
 /**
- * The step that must precede a change, if it needs one. Undefined if the change cannot be advised. `ofRoute`: all misses
- * of the route. `names`: the route names that are taken.
+ * The steps that add an earlier route to exempt private paths from `change`. Empty if none is needed, and undefined if
+ * the change cannot be advised. `ofRoute`: all misses of the route. `names`: the route names in use.
  */
 export function exceptionSteps(
   change: RouteChange,
@@ -52,9 +53,10 @@ export function exceptionSteps(
     if (routeOf(evidence.routes, url, { route: route.name }) !== route) return false;
     if (target.match.paths !== undefined && !matcherOf(target.match.paths)(path)) return false;
     if (isForPages && settings.length === 1 && hasUnsharedName(path)) return false;
-    // Sites have many permanent redirects, as for a slash. They are taken out of a new route, and of `sameForAll`.
+    // Permanent redirects, as for a missing slash, are common. Exempt them only from a new route and from `sameForAll`.
     if (kind === "moved") return target.name !== route.name || settings.includes("sameForAll");
-    // Advice is for such a path only if its origin changes too, and then the origin decides what is shared.
+    // A path that only members have requested needs no exception if the advice is for that path. The origin must then
+    // change too, and so decides what is shared.
     return kind !== "members" || !wanted.includes(path);
   };
   // A route would read a `*` in a path as a pattern.
@@ -62,10 +64,11 @@ export function exceptionSteps(
   const pages = isForPages ? unsafePages(route, ofRoute, evidence) : [];
   const listOf = (some: readonly PrivatePath[], spared: readonly string[]): string[] =>
     shortened([...new Set([...pages, ...some.map(({ path }) => path)].map(coveringMask))], spared, route);
-  // `pageSeconds` and `key` store no refusal or redirect. So paths that have had nothing else must not cost this advice.
+  // Changes to `pageSeconds` or `key` cache no refusal or redirect. So paths that only ever returned those need not be
+  // exempted.
   const storesNoRefusal = settings.every((name) => name === "key" || (name === "ttl" && isForPages));
   const isNeeded = ({ hasContent }: PrivatePath): boolean => hasContent || !storesNoRefusal;
-  // Other advice may be for any public path, and a pattern here would hide its route.
+  // The exception's patterns should spare public paths: they would hide a route that other advice adds for those.
   const publicPaths = ofRoute.flatMap(({ path, unshared }) => (unshared === undefined ? path : []));
   const listed = found.filter((one) => isNeeded(one) || !wanted.some(matcherOf([coveringMask(one.path)])));
   const all = listOf(listed, [...wanted, ...publicPaths]);
@@ -74,7 +77,8 @@ export function exceptionSteps(
   if (!fitsScreen(paths) || wanted.every(matcherOf(paths))) return undefined;
   const name = freeName(isForPages ? "uncached" : "unchanged", names);
   names.add(name);
-  // The advice against wrong pages changes only the present route, and these paths need it most.
+  // The advice to set `bypassCookies` (changing-cookies.ts) changes only the existing route. The exception needs those
+  // cookies too.
   const present = withCookieBypass(route, ofRoute, evidence);
   return routeAddition(route, { ...present, name, match: { ...route.match, paths, methods: ["GET"] } }, true);
 }
@@ -86,10 +90,10 @@ interface Addition {
   readonly isException: boolean;
 }
 
-/** The route that a step adds. Steps are sent to clients as they are, so they cannot carry it. */
+/** The route that each step adds. It is no property of the step, because steps are sent to API clients unchanged. */
 const additionOf = new WeakMap<AdviceStep, Addition>();
 
-/** The steps that add a route before `route`. It makes a later exception for its paths needless. */
+/** The steps that insert `added` before `route`. Records the addition for `withoutRepeatedExceptions`. */
 export function routeAddition(route: Route, added: Route, isException = false): AdviceStep[] | undefined {
   const steps = additionSteps(route, added);
   const addition = { route, name: added.name, paths: added.match.paths ?? [], isException };
@@ -98,8 +102,9 @@ export function routeAddition(route: Route, added: Route, isException = false): 
 }
 
 /**
- * An unreachable route would be invalid. So this replaces an exception by a reference to an earlier route for its paths.
- * It also leaves out advice whose own route an earlier exception hides. That advice returns for the exception's route.
+ * Keeps the pieces of advice from adding unreachable routes, which would be invalid. An exception whose paths an
+ * earlier piece covers becomes a reference to that piece's route. Advice whose new route an earlier exception would
+ * hide is dropped; it reappears once the exception is configured.
  */
 export function withoutRepeatedExceptions(all: readonly Advice[]): Advice[] {
   const printed: Addition[] = [];

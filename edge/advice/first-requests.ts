@@ -1,6 +1,7 @@
-// Advice for a route on which first requests for files cost much: the origin sends each file for a scout, and again for
-// its fill. Traffic cannot show that an origin sends everybody the same response. So the advice names that condition,
-// its lines are comments, and a tool's probes never lead to it.
+// Advises `sameForAll` for a route with many first requests for files. Without it, the origin sends each new file
+// twice: for the scout and for the fill. Traffic cannot prove that the origin sends everybody the same file. So the
+// advice states that condition, and prints its lines commented out. It rests only on real traffic, never on a tool's
+// probes.
 
 import { MiB } from "../../config/runtime/units.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
@@ -16,13 +17,16 @@ import { privatePathsOf } from "./private-paths.ts";
 import type { DraftAdvice } from "./remedies.ts";
 import { additionSteps, asComments, changeSteps, freeName, nameFor } from "./route-steps.ts";
 
-/** First requests cost much from this share of all on, if they are more or larger than those of a cold page. */
+/**
+ * First requests are worth advice if they are this `share` of all requests, and also reach `requests` or `bytes`. The
+ * last two exclude the load of one cold page.
+ */
 const COSTLY = { share: 0.2, requests: 60, bytes: 16 * MiB };
 const FIRST_CAUSES = ["new", "scout", "query"];
 const CONDITION =
   "Only if the origin sends these files to everybody alike, whatever their login, uncomment the lines below.";
 
-/** `ofRoute`: all misses of one route. `names`: the route names that are taken. */
+/** The advice to set `sameForAll`, if any. `ofRoute`: all misses of one route. `names`: the route names in use. */
 export function firstRequestsAdvice(
   ofRoute: readonly RoutedMiss[],
   evidence: Evidence,
@@ -35,7 +39,8 @@ export function firstRequestsAdvice(
   const hitPages = evidence.hitUrls.filter((url) => !namesFile(url) && routeOf(evidence.routes, url) === route);
   const others = [
     ...ofRoute.filter((one) => !isForEverybody(one, evidence)).map(({ path }) => path),
-    // A private file may have neighbours that nobody has requested yet, so its folder is left out. A moved one is no such sign.
+    // Keep patterns off the folder of a private file, which may hold others that nobody has requested yet. A permanent
+    // redirect is no sign of that.
     ...privatePathsOf(evidence).flatMap(({ url, path, kind }) =>
       kind !== "moved" && routeOf(evidence.routes, url, { route: route.name }) === route ? path : [],
     ),
@@ -72,8 +77,9 @@ const sumOf = (misses: readonly RoutedMiss[], amountOf: (one: RoutedMiss) => num
   misses.reduce((sum, one) => sum + amountOf(one), 0);
 
 /**
- * A comparison that has shown no difference says nothing against a file, and `doctor` starts some. No list has the
- * results for credentials, so such a comparison may have shown one.
+ * Whether a miss is for a file that all visitors seem to get alike. A comparison counts against that only if one of its
+ * cookies has changed a response, or if it had a credential, whose results are not recorded. `doctor` causes harmless
+ * ones.
  */
 function isForEverybody(one: RoutedMiss, { traffic }: Evidence): boolean {
   const { cause, cookies, withheld } = one.miss;
@@ -87,7 +93,10 @@ const isSharedFile = (one: RoutedMiss): boolean =>
   one.unshared === undefined &&
   forecastOf({ ...one, miss: one.miss.cause === "stale" ? { ...one.miss, cause: "new" } : one.miss }).kind === "hit";
 
-/** Another site's request needs a scout in any case, and a route would read a `*` in a path as a pattern. */
+/**
+ * Whether a miss is a first request for a public file. Cross-origin requests are excluded, because they need a scout
+ * anyway. So are paths with `*`, which a route would read as a pattern.
+ */
 const isFirstForFile = (one: RoutedMiss): boolean =>
   FIRST_CAUSES.includes(one.miss.cause) &&
   !one.miss.withheld.includes("origin") &&
@@ -97,7 +106,7 @@ const isFirstForFile = (one: RoutedMiss): boolean =>
 function costsMuch(firsts: readonly RoutedMiss[], evidence: Evidence): boolean {
   const requests = sumOf(firsts, (one) => one.requests);
   if (evidence.traffic === undefined || requests < COSTLY.share * evidence.requests) return false;
-  // A file that is requested once is sent once.
+  // Nothing can be saved if each file was requested only once.
   const isRepeated = [...Map.groupBy(firsts, ({ miss }) => miss.url)].some(
     ([url, same]) => sumOf(same, ({ counted }) => counted) > 1 || evidence.hitUrls.includes(url),
   );

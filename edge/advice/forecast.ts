@@ -24,10 +24,10 @@ import { requestOf, responseOf } from "./miss.ts";
 
 /** A longer lifetime is advised only if the present one is shorter than this. */
 const SHORT_LIFE_MILLIS = 60_000;
-/** Far above all lifetimes that a forecast tells apart. */
+/** The retention time that forecasts assume. It is far above any TTL that matters to them. */
 const RETENTION_SECONDS = 86_400;
 
-/** Why a lifetime might do harm. hazards.ts finds the reason, and withheld.ts has each as a sentence. */
+/** Why caching a response might do harm. hazards.ts finds the reason, and withheld.ts explains it to users. */
 export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away" | "private";
 
 /** A miss on its present route, with what other observations add to it. */
@@ -35,12 +35,14 @@ export interface RoutedMiss {
   readonly miss: Miss;
   readonly route: Route;
   readonly path: string;
-  /** The estimated requests that it stands for, and how many of them were certainly for this URL. */
+  /**
+   * `requests` estimates how many requests had this miss. `counted` is how many of them were certainly for this URL.
+   */
   readonly requests: number;
   readonly counted: number;
   /** The cookies that the origin sets for a fill, which has none. */
   readonly fillCookies: readonly string[];
-  /** How many of its bodies were read, with a form's token and without. */
+  /** How many response bodies were searched: `token` had a form's token, and `plain` had none. */
   readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;
   /** Why sharing its response might do harm. */
   readonly unshared?: Unshared | undefined;

@@ -6,7 +6,7 @@ import { AGREEING_VALUES } from "../sharing/comparisons.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 
-/** Counts are halved every ten minutes, so they stand for about this long. */
+/** The period that request counts roughly represent, given that they are halved every ten minutes. */
 const COUNTED_MILLIS = 900_000;
 
 /** A new URL costs a scout, and a fill. */
@@ -15,7 +15,10 @@ const FIRST_MISSES = 2;
 /** Misses by which the cache learns about a URL, or about a cookie. */
 const LEARNING = ["new", "scout", "compared"];
 
-/** Adds the scouts and comparisons of the same paths. `wonBy` subtracts those, so they must be counted first. */
+/**
+ * Returns `misses` plus the scouts and comparisons for the same paths. `wonBy` subtracts that cost, so its input must
+ * include it.
+ */
 export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly RoutedMiss[]): RoutedMiss[] {
   const paths = new Set(misses.map(({ path }) => path));
   const learning = ofRoute.filter(
@@ -24,7 +27,10 @@ export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly Ro
   return [...misses, ...learning.map((one) => ({ ...one, isDoubted: false }))];
 }
 
-/** The requests of these misses that would be hits. `urls`: whether they are cached already, for other visitors. */
+/**
+ * Estimates how many requests of these misses would become hits. `urls` says whether the URLs are already cached for
+ * other visitors.
+ */
 export function wonBy(misses: readonly RoutedMiss[], urls: "new" | "cached", { traffic }: Evidence): number {
   const hits = misses.flatMap((one) => {
     const forecast = forecastOf(one);

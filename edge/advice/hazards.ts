@@ -1,6 +1,6 @@
-// Finds paths for which a lifetime would do harm: data that visitors write and read back, such as /api/comments, pages
-// with a form's token, and paths that turn guests away. Observed requests decide. Names such as /cart are a second
-// defence. In doubt a path gets no lifetime, because less advice is better than harmful advice.
+// Finds *hazards*, that is, signs that caching a path would do harm: data that visitors write and read back, such as
+// /api/comments, pages with a form's token, and paths that refuse or redirect guests. Observed requests decide. Names
+// such as /cart are a second defence. In doubt a path gets no TTL, because less advice is better than harmful advice.
 
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
@@ -14,11 +14,13 @@ import { type CompletedRequest, isWrite } from "../request/edits.ts";
 import type { RoutedMiss, Unshared } from "./forecast.ts";
 import { acceptanceOf, isHtml, isRendered, withoutQuery } from "./miss.ts";
 
-/** An asset's file name is ignored: `status.svg` and `cart.js` are the same for everybody. */
+/**
+ * Matches an asset's file name, which is ignored when paths are judged by name: `cart.js` is the same for everybody.
+ */
 const ASSET_NAME = /\/(?!captcha)[^/]*$/i;
 /** Headers such as `X-Cart-Id`, by which a script says whose data it wants. */
 const OWNER_HEADER = /(?<!request|trace|correlation|span|cf|app|application)-id$/;
-/** One GraphQL endpoint serves both the catalogue and the cart. */
+/** Matches a GraphQL URL. Those get no TTL, because one endpoint serves both the catalogue and the cart. */
 const GRAPHQL = /graphql|[?&](?:query|operationName|extensions)=/i;
 
 /** What the development servers of Vite, webpack, Next.js and others add to a page. */
@@ -28,13 +30,15 @@ const DEVELOPMENT_PATH =
 /** Whether a URL shows that its site is a development server. */
 export const isOfDevelopment = (url: string): boolean => DEVELOPMENT_PATH.test(partsOfUrl(url).path);
 
-/** Whether names and headers say that a response belongs to one visitor or to one moment, and how. */
+/**
+ * Why a response seems personal or momentary, judging only by its URL, status and headers. Undefined if it does not.
+ */
 export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">): Unshared | undefined {
   const named = miss.wants === "asset" && !isRendered(miss) ? path.replace(ASSET_NAME, "/") : path;
   if (hasUnsharedName(named)) return "name";
   if (!isRendered(miss) || isHtml(miss)) return undefined;
   const { "content-type": type = "", "cache-control": control = "" } = miss.fields;
-  // JSON is not searched for tokens, so its `no-store` is believed. A 204 may be what a guest gets for a "who am I?"
+  // JSON is not searched for tokens, so respect its `no-store`. A 204 may be a guest's response to a "who am I?"
   // request.
   const isMomentary = /json/i.test(type) && /no-store/i.test(control);
   const isOwn = miss.withheld.some((name) => OWNER_HEADER.test(name));
@@ -50,15 +54,14 @@ const PREFIX =
 export function resourceOf(url: string): string {
   const { path } = partsOfUrl(url);
   const prefix = PREFIX.exec(path)?.[0] ?? "";
-  // In `/blog/xmlrpc.php`, the folder is the whole site.
+  // A PHP script keeps its whole path: the folder of `/blog/xmlrpc.php` would stand for the whole site.
   const name = /^.*\.php|^\/\.?[^/.]*/.exec(path.slice(prefix.length))?.[0] ?? "";
   return listed(withTarget(url, prefix + name));
 }
 
-/** A URL as the lists of hazards have it. */
+/** A URL in the form in which hazards are recorded: without its query, and truncated. */
 export const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHARACTERS);
 
-/** Whether one of these headers is a credential. */
 export const hasCredential = (names: readonly string[]): boolean =>
   names.some((name) => kindOfHeader(name) === "credential");
 
@@ -80,7 +83,10 @@ export function updatesItsPage(completed: CompletedRequest): boolean {
   return method === "POST" && route.invalidation !== "never" && (page === own || page === next);
 }
 
-/** The hazards that a successful POST, PUT or the like shows. Beacons have none, and logins or carts none for pages. */
+/**
+ * The hazards that a successful POST, PUT or the like reveals. A beacon yields none. A login or a cart yields a
+ * `member-write`, which does not keep pages from being cached.
+ */
 export function writesIn(completed: CompletedRequest): Hazard[] {
   const { method, url, route, request, response } = completed;
   if (!isWrite(completed) || updatesItsPage(completed)) return [];
@@ -96,7 +102,10 @@ export function writesIn(completed: CompletedRequest): Hazard[] {
   return page.startsWith(home) ? [write, { kind: "editor", url: listed(page) }] : [write];
 }
 
-/** The hazard that a refused or redirected GET shows. One with a credential says nothing about guests. */
+/**
+ * The hazard to record for a refused or redirected GET. None if the request had a credential, because that says nothing
+ * about guests.
+ */
 export function refusalsIn({
   method,
   url,
@@ -121,7 +130,10 @@ export const REFUSALS = new Map<number, Hazard["kind"]>([
 /** Whether a request had neither a cookie that may matter nor a credential. */
 export const isGuest = (miss: Miss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
-/** Returns a test for a write that concerns a miss. `savedUrls`: those of editors' saves, which purge what they change. */
+/**
+ * Returns a function that gives `written` for a miss whose resource visitors write to. `savedUrls` are where editors
+ * save; members' writes there do not count, because they purge what they change.
+ */
 export function writeTest(
   hazards: readonly Hazard[],
   savedUrls: readonly string[],
@@ -135,13 +147,14 @@ export function writeTest(
         case "create":
           return url === resource;
         case "member-write":
-          // Members get their pages from the origin, but their scripts may read without the login.
+          // Members' writes endanger only data. Their pages bypass the cache, but their scripts may fetch data without
+          // the login.
           return url === resource && !isHtml(miss) && !saved.has(resource);
         case "editor":
           return url === own;
         case "denial":
         case "redirect":
-          // private-paths.ts classifies these.
+          // private-paths.ts handles denials and redirects.
           return false;
       }
     };
@@ -149,7 +162,10 @@ export function writeTest(
   };
 }
 
-/** Whether most bodies of a path had a token. Guests' count first, because members often have one for logging out. */
+/**
+ * Whether most of a path's searched bodies had a form's token; `unread` if none was searched. Guests' pages decide if
+ * there are any, because members' pages often have a token for logging out.
+ */
 export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {
   for (const misses of [ofPath.filter(({ miss }) => isGuest(miss)), ofPath]) {
     const count = (kind: "token" | "plain"): number => misses.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);

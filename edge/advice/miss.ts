@@ -23,10 +23,10 @@ import { visitorOf } from "../sharing/visitor.ts";
 
 /** A longer value of a query parameter is replaced by its hash. */
 const PARAMETER_CHARACTERS = 24;
-/** Names in each list of a miss. */
+/** The most names in each of a miss's lists of cookies and headers. */
 const MAX_NAMES = 24;
 
-/** Headers whose values differ between responses that are cached alike. */
+/** Headers such as Date and ETag, whose values are ignored when two misses' caching headers are compared. */
 const DATED_HEADERS = [
   "date",
   "expires",
@@ -40,7 +40,7 @@ const CACHING_HEADERS = ["cache-control", "pragma", "vary", "content-type", "acc
 
 /** A GET or HEAD on a route, with the origin's response. */
 export interface Exchange {
-  /** Normalized. */
+  /** The normalized URL. */
   readonly url: string;
   readonly route: Route;
   readonly request: Iterable<HeaderLine>;
@@ -117,7 +117,10 @@ const shortUrl = (url: string, route: Route): string =>
 export const cachingOf = ({ fields: headers, setCookies }: Miss): string =>
   JSON.stringify([Object.entries(headers).filter(([name]) => !DATED_HEADERS.includes(name)), setCookies]);
 
-/** Equal for misses that are alike. */
+/**
+ * A hash that groups similar misses: those with the same URL, route, cause, kind of request, status and caching
+ * headers.
+ */
 export const nameOfMiss = (miss: Miss): string =>
   shortHash(
     JSON.stringify([miss.url, miss.route, miss.cause, miss.wants, miss.cookies, miss.withheld, miss.variant]) +

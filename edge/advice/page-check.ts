@@ -1,6 +1,8 @@
-// Keeps advice from undoing the check of `pageSeconds`, the only TTL that searches a page for a form's token. Advice
-// copies a route's other settings, and some of them would cache the pages that `pageSeconds` leaves out.
-// Invariant: advice never puts `pageSeconds` and such a TTL on one route, and its price names what it removes.
+// `pageSeconds` is the only TTL that searches a page for a form's token, and refuses to cache it if it has one. Other
+// TTLs on the same route, such as `defaultSeconds`, would cache that page anyway. This file removes such conflicts from
+// advice.
+// Invariant: advice never puts `pageSeconds` and a conflicting TTL on one route, and it tells the user which TTL it
+// removes.
 
 import type { Route } from "../../config/schema/schema.ts";
 import type { Evidence } from "./evidence.ts";
@@ -54,11 +56,14 @@ export function removalPrice(ttl: Ttl, setting: LifetimeSetting): string {
   return ` The route loses ${removed.join(" and ")}, which would cache pages with a form's token. If JSON, feeds or files need that, give them a copy of the route first.`;
 }
 
-/** Whether `pageSeconds` covers another response at the path of a miss that is no page. A route cannot tell them apart. */
+/**
+ * Whether the path of a non-HTML miss also serves a page that `pageSeconds` caches. A route cannot tell the two apart.
+ */
 export function isAlsoPage({ miss, route }: RoutedMiss, { misses, hitUrls }: Evidence): boolean {
   if (route.ttl.pageSeconds === undefined || isHtml(miss)) return false;
   const isHere = (url: string): boolean => withoutQuery(url) === withoutQuery(miss.url);
-  // Hits name no type. They are a page's, unless the response has a short TTL of its own.
+  // Hits are recorded without a media type. Assume that they were for a page, unless this response has a max-age and so
+  // can be a hit itself.
   const hasOwnHits = Object.values(miss.fields).some((value) => /max-?age=0*[1-9]/i.test(value));
   return (!hasOwnHits && hitUrls.some(isHere)) || misses.some((other) => isHtml(other.miss) && isHere(other.miss.url));
 }

@@ -13,7 +13,7 @@ const PATHS_OF_A_PATTERN = 2;
 /** The most single paths in a list, and the most entries of all kinds. Each may take a line of the screen. */
 const MAX_SINGLE_PATHS = 10;
 const MAX_ENTRIES = 20;
-/** Outer folders are tried from this depth upwards. */
+/** The deepest folder level that is tried when paths are merged into patterns. Shallower levels follow. */
 const MAX_DEPTH = 6;
 
 /** Whether a path matches one of the patterns, as it would in a route. */
@@ -28,14 +28,19 @@ export const firstFolderOf = (path: string): string => /^\/[^/]+(?=\/.)/.exec(pa
 /** Matches a path that ends in `7`, `7.json`, `7-green-tea`, a mask, a UUID or `p35zbATmP9`, and not in `v2` or `tea-500g`. */
 const ENDS_IN_ID = /\/(?:\u2026|\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
 
-/** The patterns for a path and those like it; none if it stands only for itself. */
+/**
+ * The folder's pattern for a file or a path that ends in an id: `/api/teas/*` for `/api/teas/7`. Empty for any other
+ * path.
+ */
 export const patternsLike = (path: string): string[] =>
   namesFile(path) || ENDS_IN_ID.test(path) ? folderPatterns(path) : [];
 
 /** The pattern for a path's whole folder, unless that is the site. */
 export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(path)?.map((one) => `${one}*`) ?? [];
 
-/** A pattern that covers all that a masked path may stand for. Other paths stay. */
+/**
+ * Turns a path with a masked (hidden) part into a pattern: `/reset/…` becomes `/reset/*`. Other paths are unchanged.
+ */
 export const coveringMask = (path: string): string => path.replace(new RegExp(`${MASK}.*`), "*");
 
 /** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. They may not fit a screen. */
@@ -46,7 +51,7 @@ export function patternsFor(
   widen: (path: string) => string[] = patternsLike,
 ): string[] {
   const all = [...Map.groupBy(wanted, (path) => widen(path)[0] ?? path).values()].flatMap((alike) => {
-    // A masked path stands for many, and no route can name it.
+    // A path with a masked (hidden) part, such as `/reset/…`, cannot be listed in a route.
     const whole = alike.filter((path) => !path.includes(MASK));
     const patterns =
       alike.length < PATHS_OF_A_PATTERN && whole.length > 0
@@ -57,13 +62,14 @@ export function patternsFor(
   });
   const isCovered = matcherOf(all.filter((one) => one.endsWith("*")));
   const narrow = all.filter((one) => one.endsWith("*") || !isCovered(one));
-  // The TTL for data covers every response, and the folder above `/api/teas/7` may hold a cart.
+  // Do not widen data paths further: their TTL applies to every response, and the folder above `/api/teas/7` may hold a
+  // cart.
   const data = widen === patternsLike ? wanted.filter((path) => !namesFile(path)) : [];
   const mayWiden = (entry: string): boolean =>
     (isPattern(entry) || widen(entry).length > 0 || isLooseFile(entry)) && !data.some(matcherOf([entry]));
   return shortened(narrow, others, route, mayWiden);
 
-  /** A file at the top has no folder, but a type. */
+  /** Whether a path is a file that a pattern such as `*.png` may cover, even if it is in no folder. */
   function isLooseFile(path: string): boolean {
     return namesFile(path) && widen(`/folder${path}`).length > 0;
   }
@@ -75,11 +81,14 @@ const isPattern = (entry: string): boolean => entry.includes("*");
 export const fitsScreen = (entries: readonly string[]): boolean =>
   entries.length <= MAX_ENTRIES && entries.filter((entry) => !isPattern(entry)).length <= MAX_SINGLE_PATHS;
 
-/** The list if it fits a screen, or else its folders and types. Empty if those do not fit either. */
+/**
+ * The entries if they are few enough to print, or else only the patterns among them. Empty if those are too many as
+ * well.
+ */
 export const printable = (entries: readonly string[]): string[] =>
   [[...entries], entries.filter(isPattern)].find(fitsScreen) ?? [];
 
-/** The list without the single paths that are too many. Those that stay have more requests than any that goes. */
+/** Keeps all patterns, and at most `MAX_SINGLE_PATHS` single paths: those with the most requests. */
 export function withBusiestPaths(
   entries: readonly string[],
   misses: readonly { readonly path: string; readonly requests: number }[],
@@ -97,7 +106,10 @@ const folderAt = (depth: number): Widening => {
   return (entry) => folder.exec(entry)?.[0].concat("*");
 };
 
-/** The narrowest first: outer folders, hidden files such as `/.env`, and types. */
+/**
+ * The ways to widen a path into a pattern, narrowest first: outer folders, `/.*` for hidden files, and extensions such
+ * as `*.png`.
+ */
 const WIDENINGS: readonly Widening[] = [
   ...Array.from({ length: MAX_DEPTH }, (_, index) => folderAt(MAX_DEPTH - index)),
   (entry) => (entry.startsWith("/.") ? "/.*" : undefined),

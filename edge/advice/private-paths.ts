@@ -29,7 +29,6 @@ export interface PrivatePath {
 /** Whether a response has content, or confirms it. */
 export const isSuccess = ({ status }: Miss): boolean => status < 300 || status === 304;
 
-/** Whether a response is a permanent redirect. */
 export const isMoved = ({ status }: Miss): boolean => status === 301 || status === 308;
 
 const isRedirect = (miss: Miss): boolean => isMoved(miss) || REFUSALS.get(miss.status) === "redirect";
@@ -61,7 +60,10 @@ export const privatePathsOf = memoizedFor((evidence: Observations): readonly Pri
   });
 });
 
-/** `counted`: the path's hazards, which are remembered for longer than its misses. */
+/**
+ * Classifies a path by its refusals and redirects; undefined if none counts. `counted` are the path's hazards, which
+ * outlast its misses.
+ */
 function refusalAt(ofPath: readonly Miss[], counted: readonly Hazard[]): PrivatePath["kind"] | undefined {
   if (counted.some(({ kind }) => kind === "denial") || ofPath.some(({ status }) => REFUSALS.get(status) === "denial"))
     return "turned-away";
@@ -92,7 +94,10 @@ function privacyAt(
   return hasHits || closed.length < served.length ? "private" : "members";
 }
 
-/** Most sites send every page of a member as private. A known login gets its pages from the origin under any TTL. */
+/**
+ * Whether a miss is a page for a logged-in visitor. Its `private` says nothing about the path: most sites send it to
+ * all members, who bypass the cache anyway.
+ */
 const isLoginsPage = (miss: Miss, route: Route): boolean =>
   isHtml(miss) &&
   (hasCredential(miss.withheld) || miss.cookies.some((name) => roleOf({ name, value: "1" }, route) === "session"));

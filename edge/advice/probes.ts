@@ -20,7 +20,7 @@ export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedM
   readonly isUnsteady?: boolean | undefined;
   /** What `hasFormToken` (form-token.ts) says of its body, if that is HTML. */
   readonly hasFormToken?: boolean | undefined;
-  /** It only shows which cookies a new visitor gets, and counts as no request. */
+  /** The probe only finds out which cookies a new visitor gets, and is not counted as a request. */
   readonly isFirstVisit?: boolean | undefined;
   /** The response came through Meridian, so the route's rules may have changed its headers. */
   readonly isDelivered?: boolean | undefined;
@@ -35,7 +35,7 @@ function hidesCaching({ actions }: Route): boolean {
 
 export interface ProbedSite {
   readonly routes: readonly Route[];
-  /** Whether a program is known to purge it. */
+  /** Whether a program is known to purge the site. */
   readonly isPurged: boolean;
   /** What a running CDN knows from visitors' requests: the response of `/v1/top`. */
   readonly traffic?:

@@ -28,9 +28,9 @@ import { campaignParametersIn, lacksStrongTag, type RoutedMiss } from "./forecas
 import { isHtml, isRendered, mayBeSession, responseOf, withoutQuery } from "./miss.ts";
 import { coversAllTypes, isAlsoPage, type LifetimeSetting, removalPrice, withoutConflicts } from "./page-check.ts";
 
-/** Short enough for a site that does not purge. */
+/** The TTL that advice suggests. It is short enough for a site that does not purge. */
 const LIFETIME_SECONDS = 300;
-/** So long, an expired page is served while it is refreshed. */
+/** The advised `pageStaleSeconds`: how long an expired page may be served while it is refreshed. */
 const PAGE_STALE_SECONDS = 3600;
 
 /** The misses that one piece of advice is about. They have one route. */
@@ -40,28 +40,31 @@ export type Misses = readonly [RoutedMiss, ...RoutedMiss[]];
 export interface DraftAdvice
   extends Pick<Advice, "kind" | "finding" | "steps" | "price" | "withheld" | "isUpperBound"> {
   readonly misses: Misses;
-  /** The requests that it wins, or that are at stake. */
+  /** How many requests the advice would turn into hits. For a check, how many are affected. */
   readonly requests: number;
-  /** It gives pages or data a lifetime, so they need a way to become new. */
+  /** Whether the advice gives pages or data a TTL, so that the site needs a way to purge them. */
   readonly cachesPages?: boolean;
 }
 
 interface Common {
   readonly fits: (one: RoutedMiss, evidence: Evidence) => boolean;
-  /** What is wrong, as a clause. */
+  /** Describes the problem for users, such as "the origin sends no TTL". */
   readonly finding: (misses: Misses, evidence: Evidence) => string | undefined;
-  /** It shares responses that the origin has not offered to share. */
+  /** Set if the remedy caches responses that the origin has not marked as cacheable. */
   readonly shares?: true;
-  /** Its forecast assumes something that no request has shown, so the gain may be smaller. */
+  /** Set if the forecast rests on an unobserved assumption, so that the real gain may be smaller. */
   readonly isUpperBound?: true;
   readonly price?: (misses: Misses, evidence: Evidence) => string | undefined;
 }
 
 export interface SettingRemedy extends Common {
   readonly kind: "setting";
-  /** `route`: it suits all paths of the route. The others need a route of their own. */
+  /**
+   * Where the setting goes. `route`: on the existing route, for all its paths. `paths` and `lifetime` (a TTL): on a new
+   * route for the affected paths.
+   */
   readonly extent: "route" | "paths" | "lifetime";
-  /** The members of `route` that it replaces. */
+  /** Returns the settings of `route` that the remedy changes, with their new values. */
   readonly settings: (route: Route, misses: Misses, evidence: Evidence) => Partial<Route>;
 }
 
@@ -98,7 +101,7 @@ const partOf = ({ miss }: RoutedMiss): ReturnType<typeof streamPartOf> =>
 /** A stream's segment that was written within this time may belong to a live broadcast. */
 const LIVE_MILLIS = 3_600_000;
 
-/** With a lifetime, a live stream would stand still, or mix two broadcasts. */
+/** Whether a response may belong to a live stream. With a TTL, the stream would stall, or mix two broadcasts. */
 function mayBeLive(one: RoutedMiss): boolean {
   const { fields: headers, lastAt } = one.miss;
   const isOld = lastAt - (parseHttpDate(headers["last-modified"]) ?? lastAt) > LIVE_MILLIS;
@@ -112,19 +115,28 @@ export function isFeed({ miss, path }: RoutedMiss): boolean {
   return isRendered(miss) && !isHtml(miss) && looksLikeFeed;
 }
 
-/** Whether only the owner can tell if a response is live, like a health check. It is neither a page, a feed nor a file. */
+/**
+ * Whether a response is data other than a page, a feed or a file. Only the site's owner knows whether it must be live,
+ * like a health check.
+ */
 export const mayBeLiveData = (one: RoutedMiss): boolean => isRendered(one.miss) && !isHtml(one.miss) && !isFeed(one);
 
 const holdsAsset = (miss: Miss): boolean => isAsset(responseOf(miss, []));
 
-/** Whether a response has only a file's type, like a captcha, while the site's files have validators or a lifetime. */
+/**
+ * Whether an apparent file may be generated, like a captcha: it has no validator or TTL, although the site's other
+ * files do.
+ */
 export function isUnlikeAssets({ miss, route }: RoutedMiss, { misses, hitUrls, routes }: Evidence): boolean {
   if (isRendered(miss) || holdsAsset(miss) || "last-modified" in miss.fields) return false;
   const hasCachedFiles = hitUrls.some(namesFile) && routes.every(({ ttl }) => ttl.fileSeconds === undefined);
   return route.ttl.assetSeconds !== undefined || hasCachedFiles || misses.some((other) => holdsAsset(other.miss));
 }
 
-/** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
+/**
+ * Whether the origin deliberately prevents caching: by Meridian-CDN-Cache-Control, or for visitors with cookies while
+ * others get hits.
+ */
 const isExcludedByOrigin = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_HEADER] ?? "") ||
   (miss.cookies.length > 0 &&
@@ -162,7 +174,7 @@ function lifetimeHeader(one: RoutedMiss): string | undefined {
 
 const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no TTL"}`;
 
-/** How old responses can be, and who shares them. */
+/** The warning that accompanies a new TTL: how old responses can be, and who shares them. */
 function lifetimePrice(misses: Misses, seconds = LIFETIME_SECONDS, stale = ""): string {
   const age = `${seconds === LIFETIME_SECONDS ? "five minutes" : `${seconds} seconds`} old${stale}`;
   const what = isHtml(misses[0].miss) ? "Pages" : isRendered(misses[0].miss) ? "Responses" : "Files";
@@ -173,7 +185,10 @@ function lifetimePrice(misses: Misses, seconds = LIFETIME_SECONDS, stale = ""): 
   return `${what} can be ${age}. All countries and devices get the same ${what === "Pages" ? "page" : "one"}.${nonce}${stream}`;
 }
 
-/** The lifetime that the owner has given to the route's other responses of this kind. A new setting would replace it. */
+/**
+ * The TTL that the route already sets for responses of this kind, if any. Advice reuses the value, because its new
+ * setting would override it.
+ */
 function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidence): number | undefined {
   const { byStatus, defaultSeconds, fileSeconds, assetSeconds } = route.ttl;
   const isPageFile = (other: Miss): boolean =>
@@ -189,14 +204,20 @@ function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidenc
   );
 }
 
-/** No other setting may cache a page that `pageSeconds` leaves out. Only a short lifetime of the origin's is replaced. */
+/**
+ * Whether `setting` is the right TTL for a miss. A page gets `pageSeconds`, which checks for form tokens, or
+ * `edgeSeconds` if the origin already sends a max-age. Other responses never get `pageSeconds`.
+ */
 function suits(setting: LifetimeSetting, one: RoutedMiss): boolean {
   if (!isHtml(one.miss)) return setting !== "pageSeconds";
   return setting === (/max-?age=0*[1-9]/i.test(lifetimeHeader(one) ?? "") ? "edgeSeconds" : "pageSeconds");
 }
 
 function lifetime(setting: LifetimeSetting): SettingRemedy {
-  /** Pages are served stale only if their lifetime is the advice's own, or for as long as the owner has allowed. */
+  /**
+   * The TTL values to advise. `pageStaleSeconds` keeps the route's own stale time. Without one, it gets a default only
+   * if the TTL is the default too.
+   */
   function ttlOf([first]: Misses, evidence: Evidence): Partial<Route["ttl"]> {
     const seconds = ownersSeconds(first, evidence);
     if (setting !== "pageSeconds") return { [setting]: seconds ?? LIFETIME_SECONDS };
@@ -228,10 +249,13 @@ function lifetime(setting: LifetimeSetting): SettingRemedy {
   };
 }
 
-/** It applies to HTML only, so it is set on the present route, and covers pages that nobody has requested yet. */
+/**
+ * The remedy `ttl.pageSeconds`. It affects only HTML, so it goes on the existing route, where it also covers pages that
+ * nobody has requested yet.
+ */
 export const PAGE_LIFETIME = lifetime("pageSeconds");
 
-/** These apply to every response of their route, be it a file, JSON or a form with a token. */
+/** The TTL remedies that affect every response of their route, whether a file, JSON or a form with a token. */
 export const BLANKET_LIFETIMES: readonly Remedy[] = [lifetime("edgeSeconds"), lifetime("defaultSeconds")];
 
 /** Whether the response's lifetime is a default that the owner has set on the route. */
@@ -249,7 +273,7 @@ function hasRouteLifetime(one: RoutedMiss): boolean {
   return lifetimeHeader(one) === undefined && (defaultSeconds !== undefined || isOfFile);
 }
 
-/** Not `s-maxage`, which would forbid serving the page stale during an outage. */
+/** The TTL that the origin is advised to send. `s-maxage` would forbid serving the page stale during an outage. */
 const SHARED = `max-age=${LIFETIME_SECONDS}`;
 
 const withHeaders = (one: RoutedMiss, headers: Miss["fields"]): RoutedMiss => ({
@@ -270,7 +294,10 @@ const ORIGIN_LIFETIME: OriginRemedy = {
   price: (misses) => lifetimePrice(misses),
 };
 
-/** The cookies that the origin gives every guest, that no list knows, and that may be sessions. */
+/**
+ * The cookies that the origin sets for every guest, that may be sessions, and that neither Meridian nor the route
+ * classifies.
+ */
 const unknownSessionsOf = (misses: readonly RoutedMiss[]): string[] =>
   distinct(
     misses.flatMap(({ fillCookies, route }) =>
@@ -278,7 +305,10 @@ const unknownSessionsOf = (misses: readonly RoutedMiss[]): string[] =>
     ),
   );
 
-/** Accompanies a new lifetime. A session may become a cart or a login under the same value, which no comparison sees. */
+/**
+ * Adds guests' possible session cookies to `bypassCookies` whenever a TTL is advised. A session can gain a cart or a
+ * login without changing its value, which no comparison would notice.
+ */
 const BYPASS_SESSIONS: SettingRemedy = {
   kind: "setting",
   extent: "route",
@@ -288,7 +318,7 @@ const BYPASS_SESSIONS: SettingRemedy = {
   price: (misses) => `Visitors with ${theCookies(unknownSessionsOf(misses))} get no hits.`,
 };
 
-/** The remedies, with the setting that makes a new lifetime safe if they need it. */
+/** Returns `remedies`, plus `BYPASS_SESSIONS` if a new TTL needs it to be safe. */
 export function guarded(remedies: readonly Remedy[], one: RoutedMiss, evidence: Evidence): Remedy[] {
   const isNeeded = remedies.some(({ shares }) => shares) && BYPASS_SESSIONS.fits(one, evidence);
   return REMEDIES.filter((remedy) => (remedy === BYPASS_SESSIONS ? isNeeded : remedies.includes(remedy)));
@@ -386,11 +416,14 @@ const IGNORE_COOKIES: SettingRemedy = {
 
 const isUnknown = (name: string, route: Route): boolean => roleOf({ name, value: "1" }, route) === "unknown";
 
-/** The names of the misses' cookies that no list knows. */
+/** The names of the misses' cookies that neither Meridian nor the route classifies. */
 export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
   distinct(misses.flatMap(({ miss, route }) => miss.cookies.filter((name) => isUnknown(name, route))));
 
-/** The cookies to ask the owner about: they cause misses, are never compared, and neither matter nor may be sessions. */
+/**
+ * The unknown cookies that the owner is asked to confirm for `ignoreCookies`. They cause misses without being compared.
+ * Possible sessions, and cookies that have changed a response, are left out.
+ */
 export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic, misses: all }: Evidence): string[] {
   const hasDiffered = anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []);
   const sessions = [...(traffic?.setCookies ?? []), ...all.flatMap(({ miss }) => miss.setCookies)].filter(mayBeSession);
@@ -434,7 +467,10 @@ const cookiesSet = (misses: readonly RoutedMiss[]): string[] =>
       .map((name) => name.replace(/=$/, "")),
   );
 
-/** An upper bound: if guests and members both have `PHPSESSID`, the forecast takes them all for guests. */
+/**
+ * The remedy that the origin stops setting cookies for guests. Its gain is an upper bound: if members have `PHPSESSID`
+ * too, the forecast takes them for guests.
+ */
 export const SET_NO_COOKIE: OriginRemedy = {
   kind: "origin",
   isUpperBound: true,
@@ -475,7 +511,10 @@ const DROP_CAMPAIGNS: SettingRemedy = {
   price: () => "The origin no longer sees these parameters with cached pages. Scripts in the browser still do.",
 };
 
-/** If either of two remedies is enough, the later is advised. So changes at the origin and stronger settings come first. */
+/**
+ * All remedies, from least to most preferred. The search drops needless ones in this order, so changes at the origin
+ * and stronger settings are advised only if nothing later is enough.
+ */
 export const REMEDIES: readonly Remedy[] = [
   SET_NO_COOKIE,
   STRONG_TAG,

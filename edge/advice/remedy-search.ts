@@ -26,7 +26,7 @@ export interface RemediedMiss {
   readonly remedies: readonly Remedy[];
 }
 
-/** All have one route. Never empty. */
+/** A non-empty list of one route's misses, each with its remedies. */
 export type RemediedMisses = readonly RemediedMiss[];
 
 export const isSetting = (remedy: Remedy): remedy is SettingRemedy => remedy.kind === "setting";
@@ -39,7 +39,7 @@ export const isForPaths = (remedy: Remedy): boolean => isSetting(remedy) && reme
 /** If the origin has to change anyway, the lifetime should come from there, too. */
 const suitsOrigin = (remedy: Remedy): boolean => !isSetting(remedy) || remedy.extent !== "lifetime";
 
-/** Throws if the list is empty. */
+/** The misses without their remedies. Throws if the list is empty. */
 export function missesIn([first, ...others]: RemediedMisses): Misses {
   if (first === undefined) throw new Error("a group of misses is empty");
   return [first.one, ...others.map(({ one }) => one)];
@@ -66,7 +66,7 @@ export function withSettings(
 export const mended = (one: RoutedMiss, remedies: readonly Remedy[], route: Route, evidence: Evidence): RoutedMiss =>
   remedies.reduce<RoutedMiss>((so, remedy) => (isSetting(remedy) ? so : remedy.mend(so, evidence)), { ...one, route });
 
-/** Undefined if no remedies make it a hit. */
+/** Returns the miss with the fewest remedies that make it a hit; undefined if none do. */
 export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss | undefined {
   const givesHit = (chosen: readonly Remedy[], before = one.route): boolean => {
     const remedies = guarded(chosen, one, evidence);
@@ -75,7 +75,8 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   };
   const possible = REMEDIES.filter(({ fits }) => fits(one, evidence));
   const unsharing = possible.filter(({ shares }) => !shares);
-  // If only cookies cause the miss, advise no lifetime. It would seem to help, because it comes with advice on cookies.
+  // If only cookies cause the miss, advise no TTL. A TTL would seem to help merely because advice on cookies
+  // accompanies it.
   const hasLifetime = givesHit(unsharing, { unknownCookies: "ignore", ...one.route });
   const fitting = hasLifetime ? unsharing : possible;
   const all = [fitting.filter((remedy) => !isAtOrigin(remedy)), fitting.filter(suitsOrigin)].find((some) =>
@@ -88,7 +89,10 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   return fewest && { one, remedies: guarded(fewest, one, evidence) };
 }
 
-/** Whether a response with a file's type needs a setting that does not check whether it is a file. */
+/**
+ * Whether an apparent file needs `edgeSeconds` or `defaultSeconds`, which would cache any other response on its route
+ * too.
+ */
 export const isUncheckedFile = ({ one, remedies }: RemediedMiss): boolean =>
   !isRendered(one.miss) && remedies.some((remedy) => BLANKET_LIFETIMES.includes(remedy));
 
@@ -111,7 +115,7 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
     if (remedies.includes(PAGE_LIFETIME)) return "pages";
     if (givesSessions(ofPath)) return "sessions";
     const findings = remedies.filter(isAtOrigin).map((remedy) => remedy.finding(misses, evidence));
-    // Actions do not change, and may have thousands of rules.
+    // Leave the route's actions out of the key: no remedy changes them, and they may have thousands of rules.
     const { actions: _, ...settings } = withSettings(
       misses[0].route,
       remedies.filter(isForPaths),
@@ -124,7 +128,10 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
   return [...Map.groupBy(ofPaths, keyOf).values()].map((alike) => alike.flat());
 }
 
-/** The settings for a page go on its whole route, so those for other responses of its path, such as JSON, must not. */
+/**
+ * If a path serves a page, drops its other misses (such as JSON) that need path-specific settings. Those would be
+ * applied to the whole route, along with the page's.
+ */
 function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
   const isPage = ({ remedies }: RemediedMiss): boolean => remedies.includes(PAGE_LIFETIME);
   return ofPath.some(isPage) ? ofPath.filter((member) => isPage(member) || !member.remedies.some(isForPaths)) : ofPath;

@@ -16,7 +16,7 @@ export function changeSteps(route: Route, changed: Route): AdviceStep[] | undefi
   return lines && (lines.length === 0 ? [] : [{ text: `Set on the route ${route.name}:`, lines }]);
 }
 
-/** The same for a new route before `route`. */
+/** The steps that insert the route `added` before `route`. Undefined if the configuration would refuse it. */
 export function additionSteps(route: Route, added: Route): AdviceStep[] | undefined {
   const own = asOwn(added);
   const named = (Object.keys(own) as (keyof Route)[]).filter(

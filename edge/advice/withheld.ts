@@ -23,7 +23,7 @@ const REASONS: Readonly<Record<Unshared, string>> = {
   private: "some visitors got a private response here, so the guests' one is not for everybody.",
 };
 
-/** One entry for each reason, the most requests first. */
+/** The reasons why frequent misses get no advice, with their paths. The reason with the most requests comes first. */
 export function withheldAdvice(evidence: Evidence): WithheldAdvice[] {
   const misses = routedMisses(evidence).filter((one) => one.requests > 0 && forecastOf(one).kind === "miss");
   return [...Map.groupBy(misses, ({ unshared }) => unshared)]
