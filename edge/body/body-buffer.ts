@@ -14,7 +14,9 @@ import type { Body, ByteSource } from "./source.ts";
 export const SMALL_CHUNK_BYTES = 4 * KiB;
 /** The largest block for small chunks. Up to this size, each block is as large as all earlier ones together. */
 const CHUNK_BLOCK_BYTES = 64 * KiB;
-/** The most that a throttled flight holds. */
+/**
+ * The most bytes that a buffer holds for slow readers when the body will not be stored. Beyond that, the writer waits.
+ */
 export const THROTTLED_FLIGHT_BYTES = 512 * KiB;
 /** The overhead of one reader: its messages and streams in the shard and in the edge. */
 export const BODY_READER_BYTES = 24 * KiB;
@@ -145,7 +147,10 @@ export class BodyBuffer {
     });
   }
 
-  /** Cuts off the slowest readers if they hold up others, in this body or in a later segment. */
+  /**
+   * Drops the slowest readers if they delay faster ones. `isAwaitedBeyond`: other requests wait for a later segment, so
+   * drop them in any case.
+   */
   cutStalled(isAwaitedBeyond = false): void {
     const last = [...this.#readers].filter((reader) => reader.block === this.#base && !this.#isAtEnd(reader));
     if (last.length === this.#readers.size && !isAwaitedBeyond) return;

@@ -131,7 +131,6 @@ function chain(sources: readonly (() => ByteSource)[], onEnd: () => void): ByteS
   };
 }
 
-/** A copy of `first`, followed by `second`. */
 export function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
   const both = new Uint8Array(first.byteLength + second.byteLength);
   both.set(first);

@@ -9,7 +9,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 
 /** Chunk size for reading another node's body while memory is short: the runtime's default. */
 export const MIN_READ_BYTES = 4 * KiB;
-/** What one body may hold of the free memory once all flights together exceed their share. */
+/** The fraction of the free memory that one body may hold once all flights together exceed their share. */
 export const BODY_PART_OF_FREE = 1 / 16;
 
 /** Counts memory that a flight has taken, or has returned if negative. */
@@ -73,23 +73,29 @@ export class FlightMemory {
     return bytes(Math.max(MIN_READ_BYTES, Math.min(EDGE_LIMITS.bodyReadBytes, this.allowance)));
   }
 
-  /** The same for a large object: larger, while flights hold less than half of their share. */
+  /**
+   * The buffer size for the next chunk of a large object. It exceeds `readBytes` while flights use less than half of
+   * their share.
+   */
   get segmentReadBytes(): Bytes {
     return 2 * this.#held < this.#shares.flights ? bytes(EDGE_LIMITS.segmentReadBytes) : this.readBytes;
   }
 }
 
-/** All flights of this isolate. */
+/** The memory count of all flights in this isolate. */
 export const flightMemory = new FlightMemory();
 
-/** One Durable Object's part of that memory, so that it can be written off if the platform resets the object. */
+/**
+ * Counts one Durable Object's part of `flightMemory`, so that the part can be released if the platform resets the
+ * object.
+ */
 export class ObjectMemory {
   readonly #isolate: Hold;
   #held = 0;
   /** `silent`: nothing was taken or returned since the last check. `suspended`: the isolate does not count it. */
   #state: "active" | "silent" | "suspended" | "reset" = "active";
 
-  /** `isolate`: the count of which this is a part. */
+  /** `isolate` updates the count of the whole isolate. */
   constructor(isolate: Hold = flightMemory.hold) {
     this.#isolate = isolate;
   }
@@ -111,7 +117,7 @@ export class ObjectMemory {
     }
   }
 
-  /** Returns everything. Call it when the object has a new instance. */
+  /** Releases all of the object's memory from the count. Call it when a new instance has replaced the object. */
   reset(): void {
     this.hold(-this.#held);
     this.#state = "reset";

@@ -44,7 +44,7 @@ export class MemoryPool {
   readonly #max: number;
   readonly #lasts: Millis;
   readonly #hold: Hold;
-  /** By the time of their last use. */
+  /** The reservations by id, the least recently used first. */
   readonly #reserved = new Map<number, Reserved>();
   readonly #holders = new Map<Reserved["bytes"], number>();
   #size = 0;

@@ -13,7 +13,10 @@ import type { ByteSource } from "./source.ts";
 /** A reader that takes nothing for this long while others wait for it is cut off. */
 export const STALLED_READER_MILLIS = 10_000;
 
-/** `length`: the announced length, if any. Never rejects: the buffer passes errors to its readers. */
+/**
+ * Copies `source` into `buffer`, and checks it against the announced `length`, if any. Never rejects: the buffer passes
+ * errors to its readers.
+ */
 export async function pump(
   after: After,
   source: ByteSource,

@@ -14,12 +14,12 @@ export type Body =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array }
   | {
       readonly kind: "stream";
-      /** In bytes, if known: a body that ends earlier is truncated. */
+      /** The length in bytes, if known. A body that ends earlier is truncated. */
       readonly length: number | undefined;
       open(): ByteSource;
       /** Opens only these bytes, any number of times. Absent if the body must be read from its start. */
       readonly openAt?: (range: ByteRange) => ByteSource;
-      /** The shell's own stream of the same bytes, used when no code inspects them. */
+      /** The runtime's own stream of the same bytes, which is used when no code inspects them. */
       readonly native?: unknown;
     };
 

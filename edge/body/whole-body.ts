@@ -8,7 +8,7 @@ import { readAhead } from "../../origin/read-ahead.ts";
 import type { Body } from "./source.ts";
 
 type Stream = Body & { readonly kind: "stream" };
-/** A body, and why it is still a stream. */
+/** The result of `gathered`. If the body is still a stream, `stoppedBy` says why it was not collected. */
 export type Gathered = Body & { readonly stoppedBy?: "size" | "time" | "failure" };
 
 /**
