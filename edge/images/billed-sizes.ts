@@ -8,9 +8,12 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 
 const DAY_MILLIS = 86_400_000;
 const COUNT_KEY = "transformations";
-/** Sizes are recorded in this many rows, which each month reuses. */
+/** The number of disk rows that record which renditions were paid for. Each month reuses them. */
 const ROWS = 4_096;
-/** A full row drops its oldest size, which then counts again. All rows hold eight times a month's default limit. */
+/**
+ * The most paid renditions in one row. The oldest is dropped, and counts again if it is repeated. All rows hold eight
+ * times a month's default limit.
+ */
 const MAX_SIZES_IN_ROW = 64;
 
 /** A shard's durable keys and values. */
@@ -19,12 +22,12 @@ export interface Disk {
   put(key: string, value: unknown): void;
 }
 
-/** Ends a call that was allowed. One that is given up instead stays counted. */
+/** Reports the outcome of a charged call; `refused` refunds it. A call that is never reported stays counted. */
 type Settle = (outcome: "made" | "refused") => void;
 
 const rowKeyOf = (size: string): string => `billed-sizes:${hash32(size) % ROWS}`;
 
-/** What one shard has spent. */
+/** Counts one shard's billed image transformations. */
 export class BilledSizes {
   readonly #disk: Disk;
   readonly #now: () => EpochMillis;
@@ -34,7 +37,10 @@ export class BilledSizes {
     this.#now = now;
   }
 
-  /** Allows a call for `size`, a digest of the bytes and parameters. Undefined if it would exceed `perDay`. */
+  /**
+   * Counts a transformation against the daily limit; undefined if it would exceed `perDay`. `size` is a digest of the
+   * image and the parameters.
+   */
   charge(size: string, perDay: number): Settle | undefined {
     if (perDay === 0) return undefined;
     const month = new Date(this.#now()).toISOString().slice(0, "2026-07".length);

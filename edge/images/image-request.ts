@@ -18,14 +18,20 @@ import { type VisitorInfo, visitorOf } from "../sharing/visitor.ts";
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
 
 /**
- * The headers that a request for a rendition keeps, besides those that its route names. A date or a range may refer to
- * the original, which the client may have got under the same URL.
+ * The client's headers that a request for a rendition keeps, besides those that its route names. Range and
+ * If-Modified-Since are dropped: they may refer to the original, which the client may have got under the same URL.
  */
 const FORWARDED = ["cookie", "user-agent", "sec-ch-ua-mobile", "if-none-match", "cache-control", "pragma", "cdn-loop"];
-/** With `forward: "all"`, it keeps all but these. No scout shows there whether the origin needs a `Referer`. */
+/**
+ * The only headers that a request for a rendition drops under `forward: "all"`. The others are kept, because on such a
+ * route no scout shows whether the origin needs a `Referer`.
+ */
 const OF_THE_ORIGINAL = /^(?:accept|accept-encoding|range|if-.*)$/;
 
-/** The request to send first for a visitor: that for a rendition, for an original, or `serving` if it is for no image. */
+/**
+ * Rewrites a visitor's request for an image into one for a rendition, or for the original. Other requests are returned
+ * unchanged.
+ */
 export function forImage(serving: AdmittedRequest): AdmittedRequest {
   const { admitted, headers } = serving;
   const { url, written, route } = admitted;
@@ -38,7 +44,7 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
   if (width === undefined && typeByName(url) !== JPEG) return original;
   const types = acceptedTypes(headers.get("accept") ?? "");
   const format = route.images.formats.find((each) => types.includes(`image/${each}`));
-  // A browser that opens or saves the file itself begins with text/html.
+  // Accept begins with text/html if the user opens or saves the file itself. Then keep its format.
   const isRequested = width !== undefined || (format !== undefined && types[0]?.startsWith("image/"));
   const visitor = visitorOf(headers, { ...original.admitted, logins: serving.sharing?.logins }, route);
   const reason = isRequested ? objectionTo(original, visitor) : "not-asked";
@@ -53,7 +59,10 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
   return { ...original, headers: sent, sharing, image: { kind: "rendition", width, format, original } };
 }
 
-/** Whether a request is useless if its edge sends it to the origin: only a shield makes renditions, or learns from a scout. */
+/**
+ * Whether a request must go through the shield, and never straight to the origin. Only a shield makes renditions, or
+ * learns from an image's scout.
+ */
 export const needsShield = (image: ImageChoice | undefined): boolean =>
   image?.kind === "rendition" || image?.kind === "scout";
 
@@ -63,7 +72,10 @@ const acceptedTypes = (accept: string): string[] =>
     .filter((parts) => !parts.some((part) => /^q=0(?:\.0*)?$/.test(part)))
     .map(([type = ""]) => type);
 
-/** Why only the origin can say what this visitor gets. As for any asset, cookies count only if it is opened by itself. */
+/**
+ * Why this visitor must get the original instead of a shared rendition: CORS or credentials. As for any asset, cookies
+ * matter only if the image is opened by itself.
+ */
 function objectionTo(
   { admitted, headers }: AdmittedRequest,
   { traits, wants, isVouchedFor }: VisitorInfo,

@@ -5,7 +5,10 @@ import type { Route } from "../../config/schema/schema.ts";
 import type { Known } from "../sharing/known.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
-/** The response of a shield that has seen no visitor get the original (scout.ts). No client sees this word. */
+/**
+ * The code by which a shield tells the edge to send a scout first, because it has seen no visitor get the original
+ * (scout.ts). No client sees it.
+ */
 export const NEEDS_SCOUT = "needs-scout";
 
 /** What the ordinary rules know of an original. `shared`: it is stored, or was before. */
@@ -21,8 +24,8 @@ export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers }: 
 }
 
 /**
- * `compared-fill`: its response must agree with what visitors got. `blind-fill`: nothing is known to compare it with.
- * The other two are responses without an original.
+ * How the shield gets an original. `compared-fill`: by a fill whose response must agree with what visitors got.
+ * `blind-fill`: by a fill with nothing to compare it with. With `private` and `needs-scout`, it fetches nothing.
  */
 export type Approach = "compared-fill" | "blind-fill" | "private" | typeof NEEDS_SCOUT;
 
@@ -32,12 +35,14 @@ export function approachTo(
   { isPrefetch, fill, original }: RequestContext,
   route: Route,
 ): Approach {
-  // The edge expects nothing of a fill that the owner's word covers (image-request.ts).
+  // The edge omits the expected response (`like`) when `sameForAll` covers the request (image-request.ts).
   const isVouchedFor = route.sameForAll === true && fill?.like === undefined;
   if (isVouchedFor || status === "shared") return "compared-fill";
-  // Another visitor's scout is not enough: it may have been a captcha, whose fill the region must see too.
+  // Only this request's own scout counts. Another visitor's may have fetched a captcha, and then the region must see
+  // the fill too.
   if (status === "scouted" && original !== undefined) return "compared-fill";
-  // This shard may have forgotten what a region still shares. Only the outline of a real rendition has a type.
+  // This shield may have forgotten an original that the calling region still shares. `like` has a type only if it
+  // describes a real rendition.
   const isSharedBelow = original === "shared" || (fill?.like?.status === 200 && fill.like.type !== undefined);
   if (isPrefetch || (status === "unknown" && isSharedBelow)) return "blind-fill";
   return status === "private" ? status : NEEDS_SCOUT;

@@ -24,11 +24,11 @@ interface Wanted {
   readonly url: string;
   readonly route: Route;
   readonly policy: Policy;
-  /** Such as `640.webp.75`. */
+  /** The rendition's width, format and quality, such as `640.webp.75`. */
   readonly rendition: string;
 }
 
-/** The objection to an original; undefined if there is none. */
+/** Why no rendition can be made of this response; undefined if one can. */
 export function objectionTo(original: Original, { url, route, policy, rendition }: Wanted): Objection | undefined {
   const { status, headers, meta, body } = original;
   if (status !== 200) return "status";

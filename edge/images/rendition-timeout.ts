@@ -14,10 +14,13 @@ interface Clock {
   readonly after: After;
 }
 
-/** The waits of one shard. */
+/** The deadlines of the renditions that visitors are waiting for at one shard. */
 export class RenditionWaits {
   readonly #clock: Clock;
-  /** By cache key, while the first request lasts. So the limit on flights bounds it. */
+  /**
+   * Each rendition's deadline, by cache key. It is kept only during the key's first request, so the limit on flights
+   * bounds the map.
+   */
   readonly #dueAt = new Map<string, number>();
 
   constructor(clock: Clock) {

@@ -1,11 +1,12 @@
-// The first request for a picture. Its original is fetched anonymously only where the ordinary rules would do that
-// (sharing/decide.ts), so the first visitor gets a size of what a reload would have brought:
+// Handles the first request for a rendition of an unknown image. Its original may be fetched by a fill only where the
+// ordinary rules of sharing allow that (sharing/decide.ts), so a scout goes first:
 //
 // 1. A shield that does not know the original responds that it needs a scout (original-status.ts).
-// 2. The edge sends the visitor's whole request. The visitor keeps a private, unsuitable or possibly one-off response.
-// 3. Otherwise the edge drops the body, and requests the rendition once more.
+// 2. The edge sends the visitor's whole request. If the response is private, unsuitable or possibly a one-off, the
+//    visitor gets it.
+// 3. Otherwise the edge discards the body, and requests the rendition again.
 //
-// **Decided: the body is not held.** Unread, it would keep the connection and the origin's slot that the fill needs.
+// **Decided: the scout's body is not held.** It would occupy the connection and origin slot that the fill needs.
 
 import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import { discard } from "../body/source.ts";
@@ -26,7 +27,7 @@ export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): Admitte
   if (image?.kind !== "rendition" || sharing?.original !== undefined) return undefined;
   if (reply.kind !== "response" || reply.response.headers.get(IMAGE_HEADER) !== NEEDS_SCOUT) return undefined;
   discard(reply.response.body);
-  // A HEAD would prepare no fill.
+  // The scout is always a GET, because the response to a HEAD would not lead to a fill.
   const whole = { ...image.original, method: "GET" };
   const scout = { kind: "scout", whole, rendition: serving } as const;
   return { ...whole, sharing: { ...whole.sharing, original: "scouting" }, image: scout };
@@ -43,7 +44,7 @@ export function afterScout({ image, admitted }: AdmittedRequest, reply: RegionsR
   return { ...rendition, sharing: { ...rendition.sharing, original: isOwn ? "scouted" : "shared" } };
 }
 
-/** Why a scout's visitor keeps its response; undefined if that shows a public picture. */
+/** Why the visitor gets the scout's response instead of a rendition. Undefined if that response is a public image. */
 export function objectionToScout(
   { whole, rendition }: Scout,
   given: Original,

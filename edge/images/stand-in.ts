@@ -19,7 +19,10 @@ import { IMAGE_LIMITS } from "./limits.ts";
 import type { Original } from "./original.ts";
 import { afterScout, objectionToScout, scoutFor } from "./scout.ts";
 
-/** The reasons that end by themselves. After any other, a browser would only get the same original again. */
+/**
+ * The temporary reasons for serving an original instead of a rendition. Only these shorten the browser's TTL; otherwise
+ * a new request would get the same original.
+ */
 export const PASSING_REASONS: readonly ImageReason[] = ["settling", "per-day", "failed", "slow", "unavailable"];
 
 /** The next request for an image; undefined if its visitor gets `reply`, or it is for no image. */
@@ -41,7 +44,10 @@ export function reasonIn(headers: HeadersList): ImageReason | undefined {
   return Object.hasOwn(IMAGE_REASONS, word) ? (word as ImageReason) : undefined;
 }
 
-/** Meridian negotiates the first two itself and handles CORS. `mayServe` checks cookies. */
+/**
+ * The headers in `Vary` that do not make a rendition unusable. Meridian itself negotiates format and encoding, and
+ * handles CORS. `mayServe` checks cookies.
+ */
 const HANDLED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
 
 function whyUnusable(response: UpstreamResponse, sent: HeadersList, whole: AdmittedRequest): ImageReason | undefined {
@@ -77,7 +83,10 @@ function whyOriginal(image: ImageChoice, given: Original): ImageReason | undefin
 
 const PROLONGING = /^(?:max-age|s-maxage|stale-while-revalidate|immutable)\b/i;
 
-/** Invariant: no cache may store the response longer than before, or share it with more clients. */
+/**
+ * Caps the TTL of a stand-in at `noteSeconds`. It never lets a cache store the response longer, or share it more
+ * widely.
+ */
 function shortenLifetime(headers: HeadersList): void {
   const given = headers.get("cache-control") ?? "";
   const { maxAge = 0, sMaxAge, noStore, noCache } = parseCacheControl(given);

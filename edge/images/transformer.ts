@@ -19,7 +19,7 @@ import { IMAGE_LIMITS } from "./limits.ts";
 
 /** A job holds its original, and a result of about that size at most. */
 const COPIES = 2;
-/** An original of unknown length is read this far before it needs the memory for the largest. */
+/** The memory first reserved for an original of unknown length. If it is longer, the maximum is reserved. */
 const USUAL_BYTES = 512 * KiB;
 /** A shard's first waiting job checks the memory at this interval, because objects cannot wake each other. */
 const POLL_MILLIS = 50;
@@ -38,7 +38,7 @@ interface TransformerPorts {
   readonly digest: (bytes: Uint8Array) => string;
   readonly disk: Disk;
   readonly connections: Connections | undefined;
-  /** The isolate's count, to which `hold` adds. */
+  /** The isolate's memory count, to which `hold` adds. */
   readonly memory: Pick<FlightMemory, "held" | "free">;
   readonly hold: Hold;
   readonly now: () => EpochMillis;
@@ -47,7 +47,7 @@ interface TransformerPorts {
 
 interface Job {
   readonly body: Body;
-  /** Called instead of reading the body. */
+  /** Disposes of the body if the job does not read it. */
   readonly leaveUnread: () => void;
   readonly type: string;
   readonly rendition: string;
@@ -61,24 +61,30 @@ export type Untransformed = "not-asked" | "too-large" | "per-day" | "failed" | "
 /** `not-smaller` has the original's bytes. They are stored as the rendition, so that it is not paid for again. */
 type Result = (Picture & { readonly outcome: "made" | "not-smaller" }) | Untransformed;
 
-/** Reads or discards the job's body. Undefined if memory is short. Rejects only if the disk fails. */
+/**
+ * Transforms a job's image, and always reads or discards its body. Resolves to undefined if memory is short. Rejects
+ * only if the disk fails.
+ */
 export type Transform = (job: Job) => Promise<Result | undefined>;
 
-/** One request's time and memory, through all its attempts. The sizes are those of originals. */
+/**
+ * One request's remaining time and its memory, across all attempts. `reserved` and `wanted` are lengths of the
+ * original, in bytes.
+ */
 interface Claim {
   readonly left: () => Millis;
   reserved: number;
   wanted: number;
 }
 
-/** A call with so little time would probably be paid for in vain. */
+/** Whether too little time is left to start a transformation, which would probably be billed without being used. */
 const isLate = ({ left }: Claim): boolean => left() < IMAGE_LIMITS.renditionTimeoutMillis;
 
 /** Whether a file begins like a PNG, a WebP or a GIF. Servers take the type from the name, which may be wrong. */
 const mayBeLossless = (bytes: Uint8Array): boolean =>
   /^(?:\x89PNG|RIFF|GIF8)/.test(String.fromCharCode(...bytes.subarray(0, 4)));
 
-/** One for each shard, shared by all routes and versions of the configuration. */
+/** Queues and runs image transformations. Each shard has one, for all routes and versions of the configuration. */
 export class Transformer {
   readonly #ports: TransformerPorts;
   readonly #billed: BilledSizes;
@@ -92,7 +98,10 @@ export class Transformer {
     this.#billed = new BilledSizes(ports.disk, ports.now);
   }
 
-  /** `attempt` requests an original. If `transform` returns undefined, so must it, and it runs again when there is memory. */
+  /**
+   * Runs `attempt`, which fetches an original and passes it to `transform`. If that returns undefined for lack of
+   * memory, `attempt` must too, and is repeated once memory is free.
+   */
   async run<Output>(attempt: (transform: Transform) => Promise<Output | undefined>): Promise<Output> {
     const { now } = this.#ports;
     let until: number | undefined;
@@ -102,7 +111,8 @@ export class Transformer {
     };
     const claim: Claim = { left, reserved: 0, wanted: 0 };
     try {
-      // A repeat needs a larger original than the last. A late job ends as `slow`.
+      // This loop ends: an attempt is repeated only if its original outgrew the reservation, and a late job ends as
+      // `slow`.
       while (true) {
         const result = await attempt((job) => this.#transform(job, claim));
         if (result !== undefined) return result;
@@ -120,7 +130,10 @@ export class Transformer {
       await new Promise<void>((resolve) => this.#ports.after(millis(POLL_MILLIS), resolve));
   }
 
-  /** Bytes that jobs may fill, together with all other flights. The other half is left for other requests. */
+  /**
+   * The most memory that jobs and all other flights may hold together: half of the total. The rest is left for other
+   * requests.
+   */
   get #maxHeld(): number {
     const { held, free } = this.#ports.memory;
     return (held + free) / 2;
