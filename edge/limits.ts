@@ -1,4 +1,5 @@
-// Limits of the edge and of shards that several files read, or that tests replace. Any other stands in its reader.
+// The limits of edges and shards that several files read, or that tests replace. Every other limit is defined in the
+// file that uses it.
 
 import { LIMITS } from "../config/limits.ts";
 import { KiB, MiB } from "../config/runtime/units.ts";
@@ -7,22 +8,23 @@ import { KiB, MiB } from "../config/runtime/units.ts";
 export const EDGE_LIMITS = {
   // --- versions of the configuration
   /**
-   * Those that an isolate keeps in memory, besides the compiled one: two are in use during a rollout, and slow edges
-   * name earlier ones.
+   * Versions of the configuration that an isolate keeps in memory, besides the compiled one. Two are in use during a
+   * rollout, and slow edges still use earlier ones.
    */
   versionsKnown: 4,
 
   // --- WebSocket handshakes for URLs that may be stored pages
   /**
-   * An attempt without a response makes room for another after this time: some servers never respond to a wrong
-   * handshake.
+   * Only a few WebSocket handshakes for a URL are tried at a time. One without a response frees its slot after this
+   * time, because some servers never respond to a wrong handshake.
    */
   handshakeAttemptMillis: 2_000,
   /**
-   * How long an attempt counts if the origin responded with a page. A socket that is deployed there waits this long.
+   * How long a WebSocket handshake keeps its slot if the origin responded with a page. So a socket newly deployed at
+   * that URL may be unreachable for this long.
    */
   handshakePageMillis: 10_000,
-  /** How long a handshake waits for an attempt. Client libraries give up at about this time. */
+  /** How long a WebSocket handshake waits for a slot. Client libraries give up at about this time. */
   handshakeWaitMillis: 20_000,
 
   // --- requests that go straight to the origin
@@ -34,19 +36,28 @@ export const EDGE_LIMITS = {
 
   // --- shards and shields that get more requests than they can process
   /**
-   * A response that took longer on its way had to queue: the farthest region is half as far. Clients still wait for
-   * this, and the queue is held at it.
+   * The delay above which a shard's response counts as queued: twice that of the farthest region. Clients still
+   * tolerate it, so load shedding holds the queue at this delay.
    */
   queuedMillis: 600,
 
   // --- requests of an edge that wait for each other
-  /** Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next. */
+  /**
+   * How many equal requests an edge sends to a shard at once, if it may not copy the hits. The others wait for one of
+   * these.
+   */
   leadersOfHits: 16,
-  /** A leader renews its slot at this interval. */
+  /**
+   * A leader, the request that fetches for equal waiting ones, renews its slot at this interval to show that it is
+   * alive.
+   */
   slotRenewedMillis: 1_000,
-  /** How often a request leads if its responses are late while others wait. */
+  /** How often one request may fetch for equal waiting requests, if the responses keep arriving too late. */
   leaderAttempts: 3,
-  /** The longest pause between a follower's checks for vanished leaders, in a long line. */
+  /**
+   * The longest interval at which a request in a long waiting list checks whether the request that it waits for has
+   * vanished.
+   */
   lineCheckedMillis: 10_000,
 
   // --- regions that fail
@@ -59,11 +70,11 @@ export const EDGE_LIMITS = {
   slowProbeMillis: 4_000,
   /** A response that spends less than this on the way is never slow. */
   slowFromMillis: 300,
-  /** Regions that one client's request tries. */
+  /** The most regions that one client's request tries. */
   regionAttempts: 3,
   /**
-   * How often a request is sent to one region whose responses outlive their lease on the way. By the second time, the
-   * response is stored and costs only the round trip.
+   * The most times that a request is sent to one region, if the lease keeps expiring before the response arrives. The
+   * second time is usually a hit, which takes only the round trip.
    */
   regionSends: 2,
 
@@ -81,7 +92,7 @@ export const EDGE_LIMITS = {
    * store is on the same network, and a shard is rarely farther away than this.
    */
   storeReadMillis: 100,
-  /** Timeout for a write, for which no client waits. */
+  /** Timeout for a write to the data centre's store. No client waits for it. */
   storeWriteMillis: 5_000,
   /** How long an isolate does without a store that keeps failing. */
   storePauseMillis: 10_000,
@@ -97,7 +108,10 @@ export const EDGE_LIMITS = {
   selfCheckMillis: 600_000,
   /** The least time between an isolate's comparisons of stored responses with their origins. */
   originCheckMillis: 300_000,
-  /** The least hits between them. A comparison costs up to two requests, so they add at most one in a hundred. */
+  /**
+   * The least number of hits between an isolate's comparisons of stored responses with the origin. Each costs up to two
+   * requests, so they add at most 1 %.
+   */
   originCheckHits: 200,
 
   // --- bodies and keys
@@ -122,30 +136,47 @@ export const EDGE_LIMITS = {
   // --- actions of a route
   /** Clients whose rate an isolate remembers; the one idle for longest is dropped first. Each takes up to 180 bytes. */
   rateLimitClients: 24_000,
-  /** How long an edge waits for a turn: its shard may be on the other side of the earth. */
+  /**
+   * How long an edge waits for a shard to give a visitor a turn in a waiting room. That shard may be on the other side
+   * of the earth.
+   */
   turnTimeoutMillis: 3_000,
 } as const;
 
 /** Limits of a shard: of what it stores, of fetches and their bodies, of large objects, encodings and leases. */
 export const SHARD_LIMITS = {
   // --- a request on its way
-  /** A response found dead at release is fetched again this often before the client gets a 503. */
+  /**
+   * The most fetches for one request whose responses turn out unusable, as after a purge. Then the client gets a 503.
+   */
   fetchAttempts: 3,
 
   // --- fetches and large objects
-  /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
+  /**
+   * How long a shard keeps a large download open for the request for its next segment. A client at 1 Mbit/s needs
+   * almost that long for one segment.
+   */
   bodyLingersMillis: 10_000,
-  /** The most segments that are looked up at their owners before a response begins: a region's default disks. */
+  /**
+   * The most segments whose presence in the cache is checked before a response begins. That many fill a region's
+   * default disks.
+   */
   surveyedSegments: 4_096,
-  /** How long a response that could begin waits for that check: a round trip to the furthest region. */
+  /** Timeout for querying a shard about which segments it has stored: a round trip to the farthest region. */
   heldTimeoutMillis: 500,
-  /** How long requests wait for the end of a body whose content decides what they may share. */
+  /**
+   * How long requests wait for a complete body that must be compared, or searched for a form's token, before it is
+   * shared.
+   */
   contentMillis: 5_000,
   /** Flights under way in one shard; beyond it requests are refused with 503. */
   flights: 4_096,
 
   // --- what memory is worth keeping
-  /** How much size counts against frequency. At 1 only small items would stay, at 0 size would not matter. */
+  /**
+   * The weight of size against frequency in eviction. At 1 only small entries would stay, and at 0 size would not
+   * matter.
+   */
   sizeExponent: 0.35,
 
   // --- keys that have moved
@@ -153,11 +184,11 @@ export const SHARD_LIMITS = {
   earlierOwnerMillis: 1_000,
 
   // --- hot keys
-  /** Requests a second from which on a shard looks for keys that are too hot: a shard can serve about a thousand. */
+  /** The requests a second above which a shard looks for hot keys. A shard can serve about a thousand. */
   busyPerSecond: 100,
-  /** One request in so many is counted by its key. */
+  /** To find hot keys, a shard counts one in this many requests. */
   hotKeySampling: 4,
-  /** The time over which they are counted. */
+  /** The period over which requests are counted to find hot keys. */
   hotKeyWindowMillis: 5_000,
 
   // --- changes by unsafe methods
@@ -171,13 +202,13 @@ export const SHARD_LIMITS = {
    */
   invalidationTimeoutMillis: 3_000,
   /**
-   * How long an edge or another tier may release a response after it was sent: long enough for any way, and no longer,
-   * because a purge is applied only when those from before it are over.
+   * How long after a shard has sent a response another tier may still release it. It covers any network path, but is no
+   * longer, because a purge must wait until such responses have expired.
    */
   sentValidMillis: 1_000,
   /**
-   * URLs and groups of which an isolate remembers that edges may have copies. Beyond it, the next change makes edges
-   * have all their copies confirmed.
+   * The most URLs and groups that an isolate records as possibly copied by edges. After an overflow, the next change
+   * makes edges revalidate all their copies.
    */
   copiedUrls: 32_768,
   /**

@@ -23,7 +23,10 @@ export { hasFormToken } from "./advice/form-token.ts";
 export type { Environment, FetchOrigin, FetchOriginContext, MeridianHandler } from "./own-code/public-types.worker.ts";
 export { Shard } from "./shard/shard.worker.ts";
 
-/** Meters, the doctor's probes, and the warmers of refills. */
+/**
+ * The Durable Object class for meters. Depending on the object's name, it also runs the doctor's probes and the warmers
+ * of refills.
+ */
 export const Meter = loadedWhenCreated(async (name) => {
   if (isWarmerName(name)) return (await import("./serve/warmer.worker.ts")).Warmer;
   return isProbeName(name) ? (await import("./serve/probe.worker.ts")).ProbeObject : loadMeter(name);
@@ -57,5 +60,5 @@ const handler = {
   },
 } satisfies ExportedHandler<Environment>;
 
-// The team's code gets it through `forOwnCode`, which also takes a URL.
+// A team's code gets this handler wrapped by `forOwnCode`, whose `fetch` also accepts a URL.
 export default handler as Meridian;
