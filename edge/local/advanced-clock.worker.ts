@@ -55,7 +55,8 @@ export async function advanceClock(request: Request, env: Environment, fills: ()
   if (isJump) {
     const [hub, meter] = [nodesOf(env).hub(region), nodesOf(env).meter(region)];
     const call = async (node: Node, path: string): Promise<string> => (await node.fetch(NODE_URL + path)).text();
-    // The hub hears the others now: a client's request would not wait long for that. A node with a full disk fails.
+    // Let the hub contact the other hubs now, because a client's request would not wait long for that. Ignore failures,
+    // as of a node with a full disk.
     await Promise.allSettled([call(hub, JUMPED_PATH).then(() => call(hub, "/state?watch")), call(meter, JUMPED_PATH)]);
   }
   return new Response(null, { status: 204 });
@@ -84,7 +85,10 @@ function counting({ id }: DurableObjectState, env: Environment): Environment {
   return Object.create(env, replaced);
 }
 
-/** The runtime starts alarms by its own clock. An object's work may run early, so one that is set fires now. */
+/**
+ * Makes an object's pending alarm fire whenever the clock jumps, because the runtime's own clock does not jump. Running
+ * early is harmless.
+ */
 function fireAlarmAtJumps(object: LocalHub | LocalMeter, { storage }: DurableObjectState): void {
   const respond = object.fetch.bind(object);
   object.fetch = async (request) => {
@@ -114,8 +118,8 @@ export class Shard extends LocalShard {
   }
 }
 
-// An origin's clock does not jump. Meridian compares its dates with its `Date`, which is right for any clock, with two
-// exceptions: a response without `Date` gets one from the region, and a cookie's `Expires` is read by the region's clock.
+// An origin's clock does not jump. That is mostly harmless, because Meridian reads a response's dates relative to its
+// `Date` header. The patch below covers the two exceptions: a response without `Date`, and a cookie's `Expires`.
 
 type OriginHeader = readonly [name: string, value: string];
 

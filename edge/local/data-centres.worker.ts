@@ -30,7 +30,7 @@ function environmentAt({ code, place }: DataCentre, env: Environment): Environme
   for (const [name, destination] of Object.entries(destinations)) {
     const binding: Binding = Reflect.get(env, destination.binding);
     const away = (target: Node): Node => distant(target, roundTrip(place, destination.place), wait);
-    // A service binding takes any name for a method, so only the name tells it from a namespace.
+    // A service binding seems to have every method, so only its name distinguishes it from a Durable Object namespace.
     const value = /^(PEER|ORIGIN)_/.test(name)
       ? away(binding as Node)
       : { getByName: (...named: [string]) => away((binding as DurableObjectNamespace).getByName(...named)) };

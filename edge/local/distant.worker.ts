@@ -1,7 +1,7 @@
-// Puts a distance before a binding. A call waits half a round trip before it is sent, and its response or its failure
-// waits the other half. Only the start of a message is delayed: a body that is still being written arrives as it is
-// written. **Decided: the edge waits by itself.** A link for each data centre would lead every call to the process's own
-// shards through the launcher, and bindings cannot be added while a process runs.
+// Emulates network distance for a binding. A call waits half a round trip before it is sent, and its response or its
+// failure waits the other half. Only the start of a message is delayed: a body that is still being written arrives as
+// it is written. **Decided: the edge waits by itself.** A link for each data centre would lead every call to the
+// process's own shards through the launcher, and bindings cannot be added while a process runs.
 
 import type { Node } from "../../config/rpc/ports.worker.ts";
 import type { Millis } from "../../config/runtime/units.ts";

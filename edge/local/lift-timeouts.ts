@@ -1,6 +1,5 @@
-// The limits that a local run lifts while it waits endlessly (config/runtime/time/waits.ts): every wait of one node for
-// another, and everything that takes a late response for a sign of failure. Waits for origins and clients are not among
-// them.
+// Lists the limits that a local run lifts in the mode `endless` (config/runtime/time/waits.ts): every timeout between
+// nodes, and every threshold at which a late response counts as a failure. Timeouts for origins and clients stay.
 
 import { LIMITS } from "../../config/limits.ts";
 import { ENDLESS_MILLIS, type Waits } from "../../config/runtime/time/waits.ts";
@@ -8,7 +7,7 @@ import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 
-/** Some limits of one table, with their values for both kinds of waits. */
+/** Some limits of one table, such as `EDGE_LIMITS`, with their `endless` and their `as-deployed` values. */
 type Lifted = { readonly table: object } & Readonly<Record<Waits, object>>;
 
 const lifted = <Table extends object>(table: Table, names: readonly (keyof Table)[]): Lifted => ({
@@ -27,7 +26,7 @@ const LIFTED: readonly Lifted[] = [
     "turnTimeoutMillis",
     "storeReadMillis",
     "storeWriteMillis",
-    // A count. The time of its request ends the attempts instead.
+    // This one is a number of attempts. Once it is lifted, the request's own time limit ends them.
     "regionSends",
   ]),
   lifted(SHARD_LIMITS, [

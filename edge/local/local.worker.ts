@@ -76,7 +76,7 @@ async function importToken(request: Request, env: Environment): Promise<Response
   const { pathname, searchParams } = new URL(request.url);
   const region = ownRegion(env);
   if (request.method !== "POST" || pathname !== TOKEN_IMPORT_PATH || region === undefined) return undefined;
-  // It is in the query, so that no body is read for an unknown sender.
+  // The command is in the query, so that no body is read before the sender is verified.
   const body = searchParams.get("command") ?? "";
   if (!(await verifyMac(env.CLUSTER_KEY, `token ${body}`, searchParams.get("mac") ?? ""))) {
     return new Response("not from the launcher\n", { status: 401 });

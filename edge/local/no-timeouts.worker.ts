@@ -19,7 +19,7 @@ allowance.lift();
 // These comparisons come at random times, and would spoil a test's count of origin requests.
 Object.assign(EDGE_LIMITS, { originCheckMillis: Number.POSITIVE_INFINITY });
 
-/** One for each shard and version of the configuration. */
+/** The lists of flights that have been used: one for each shard and version of the configuration. */
 const used = new Set<Flights>();
 const { joinOrBegin } = Flights.prototype;
 Flights.prototype.joinOrBegin = function (this: Flights, ...args) {

@@ -1,6 +1,7 @@
-// What the local run adds to the script for a team's own bindings (control-plane/local/own-code/binding-server.node.ts). The
-// team's Durable Objects live in the binding server, and each region has proxies in their place. **Decided: the proxies
-// are not Miniflare's**, which lose `ctx.id.name`. A test reaches the binding server's bindings here too, and its stubs are called.
+// Connects a team's own bindings in the local run. The team's Durable Objects live in a separate process, the *binding
+// server* (control-plane/local/own-code/binding-server.node.ts), and each region has proxies for them. **Decided: the
+// proxies are not Miniflare's**, which lose `ctx.id.name`. This file also lets a test use those bindings, or replace
+// them with stubs.
 
 import { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
@@ -21,7 +22,7 @@ interface WithServer extends Environment {
 
 type Callable = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
-/** The binding server's port. */
+/** The entrypoint of the binding server. It handles calls from the regions' proxies and from tests. */
 export class MeridianBindings extends WorkerEntrypoint<WithServer> {
   override async fetch(request: Request): Promise<Response> {
     const header = request.headers.get(BINDING_SERVER_HEADER);
@@ -55,7 +56,9 @@ export class MeridianBindings extends WorkerEntrypoint<WithServer> {
   }
 }
 
-/** The runtime calls these, where the object lives. */
+/**
+ * Methods that the proxy does not forward by RPC. The runtime calls them in the process where the real object lives.
+ */
 const NOT_FORWARDED = ["constructor", "fetch", "alarm", "webSocketMessage", "webSocketClose", "webSocketError"];
 
 /** A class with the methods and properties of `Own`, whose objects forward them to the binding server. */

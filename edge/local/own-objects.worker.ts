@@ -16,7 +16,10 @@ export async function throughDoor(request: Request, door: Fetcher, env: Environm
   return door.fetch(sent, init);
 }
 
-/** Such a request without its mark. Undefined for any other. */
+/**
+ * If a request came from one of the team's Durable Objects (`throughDoor`), returns it without the marking header.
+ * Otherwise undefined.
+ */
 export async function fromOwnObject(request: Request, env: Environment): Promise<Request | undefined> {
   const mark = request.headers.get(MARK_HEADER);
   if (mark === null || !(await verifyMac(env.CLUSTER_KEY, MARK_HEADER, mark))) return undefined;

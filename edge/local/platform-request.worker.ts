@@ -15,7 +15,10 @@ import { databaseFor } from "./addresses.worker.ts";
 
 const EUROPEAN_UNION = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK".split(" ");
 
-/** What no place decides. The network's number is reserved for documentation (RFC 5398). */
+/**
+ * The members of `request.cf` that do not depend on the client's place. The ASN is reserved for documentation (RFC
+ * 5398).
+ */
 const CONNECTION = {
   asn: 64_496,
   asOrganization: "Emulated Network",
@@ -36,7 +39,7 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   const from = headers.get("meridian-from")?.trim();
   const recordOf = await databaseFor(headers, env);
   const place = locate({ from, address: assertedAddress, recordOf, region: ownRegion(env) });
-  // Meridian rejects an invalid Meridian-From with 400.
+  // The defaults are for an invalid Meridian-From, which Meridian later rejects with 400.
   const {
     coordinates,
     country = "XX",

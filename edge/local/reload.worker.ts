@@ -6,7 +6,7 @@ import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { LINKS_PATH, RENEW_PATH, setLinkedOrigins } from "../../config/rpc/reload.ts";
 import { WorkerPorts } from "../serve/ports.worker.ts";
 
-/** Handles `POST PATH?value=VALUE&mac=MAC` for the two paths. Undefined for any other request. */
+/** Handles `POST PATH?value=VALUE&mac=MAC` for `LINKS_PATH` and `RENEW_PATH`. Undefined for any other request. */
 export async function takeReload(request: Request, env: Environment): Promise<Response | undefined> {
   const { pathname, searchParams } = new URL(request.url);
   if (request.method !== "POST" || (pathname !== LINKS_PATH && pathname !== RENEW_PATH)) return undefined;

@@ -20,8 +20,8 @@ export class RunningEdges<Edge> {
   }
 
   /**
-   * The data centre's edge, started if there is none. It may fill an edge's whole share of memory. All others together
-   * keep one more share.
+   * Returns the data centre's edge, and starts it if necessary. Stops the longest-idle other edges while their copies
+   * together exceed `copiesBytes`.
    */
   use(code: string, start: () => Edge): Edge {
     const edge = this.#edges.get(code) ?? start();
