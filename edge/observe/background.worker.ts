@@ -1,21 +1,22 @@
-// Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
+// Support for work that continues after a request's response: its context, and a timer that batches the work of many
+// requests.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { sleep } from "../../config/runtime/time/timers.worker.ts";
 
-/** How late a timer may be that several requests share, before another request starts a new one. */
+/** How overdue a shared timer may be before it counts as lost, and another request starts a new one. */
 export const TIMER_LATE_MILLIS = 1_000;
 
 export interface Background {
   /** The region for which the request counts. */
   readonly region: RegionId;
   readonly env: Environment;
-  /** Keeps the invocation alive for it. */
+  /** Keeps the invocation alive until `work` is done. */
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
-/** One timer for everything that requests collect until it ends, instead of one for each request. */
+/** One timer shared by many requests, so that their background work runs as one batch. */
 export class BatchTimer {
   readonly #delay: number;
   #endsAt = Number.NEGATIVE_INFINITY;

@@ -1,6 +1,7 @@
-// Lines on their way to a receiver. They are retained until the receiver has them: the platform may end a delivery
-// without a result, and another one then sends the same batch. A receiver that fails must not cost the site its memory,
-// so the buffer is bounded: new lines are dropped once it is full, and counted.
+// Buffers lines of the request log or of traces for an external receiver. They are retained until the receiver has
+// them: the platform may end a delivery without a result, and another one then sends the same batch. A receiver that
+// fails must not cost the site its memory, so the buffer is bounded: new lines are dropped once it is full, and
+// counted.
 
 /** Lines that are sent together. All of it stays the same if they are sent again, so that a receiver can tell. */
 export interface LineBatch {
@@ -11,7 +12,7 @@ export interface LineBatch {
 }
 
 export interface BufferLimits {
-  /** Characters of all buffered lines. */
+  /** The most characters that the buffer holds. */
   readonly characters: number;
   /** A batch of this size is worth sending early. */
   readonly batchCharacters: number;
@@ -25,13 +26,13 @@ export class BatchBuffer {
   readonly #limits: BufferLimits;
   readonly #newId: () => string;
   #lines: string[] = [];
-  /** Of these lines. */
+  /** The characters of the lines that are not in a batch yet. */
   #gathered = 0;
   /** Batches that the receiver does not have yet, in the order of sending, and until when each is being delivered. */
   readonly #batches = new Map<LineBatch, number>();
   /** The latest batch, until its first delivery begins. No receiver has seen it, so lines can still be added. */
   #unsent: (LineBatch & { lines: readonly string[] }) | undefined;
-  /** Of all lines, with those of the batches. */
+  /** The characters of all buffered lines, including those in batches. */
   #characters = 0;
   #dropped = 0;
 
@@ -50,7 +51,7 @@ export class BatchBuffer {
     this.#characters += line.length;
   }
 
-  /** Whether the lines should not wait for more. */
+  /** Whether enough new lines have gathered to send a batch at once. */
   get isFull(): boolean {
     return this.#gathered >= this.#limits.batchCharacters;
   }
@@ -61,7 +62,7 @@ export class BatchBuffer {
     return [...this.#batches].filter(([, until]) => until <= now).map(([batch]) => batch);
   }
 
-  /** A delivery begins at `now`; false if there is another one, or needs to be none. */
+  /** Marks a batch as being delivered from `now`. Returns false if it is already being delivered, or is done. */
   begin(batch: LineBatch, now: number): boolean {
     const until = this.#batches.get(batch);
     if (until === undefined || until > now) return false;

@@ -17,7 +17,7 @@ export type CookieComparison = {
   readonly verdict: "same" | "different" | "unknown";
 };
 
-/** Counts the verdict once for each of the cookies. In place. */
+/** Adds the comparison's verdict to `tops`, once for each of its cookies. */
 export function addComparison(tops: Tops, { route, cookies, verdict }: CookieComparison): void {
   addCookies(tops, "cookies", route, cookies, (name) => {
     const causes: Partial<Record<CookieCount, number>> = { [verdict]: 1 };
@@ -38,5 +38,8 @@ export function addCookies(
     addTop(tops, list, cookieEntry(route, name), countsOf(name), EDGE_LIMITS.topNames);
 }
 
-/** A login's cookie is compared while it is empty. Its agreements must not lead to the advice to ignore it. */
+/**
+ * Whether a cookie is named like a login. Such a cookie is compared while it is empty, and equal responses then must
+ * not lead to advice to ignore it.
+ */
 const hasLoginName = (name: string): boolean => commonRoleOf(name).isSession && !commonRoleOf(name).isIgnored;

@@ -7,7 +7,10 @@ import type { RequestRecord } from "./record.ts";
 const PAGE_TYPE = /^(?:text\/html|application\/xhtml)/i;
 const FILE_TYPE = /^(?:image\/|font\/|audio\/|video\/|text\/css|(?:text|application)\/javascript)/i;
 
-/** What a request was for. A 304, a redirect and an error do not have the type of that, so the request's Accept decides. */
+/**
+ * Classifies a request as being for a page, a file or something else. For a 304, a redirect or an error, the request's
+ * Accept replaces the response's Content-Type.
+ */
 export function contentOf({ request: { received }, response: { status, given } }: RequestRecord): Content {
   if (received.method !== "GET" && received.method !== "HEAD") return "other";
   const sent = status < 300 ? given?.headers.get("content-type") : undefined;

@@ -30,12 +30,15 @@ import type { RequestRecord } from "./record.ts";
 import { learnWatch } from "./tail.worker.ts";
 
 /**
- * Series of counts that an edge sends along with one request, and a third as many responses and names of each list of
- * `tops`, and some popular URLs: 2 to 20 KiB.
+ * The most metric series that an edge attaches to one request to a shard. A third as many responses and names from each
+ * top list go with them, and some popular URLs: 2 to 20 KiB in all.
  */
 export const SERIES_SENT_ALONG = 12;
 
-/** Pushes in which a quiet edge sends the rest of its counts: enough for a full list of usual paths. */
+/**
+ * The most pushes in which an idle edge sends its remaining counts to the meter: enough for a full list of typical
+ * paths.
+ */
 const LAST_PUSHES = 6;
 
 const newCounters = (region: RegionId): Counters => new Counters(crypto.randomUUID(), region);
@@ -52,7 +55,7 @@ interface EdgeCounts {
   readonly requests: RequestSums;
   /** When counts were last sent along. */
   sentAt: number;
-  /** When the last request began to wait for silence. */
+  /** When a request last started the timer of `pushWhenQuiet`. */
   waitsSince: number;
 }
 
@@ -97,7 +100,7 @@ export function sendAlong(
 export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Background): void {
   const counts = edgeCounts(region);
   const delay = quietMillis(env);
-  // A few waiting requests are enough: if a client disconnects, its request waits no longer.
+  // Start a timer only now and then. One would not be enough, because it ends if its client disconnects.
   if (since - counts.waitsSince < delay / 5) return;
   counts.waitsSince = since;
   waitUntil(
@@ -110,12 +113,15 @@ export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Ba
   );
 }
 
-/** A request that failed may have brought its counts to a shard. Only that shard knows, so it is queried first. */
+/**
+ * Sends an edge's remaining counts to the meter. Counts that went with a failed request are first resent to the same
+ * shard, because only that shard knows whether they arrived.
+ */
 async function pushRest(counters: Counters, region: RegionId, env: Environment): Promise<void> {
   const to = counters.recipient;
   const nodes = nodesOf(env);
   if (typeof to === "number") await pushCounters(counters, nodes.shard(region, to), { to });
-  // An edge whose requests all go straight to an origin learns of listeners only here.
+  // An edge whose requests all go straight to an origin learns only here that somebody runs `meridian tail`.
   const acknowledged = ({ watch }: MeterAcknowledgement): void => learnWatch(region, watch);
   for (let pushes = 0; pushes < LAST_PUSHES; pushes += 1) {
     const pushed = await pushCounters(counters, nodes.meter(region), { acknowledged });
@@ -164,7 +170,10 @@ export function announce(
   waitUntil(pushCounters(shardCounters(region), nodesOf(env).meter(region), { shard }));
 }
 
-/** The meter collects: it has counted the push `last`, and gets what was counted since; null if there is nothing. */
+/**
+ * Handles the meter's poll, which acknowledges the push `last`. Returns the counts since then, or null if there are
+ * none.
+ */
 export function collected(region: RegionId, last: PushId, measure: (region: RegionId) => void): MeterPush | null {
   const counters = shardCounters(region);
   counters.acknowledge(last.sequence, last.source);

@@ -19,20 +19,20 @@ import { edgeCounters } from "./counters.worker.ts";
 import { exportRequest } from "./spans.ts";
 
 /**
- * How long lines wait for others: a request to the receiver every five seconds for each isolate, and little to lose
- * with one.
+ * How long lines are gathered before they are sent. It limits the requests to the receiver, and little is lost if an
+ * isolate ends.
  */
 export const EXPORT_GATHERED_MILLIS = 5_000;
 /** A batch of this size is sent at once. A line of the log has about 350 characters, and a trace 2,000. */
 export const EXPORT_BATCH_CHARACTERS = 256_000;
-/** Lines that an isolate keeps until the receiver has them; beyond that, new ones are dropped. */
+/** The most characters that an isolate buffers for a receiver. Beyond that, new lines are dropped. */
 export const EXPORT_CHARACTERS = 768_000;
 /** How much later than its timeout a delivery may fail. After that, the platform has ended it without a result. */
 const EXPORT_LATE_MILLIS = 1_000;
 
 /** What is exported, and how a batch gets to its receiver. */
 interface ExportKind<Settings> {
-  /** As the log calls it. */
+  /** The export's name in warnings. */
   readonly name: string;
   readonly metric: "meridian_log_lines_total" | "meridian_traces_total";
   /** A rejection counts as a delivery that failed. */
@@ -107,7 +107,8 @@ export class Exporter<Settings> {
     } else if (delivery.partly !== undefined) {
       log("warn", `the receiver of ${name} objects to a part of a batch`, { lines, ...delivery.partly });
     }
-    // A collector says how many spans it rejected, but not of which traces. Each may have been of another one.
+    // A collector reports how many spans it rejected, but not their traces. Assume that each belonged to a different
+    // trace.
     const dropped = delivery.kind === "dropped" ? lines : Math.min(lines, delivery.partly?.rejected ?? 0);
     this.#count(region, "dropped", dropped);
     this.#count(region, "sent", lines - dropped);

@@ -18,7 +18,7 @@ export function logEntry(
   return `${JSON.stringify(entry)}\n`;
 }
 
-/** The last second of which a time was written: a log has many lines for each. */
+/** The most recently formatted second, cached because many lines share it. */
 let written = { second: Number.NaN, text: "" };
 
 /** The same as `toISOString`, which would take a third of the time for a line. */
@@ -28,7 +28,7 @@ function timeOf(at: EpochMillis): string {
   return `${written.text}${`${at - 1_000 * second}`.padStart(3, "0")}Z`;
 }
 
-/** Longer texts of clients would fill the log. */
+/** The most characters that are logged of a client's User-Agent or Referer. */
 const MAX = 512;
 
 const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionId) => string | number | undefined>> = {

@@ -10,12 +10,14 @@ import type { Body, ByteSource } from "../body/source.ts";
 import { cookiesOf } from "../request/cookies.ts";
 import type { RequestRecord } from "./record.ts";
 
-/** An isolate reads so many pages in a period: under one a second. */
+/** An isolate searches at most `READS_IN_A_PERIOD` pages in this period: under one a second. */
 export const PERIOD_MILLIS = 300_000;
 export const READS_IN_A_PERIOD = 256;
-/** Of these, for one path's visitors with cookies, and as many for those without. */
+/**
+ * The most pages of one path that are searched in a period, counted separately for visitors with and without cookies.
+ */
 export const READS_OF_A_PATH = 6;
-/** Pages that are being read, and the bytes of each as it is sent: 2 MiB in all. */
+/** The most pages that are buffered at once, each up to `PAGE_BYTES` before decoding: 2 MiB in all. */
 export const OPEN_READS = 4;
 export const PAGE_BYTES = 512 * KiB;
 
@@ -44,7 +46,7 @@ export class PageReader {
       const text = this.#textOf(bytes, encoding);
       if (text === undefined) return;
       if (hasFormToken(text, admitted.route)) report("token");
-      // The rest of a longer page may have one.
+      // A page that was cut off gets no verdict, because the rest may have a token.
       else if (bytes.length < PAGE_BYTES) report("plain");
     };
     if (body.kind === "stream")

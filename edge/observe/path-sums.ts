@@ -36,7 +36,6 @@ export class PathSums {
     this.#tops = tops;
   }
 
-  /** Counts a request. */
   add(record: RequestRecord, content: Content): void {
     const { admitted } = record.request;
     const { status, answered, respondedAt: at } = record.response;

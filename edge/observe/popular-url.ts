@@ -26,7 +26,10 @@ import { wholeStatus } from "../sharing/outline.ts";
 import type { RecordedResponse, RequestRecord } from "./record.ts";
 
 const FROM_STORE: ReadonlySet<string> = new Set(["hit", "stale", "revalidated", "partial"]);
-/** In `Cache-Status`: the response was stored, shared without objection, or a visitor's own but cacheable. */
+/**
+ * Matches a member of `Cache-Status` that shows a cacheable response: it was stored, shared by waiting requests, or
+ * fetched by a scout or a comparison.
+ */
 const CACHEABLE = /;stored\b|;detail=(?:scout|compared)\b|^(?!.*;detail=).*;collapsed\b/;
 const STORED = /;stored\b/;
 const SHARED = { isShared: true } as const;
@@ -35,8 +38,9 @@ const GONE: ReadonlySet<number> = new Set([301, 308, 404, 410]);
 const MEDIA_TYPE = /^[\w.+-]{1,32}\/[\w.+-]{1,80}(?=\s*(?:;|$))/;
 
 /**
- * What a request adds to the popular URLs, if it stands for this many; undefined if a refill must not or cannot repeat
- * it. Only a shared response shows that a page is gone: a visitor's own may depend on anything that the visitor sent.
+ * The entry that a request adds to the popular URLs, with the weight `requests`. Undefined if a refill must not or
+ * cannot repeat the request. A page counts as gone only after a cached response, because an uncached one may depend on
+ * its visitor.
  */
 export function popularUrlOf(record: RequestRecord, requests: number): PopularUrl | undefined {
   const { request, response } = record;
@@ -75,7 +79,10 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
   };
 }
 
-/** Whether a request shows that its URL is public: the store has served it, or it is cacheable and no link. */
+/**
+ * Whether a request shows that its URL is public: it was served from the cache, or it is cacheable and cannot be a
+ * secret link (`mayBeLink`).
+ */
 function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
   const { status, given, respondedAt: bornAt } = response;
   if (status >= 400 || !isFromStoreOr(CACHEABLE, response)) return false;
@@ -86,8 +93,8 @@ function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
 }
 
 /**
- * Whether a URL may be shown unmasked, as a part of its counts. A single-page application responds to `/reset/SECRET`
- * with its one file, so a page from a disk needs a hit too.
+ * Sets `isShared` if the URL is public, so that lists may show it without masking possible secrets. A page that is a
+ * static file must also have come from the cache, because a single-page application serves it for `/reset/SECRET` too.
  */
 export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
   if (!isPublic(record)) return {};

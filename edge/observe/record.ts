@@ -24,13 +24,16 @@ import { cacheKey } from "../request/cache-key.ts";
 import type { Answered, ResponseMeta } from "../tier/wire.ts";
 import { causeOf } from "./cause.ts";
 
-/** The URL of a response that an edge reports. It travels in a header, so it is shorter than at a shard. */
+/**
+ * The most characters of a URL in an edge's report of a response. The report travels in a header, so the limit is lower
+ * than at a shard.
+ */
 export const REPORTED_URL_CHARACTERS = 256;
 
 export interface RecordedRequest {
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
-  /** As the client sent it. */
+  /** The request as the client sent it. */
   readonly received: { readonly method: string; readonly url: string; readonly headers: HeadersList };
   readonly admitted: Admitted | RefusedRequest;
 }
@@ -57,7 +60,6 @@ export interface RecordedResponse {
   };
 }
 
-/** A request and its response. */
 export class RequestRecord {
   readonly request: RecordedRequest;
   readonly response: RecordedResponse;
@@ -86,7 +88,8 @@ export class RequestRecord {
       hasQuery: () => admitted.kind === "admitted" && keyedUrl(admitted).includes("?"),
       isTooLarge: !given?.meta?.inSegments && bytes > EDGE_LIMITS.entryBytes,
     });
-    // A made-up URL misses on purpose. An error keeps its cause, because visitors may get it too.
+    // A URL that was made up to measure a miss gets the cause `MEASURED`. An error keeps its own cause, because
+    // visitors may get it too.
     const isMadeUp = cause !== undefined && admitted.kind === "admitted" && isColdKey(admitted.url);
     return isMadeUp && status < 500 ? MEASURED : cause;
   }

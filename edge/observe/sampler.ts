@@ -22,7 +22,6 @@ const CLIENT_TRACES = { burst: CLIENT_TRACES_BURST, perSecond: CLIENT_TRACES_PER
 
 const isAmong = (share: number, { request }: RequestRecord): boolean => share >= 1 || drawOf(request.requestId) < share;
 
-/** An isolate's choice of requests. */
 export class Sampler {
   #second = 0;
   #requests = 0;
@@ -38,7 +37,7 @@ export class Sampler {
   weigh(record: RequestRecord): number {
     const second = Math.floor(record.response.respondedAt / 1_000);
     if (second !== this.#second) {
-      // A second without requests says that there are few again.
+      // After a second without requests, count every request again.
       const last = second === this.#second + 1 ? this.#requests : 0;
       this.#share = Math.min(1, TOP_REQUESTS / last);
       this.#second = second;

@@ -1,4 +1,4 @@
-// Whether somebody listens to a region's requests, and the reports to its meter. An isolate learns of listeners from
+// Reports requests to a region's meter while somebody listens with `meridian tail`. An isolate learns of listeners from
 // shards' responses. A request never waits for a report: lines are collected, and sent later in the background. Without
 // listeners, a request costs one comparison.
 
@@ -39,7 +39,7 @@ interface Watched {
 /** The regions with listeners. */
 const regions = new Map<RegionId, Watched>();
 
-/** Takes over what a shard's response says of listeners. */
+/** Records the listeners of `meridian tail` that a shard's response announces. */
 export function learnWatch(region: RegionId, watch: TailWatch | undefined): void {
   if (watch === undefined) return;
   const until = Date.now() + watch.lasts;
