@@ -18,7 +18,9 @@ export interface View {
   readonly shown: Response;
   /** The body that `shown` began with. `clone` gives a response another one. */
   readonly body: ReadableStream<Uint8Array> | null;
-  /** A result with that body, unread, as the next tier should get it. */
+  /**
+   * Converts the code's result, which still has `body` unread, back to the original form, such as the compressed bytes.
+   */
   restore(result: Response): Response;
 }
 
@@ -26,7 +28,7 @@ export interface View {
 export const withBody = (body: Response["body"], { status, statusText, headers }: ResponseInit): Response =>
   new Response(body, { status, statusText, headers, encodeBody: "manual" });
 
-/** Only `fetch` itself can give a response its URL, against which code resolves a `Location`. */
+/** Sets a response's `url`, which otherwise only `fetch` does. Code needs it to resolve a relative `Location`. */
 export const withUrl = (response: Response, { url }: Request): Response =>
   Object.defineProperty(response, "url", { value: url, configurable: true });
 

@@ -1,11 +1,15 @@
-// Shows a compressed response as it is to code that has requested an encoding and decodes it, as code for releases up
-// to 0.9.0 had to. The same file may also read responses in the later way. So whatever needs text still gets it plain.
+// Gives a compressed response undecoded to a team's code that requests an encoding and decodes it itself, as releases
+// up to 0.9.0 required. Other parts of that code may expect plain responses, so `text`, `json`, `formData` and
+// HTMLRewriter still decode.
 
 import { after } from "../../config/runtime/time/timers.worker.ts";
 import { copyHeaders, decoded, type View, withBody } from "./decoded.worker.ts";
 
 class Encoded extends Response {
-  /** Also changes this response's headers, which code copies to a body that it has edited. */
+  /**
+   * Returns the decoded response. It also updates this response's headers, because code copies them to the body that it
+   * has edited.
+   */
   plain(): Response {
     const original = withBody(this.body, this);
     const plain = decoded(original, after)?.shown ?? original;
@@ -36,7 +40,10 @@ export function encoded(response: Response): View | undefined {
   return { shown, body: shown.body, restore: (result) => withBody(result.body, result) };
 }
 
-/** Lets HTMLRewriter read such a view. It would not call any of its methods. */
+/**
+ * Patches HTMLRewriter to decode an `Encoded` response first, because it reads the body without calling the response's
+ * methods.
+ */
 export function rewritePlainly(): void {
   const { transform } = HTMLRewriter.prototype;
   HTMLRewriter.prototype.transform = function (this: HTMLRewriter, response: Response): Response {

@@ -19,7 +19,8 @@ export async function throughHook(hook: Hook, attempt: HookedAttempt): Promise<R
   const { request, isPassed } = attempt;
   // A QUERY has a body, so it could not be sent again.
   const original = isRead(request) ? originalOf(attempt) : undefined;
-  // The cache learns from this response, so the hook must see all of its headers.
+  // Without stored original headers, a 304 would show the hook only some of them. So drop the conditions, unless the
+  // request is a pass.
   const first = original === undefined && !isPassed ? without(CONDITIONS, request) : request;
   const result = await new HookRun(attempt, first, original).run(hook);
   if (result !== "needs-whole") return result;
@@ -102,7 +103,7 @@ class HookRun {
       ? asWhole(response, this.#original)
       : (decoded(response, this.#attempt.after) ?? asIs(response));
     this.#received.push({ ...view, response, isPartial });
-    // It has lost a race with another call.
+    // The hook has already returned, for example with the response of a faster call.
     if (this.#isOver) discard(response);
     return withUrl(view.shown, request);
   }
@@ -116,7 +117,10 @@ class HookRun {
     );
   }
 
-  /** Whether the hook has done more to a partial response than to change its headers, or to prefer another response. */
+  /**
+   * Whether the hook must run again with a full 200, because it read the body of a 304 or a 206, made a new one, or
+   * changed the status or encoding.
+   */
   #needsWhole(result: Response): boolean {
     const isMade = result.body !== null && !this.#received.some(({ body }) => body === result.body);
     const isRecast = result.status !== 200 || result.headers.has("content-encoding");
@@ -144,7 +148,8 @@ class HookRun {
     if (passedOn.body !== result.body) return withBody(result.body, result);
     const { ok, headers } = passedOn.response;
     const restored = passedOn.restore(result);
-    // As in `new Response(errorPage.body, response)`.
+    // The hook may have combined one response's body with another's headers, as in `new Response(errorPage.body,
+    // response)`.
     if (restored.headers.get("etag") !== headers.get("etag"))
       dropValidators(
         restored.headers,
@@ -155,7 +160,10 @@ class HookRun {
     return restored;
   }
 
-  /** Meridian warns of tags in Cache-Tag, because Cloudflare removes that header from an origin's response. Not from a hook's. */
+  /**
+   * Renames a Cache-Tag that the hook has added to Edge-Cache-Tag. Otherwise Meridian would warn that Cloudflare
+   * removes the header, which is true only for an origin's response.
+   */
   #withOwnTags(result: Response): Response {
     const tags = result.headers.get("cache-tag");
     if (tags === null || this.#received.some(({ response }) => response.headers.has("cache-tag"))) return result;
@@ -169,7 +177,7 @@ class HookRun {
     for (const received of this.#received) if (received !== retained) discard(received.response);
   }
 
-  /** Once Meridian has cancelled the attempt, the hook's reads fail through no fault of its own. */
+  /** Logs the hook's error, unless Meridian has cancelled the attempt, which makes the hook's reads fail. */
   #report(error: unknown): void {
     if (!this.#request.signal.aborted) logOwnCodeError("fetchOrigin", error);
   }
@@ -185,7 +193,10 @@ const asIs = (response: Response): View => ({
   },
 });
 
-/** With several ranges, a hook that edits only HTML would let the page pass unedited. */
+/**
+ * Whether a response is multipart, for several ranges. That hides its real media type, so a hook that edits only HTML
+ * would skip it.
+ */
 const hidesMediaType = ({ headers }: Response): boolean =>
   /^multipart\/byteranges/i.test(headers.get("content-type") ?? "");
 

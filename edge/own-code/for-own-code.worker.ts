@@ -18,7 +18,7 @@ export interface Handler {
 export interface Meridian extends Handler {
   /** Only in the local run: the request as Cloudflare would hand it to a Worker. */
   asOnPlatform?(request: Request, env: Environment): Promise<Request>;
-  /** Only there too: the request that one of the team's Durable Objects has given to `meridian.fetch`, if it is one. */
+  /** Only in the local run: the request, if one of the team's Durable Objects sent it with `meridian.fetch`. */
   fromOwnObject?(request: Request, env: Environment): Promise<Request | undefined>;
 }
 
@@ -30,14 +30,17 @@ export interface Platform extends Pick<ExecutionContext, "exports" | "waitUntil"
 /** A visitor's request, and the calls of `meridian.fetch` that the team's code has made for it. */
 export interface Visit {
   readonly request: Request;
-  /** Its Accept-Encoding, before the code could change it. */
+  /** The visitor's Accept-Encoding, before the team's code could change it. */
   readonly encodings: string | null;
   readonly env: Environment;
   readonly ctx: ExecutionContext;
   readonly calls: { readonly request: Request; readonly response: Response; readonly view: View | undefined }[];
 }
 
-/** Not found by `ctx`, because libraries for tracing pass on a wrapper of it. Meridian's own code runs outside. */
+/**
+ * The visit for which the team's code is running; undefined in Meridian's own code. It is not looked up by `ctx`,
+ * because tracing libraries wrap that.
+ */
 export const visits = new AsyncLocalStorage<Visit | undefined>();
 
 /** The headers that say who and where a visitor is, on the platform and in the local run. */
@@ -65,7 +68,8 @@ export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?
   if (ownEncodings !== undefined) rewritePlainly();
   return {
     async fetch(input: RequestInfo | URL, given: Environment, ctx: ExecutionContext) {
-      // Libraries for tracing wrap the bindings for one request. Meridian keeps them for longer, and reads absent ones.
+      // Use the real `env` instead of a tracing library's proxy, which is made for one request. Meridian keeps bindings
+      // for longer, and reads absent ones.
       const env = types.isProxy(given) ? (visits.getStore()?.env ?? platform.env) : given;
       if (env?.CLUSTER_KEY === undefined && env?.SHARD === undefined)
         throw new TypeError(
@@ -84,7 +88,10 @@ function choosesEncoding(request: Request, ownEncodings: readonly string[]): boo
   return encodings !== visit?.encodings || (request !== visit.request && ownEncodings.includes(encodings));
 }
 
-/** `new Request("https://shop.example/menu")` has no visitor. It would go to a far region, and fail an access rule. */
+/**
+ * Adds the visitor's address and place to a request that the code has created, such as `new
+ * Request("https://shop.example/menu")`. Without them it would go to a far region, and fail an access rule.
+ */
 function ofVisitor(request: Request, visitor: Request): Request {
   if (request === visitor || (request.cf?.colo !== undefined && request.headers.has("cf-connecting-ip")))
     return request;

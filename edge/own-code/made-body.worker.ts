@@ -19,8 +19,8 @@ const OF_THE_BYTES = [
 ];
 
 /**
- * `made`, without the validators that it has copied from the origin's `received` headers. `onEnd` is called once its
- * body has ended or was cancelled, and `onError` if it fails.
+ * Returns the hook's response `made`, without the validators that it copied from the origin's `received` headers.
+ * `onEnd` is called once its body has ended or was cancelled, and `onError` if it fails.
  */
 export async function withMadeBody(
   made: Response,
@@ -62,5 +62,5 @@ export function dropValidators(headers: Headers, others: readonly Headers[]): vo
   }
 }
 
-/** RFC 1952 section 2.3.1. */
+/** Whether bytes begin with gzip's magic number (RFC 1952 section 2.3.1). */
 const isZipped = (start: Uint8Array | undefined): boolean => start?.[0] === 0x1f && start[1] === 0x8b;

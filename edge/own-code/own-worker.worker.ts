@@ -52,7 +52,7 @@ export function inFrontOf(
   return { ...others, fetch: (request, env, ctx) => respond(handle, meridian, request, env, ctx) };
 }
 
-/** Not with `bind`, which the proxies of OpenTelemetry's wrapper lack. */
+/** Binds a method to its owner without `bind`, which the proxies of OpenTelemetry's wrapper lack. */
 const bound = <Given extends unknown[], Result>(
   method: ((...given: Given) => Result) | undefined,
   owner: unknown,

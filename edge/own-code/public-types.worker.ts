@@ -31,6 +31,6 @@ export interface MeridianHandler<Env = Environment, QueueMessage = unknown> exte
 export interface Meridian {
   /** `env` and `ctx` are those of your handler. */
   fetch(request: RequestInfo | URL, env: object, ctx: Pick<ExecutionContext, "waitUntil">): Promise<Response>;
-  /** Last, because `Parameters` finds only this one. */
+  /** This overload must be last, because TypeScript's `Parameters` sees only the last one. */
   fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response>;
 }
