@@ -6,7 +6,6 @@ import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { type Ring, ringOf, ringWith } from "./ring.ts";
 
-/** A shard of some region. */
 export interface ShardId {
   readonly region: RegionId;
   readonly shard: number;

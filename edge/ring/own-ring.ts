@@ -36,7 +36,9 @@ export class OwnRing {
     return this.#current;
   }
 
-  /** The weights in force, for a request that names the version `other`; undefined if that is this ring. */
+  /**
+   * The current ring's weights, for a caller whose ring has the version `other`. Undefined if the caller is up to date.
+   */
   weightsUnless(other: string): readonly number[] | undefined {
     return this.current.version === other ? undefined : this.#from?.weights;
   }
@@ -52,15 +54,15 @@ export class OwnRing {
   }
 
   /**
-   * The shard that may have what this one lacks: the owner before the last change. Without a change, that is the owner
-   * itself, which another shard may see in this one if it is a step ahead.
+   * The shard that owned `key` before the ring's last change, and may still have its response; undefined if that is
+   * this shard. Without a known change it is the current owner, because the caller may already use a newer ring.
    */
   earlierOwner(key: string): number | undefined {
     this.#read();
     return this.#unlessOwn((this.#before ?? this.#current).owner(key));
   }
 
-  /** How many shards get the changes by unsafe methods. */
+  /** How many shards must learn of invalidations by POST and the like. It includes shards that have left the ring. */
   get shards(): number {
     const configured = this.#configured.shards;
     // mutant: shards-taken-out-hear-nothing, with this.current.shards

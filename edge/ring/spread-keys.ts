@@ -18,7 +18,7 @@ interface Spread {
 }
 
 export class SpreadKeys {
-  /** By region and the key's hash. */
+  /** The shards that serve each hot key, by region and the key's hash. */
   readonly #spread = new Map<string, Spread>();
 
   /** The shard for a request: the owner, or one of the others, by a hash of the request's id. */
@@ -29,8 +29,8 @@ export class SpreadKeys {
   }
 
   /**
-   * `replicas`: over how many shards besides the owner the owner wants requests to be spread; undefined if it does not
-   * say.
+   * Records that a key's owner wants its requests spread over `replicas` further shards. Does nothing if `replicas` is
+   * undefined.
    */
   learn(region: RegionId, ring: Ring, key: string, replicas: number | undefined, now: EpochMillis): void {
     if (replicas === undefined) return;
