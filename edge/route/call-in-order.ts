@@ -36,7 +36,8 @@ export type InOrder<RegionResponse> =
   /** A region refused it because it is overloaded. */
   | { readonly kind: "overloaded"; readonly region: RegionId }
   /**
-   * A region runs another release, which cannot handle the request. Others may, too, so the caller does without them.
+   * A region runs another release, which cannot handle the request. No further region is tried, because it may run that
+   * release too.
    */
   | { readonly kind: "other-release" }
   /** The request may have been carried out, and must not be sent again. */
@@ -47,9 +48,9 @@ export type InOrder<RegionResponse> =
 
 /** One request, and how to send it. Neither function rejects. */
 export interface RegionQuestion<RegionResponse> {
-  /** Best first. */
+  /** The regions to try, best first. */
   readonly regions: readonly RegionId[];
-  /** Whether it must not arrive twice. */
+  /** Whether the request must not arrive twice. */
   readonly once: boolean;
   readonly isAlive: (region: RegionId) => Promise<boolean>;
   readonly call: (region: RegionId) => Promise<CallResult<RegionResponse>>;
@@ -62,13 +63,16 @@ export interface RegionQuestion<RegionResponse> {
 export const mustArriveOnce = ({ method, upload }: { readonly method: string; readonly upload?: unknown }): boolean =>
   upload !== undefined || !isIdempotent(method);
 
-/** One region's turn. */
+/** The attempt to send a request to one region. */
 export interface Attempt {
   readonly region: RegionId;
   readonly sentAt: EpochMillis;
 }
 
-/** A region has not responded to the probe before a request that must not arrive twice. */
+/**
+ * The result when a region fails the probe that precedes a request which must not arrive twice. The request was not
+ * sent.
+ */
 export const UNSENT = { kind: "lost", unsent: true } as const;
 
 interface Observer {
@@ -76,7 +80,7 @@ interface Observer {
   readonly now: () => EpochMillis;
 }
 
-/** The way of one request through the regions. Its owner sends the messages. */
+/** Tracks one request's attempts at the regions, and decides whether to try the next. The caller does the sending. */
 export class RegionOrder {
   /** Each region must respond to a probe before it gets the request. */
   readonly once: boolean;
@@ -134,7 +138,6 @@ export class RegionOrder {
   }
 }
 
-/** Tries the regions in order. */
 export async function callInOrder<RegionResponse>(
   question: RegionQuestion<RegionResponse>,
   observer: Observer,

@@ -45,8 +45,8 @@ export function isBelow(path: string, folder: string): boolean {
 }
 
 /**
- * The text in both readings of an unescaped terminator: cut at it ("?" or "#" for the next parser, NUL for a C
- * program), and without terminators and other control characters, which some decoders drop.
+ * The readings of a text that has a control character, "?" or "#": unchanged, cut off there (as a URL parser does, or a
+ * C program at NUL), and with control characters removed (as some decoders do).
  */
 function withoutCutters(text: string): readonly string[] {
   const characters = Array.from(text);
@@ -64,17 +64,20 @@ function withAndWithoutEnds(path: string): readonly string[] {
   return /[. ](?:\/|$)|\/ /.test(bare) ? [path, bare, withoutEndings(bare)] : [path, bare];
 }
 
-/** `/a;v=1/b` as servlet containers route it. */
+/** Removes path parameters, as servlet containers do: `/a;v=1/b` becomes `/a/b`. */
 const withoutParameters = (path: string): string => path.replace(/;[^/]*/g, "");
 
-/** `/a./b%20` as Windows finds files, except for the segments `.` and `..`, and `/%20a` as frameworks that trim. */
+/**
+ * Trims each segment except `.` and `..`. Windows ignores trailing dots and spaces, and some frameworks ignore leading
+ * spaces.
+ */
 const withoutEndings = (path: string): string =>
   path
     .split("/")
     .map((segment) => (segment === "." || segment === ".." ? segment : withoutEnding(segment)))
     .join("/");
 
-/** Without a regular expression, because `/[. ]+$/` takes quadratic time for a long run of dots. */
+/** Trims one segment. It uses no regular expression, because `/[. ]+$/` takes quadratic time for a long run of dots. */
 function withoutEnding(segment: string): string {
   let start = 0;
   let end = segment.length;

@@ -1,12 +1,12 @@
-// Which route applies if an origin may read a request's path in several ways. Routes match one spelling, but origins
-// accept several: with a protected `/vip/*` before a general rule, `//vip/a`, `/vip%2Fa`, `/x/..%5Cvip/a` or `/VIP/a`
-// would reach the same page unprotected, and `/static/..%2Faccount` would store a personal page. **Decided**: if any
-// reading of the path (folded-path.ts) belongs to a protected route, that route applies, with the path as written. So
-// names that really contain `%2F`, `;` or capitals still work; at worst they are protected too. The request is refused
-// (400) only if two protected routes match and neither can replace the other. `strictPaths: false` turns this off, for
-// origins known to read paths in only one way. A guard of the whole site protects a route only against those that switch
-// it off, or replace it by a password of their own. **Decided**: a final slash never changes the route, because
-// `/products` may need another key and TTL than `/products/*`. The request must pass the guards of both routes instead.
+// Chooses the route if an origin may read a request's path in several ways. With a protected `/vip/*` before a general
+// route, `//vip/a`, `/vip%2Fa`, `/x/..%5Cvip/a` or `/VIP/a` would reach the same page unprotected, and
+// `/static/..%2Faccount` would store a personal page.
+// **Decided**: if any reading of the path (folded-path.ts) belongs to a protected route, that route applies, with the
+// path as written. So names that really contain `%2F`, `;` or capitals still work. The request is refused (400) only if
+// two protected routes match and neither can replace the other. `strictPaths: false` turns this off. A site-wide guard,
+// such as a password, makes a route protected only against routes that disable that guard or use their own password.
+// **Decided**: a final slash never changes the route, because `/products` may need another key and TTL than
+// `/products/*`. The request must pass the guards of both routes instead.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { unescapedOnce } from "../../config/runtime/url/unescaping.ts";
@@ -70,11 +70,14 @@ export function chooseRoute(
 const canReplace = (route: Route, other: Route, subject: RouteSubject): boolean =>
   route === other || (!isProtected(other) && keepsSiteGuards(route, other, subject));
 
-/** Whether a request that passes the guards of `route` has passed all that `other` has from the site. */
+/** Whether `route` enforces every site-wide guard, such as a password, that applies to `other`. */
 const keepsSiteGuards = (route: Route, other: Route, subject: RouteSubject): boolean =>
   hasSiteGuardsOf(route, other) && !replacesSitePassword(route, other, subject);
 
-/** The routes that not every other one can replace. */
+/**
+ * The routes that another spelling of a path must not bypass: protected ones, and those with a site-wide guard that
+ * another route may lack.
+ */
 const needsProtection = memoizedFor((routes: readonly Route[]): ReadonlySet<Route> => {
   const mayLoseSiteGuard = (route: Route): boolean =>
     routes.some((other) => !hasSiteGuardsOf(other, route) || mayReplaceSitePassword(other, route));
@@ -82,8 +85,8 @@ const needsProtection = memoizedFor((routes: readonly Route[]): ReadonlySet<Rout
 });
 
 /**
- * A host that the site redirects needs no route of its own: that of its target redirects it. A certificate's challenge
- * gets none, because it would not be redirected.
+ * For a host that the site redirects and that has no route, returns the route of the target host, which performs the
+ * redirect. An ACME challenge gets no route, because it is never redirected.
  */
 function redirectingRoute(routes: readonly Route[], subject: RouteSubject): RouteChoice {
   const hosts = routes.find(({ actionsFrom }) => actionsFrom?.site.redirect)?.actionsFrom?.site.redirect?.hosts;
@@ -141,7 +144,7 @@ const smallLetters = (text: string): string => text.toUpperCase().toLowerCase().
 const NONE: ReadonlySet<Route> = new Set();
 
 interface FoldedRoute extends CompiledRoute {
-  /** For readings of a path, and for lower-case readings. */
+  /** `folded` tests a reading of a path against the route's patterns, and `small` does so in lower case. */
   readonly folded: (reading: string) => boolean;
   readonly small: (reading: string) => boolean;
   /** The lower-case readings of its paths that have no `*`. */
@@ -150,9 +153,9 @@ interface FoldedRoute extends CompiledRoute {
 
 interface Folding {
   readonly routes: readonly FoldedRoute[];
-  /** Those that guard certain paths. */
+  /** The routes that are limited to certain paths and have a guard. */
   readonly guarded: readonly FoldedRoute[];
-  /** Whether a lower-case path without anything to normalize has only one reading. */
+  /** Whether all patterns are plain lower-case ASCII, so that a plain lower-case path needs no further check. */
   readonly isSimple: boolean;
 }
 

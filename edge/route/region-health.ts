@@ -9,7 +9,7 @@ import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** How long a region's responses must remain very slow until it is left: longer than shedding needs. */
+/** How long a region's responses must remain very slow before it is avoided. Load shedding ends an overload sooner. */
 export const VERY_SLOW_FOR_MILLIS = 5_000;
 /** The longest that a region is avoided after repeated failures: how late an isolate may notice that it is back. */
 export const REGION_AVOIDED_MAX_MILLIS = 30_000;
@@ -18,8 +18,8 @@ export const PROBE_INTERVAL_MILLIS = 5_000;
 /** A slow response takes longer than `slowFromMillis`, and this many times as long as the region's fastest one. */
 export const SLOW_TIMES = 5;
 /**
- * A region is left if its responses remain slower than this. An overloaded one is not: shedding holds its queue at
- * `queuedMillis` after a few seconds, and its clients would only overload the next region.
+ * A region is avoided if its responses remain slower than this. A merely overloaded region stays below it, because
+ * shedding holds its delay at `queuedMillis`. That is intended: its clients would overload the next region.
  */
 export const VERY_SLOW_FROM_MILLIS = 1_000;
 
@@ -27,9 +27,9 @@ export const VERY_SLOW_FROM_MILLIS = 1_000;
 export type AvoidedBecause = "lost" | "slow";
 
 interface Pause {
-  /** Consecutive pauses, this one included. */
+  /** How many times in a row the region has been avoided, including this one. */
   readonly count: number;
-  /** When the first of them began. */
+  /** When the first of these consecutive pauses began. */
   readonly since: EpochMillis;
   readonly because: AvoidedBecause;
   readonly from: EpochMillis;
@@ -49,11 +49,11 @@ interface HealthRecord {
   pause?: Pause | undefined;
 }
 
-/** One response of a region. */
+/** The timing of one response from a region. */
 export interface Heard {
   readonly sentAt: EpochMillis;
   readonly at: EpochMillis;
-  /** The part of that time that the region does not report as its own. Absent if unknown, as for uploads. */
+  /** The time from `sentAt` to `at`, minus the region's own processing time. Absent if unknown, as for uploads. */
   readonly onTheWay?: Millis | undefined;
 }
 
@@ -165,7 +165,7 @@ function nextPause(last: Pick<Pause, "count" | "since" | "because">, now: EpochM
   return { count: count + 1, since, because, from: now, until: addMillis(now, millis(pause)) };
 }
 
-/** If the clock was set back, the pause ends instead of becoming longer. */
+/** Whether `now` lies within the pause. If the clock was set back, the pause ends instead of becoming longer. */
 const isPaused = (pause: Pause | undefined, now: EpochMillis): boolean =>
   pause !== undefined && pause.from <= now && now < pause.until;
 

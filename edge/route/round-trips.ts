@@ -14,13 +14,15 @@ import { towardsShield } from "./towards-shield.ts";
 
 /** The least time over which a region's round trip is measured: an overload has ended by then. */
 export const TRIP_MEASURED_MILLIS = 60_000;
-/** A region's round trip is that of the fastest among so many responses: an overload delays some of them less. */
+/**
+ * The least number of responses in a measurement. The fastest counts, because an overload delays some less than others.
+ */
 const TRIP_RESPONSES = 8;
 /** A measured round trip is dropped after this time without a response: most network trouble is over by then. */
 export const TRIP_RETENTION_MILLIS = 1_800_000;
 /** A region overtakes another only if it is faster by more than this, because a switch causes misses. */
 const FASTER_BY_MILLIS = 20;
-/** The relative part of the same margin, which decides for distant regions. */
+/** A region must also be faster by this percentage to overtake another. This margin matters for distant regions. */
 const FASTER_BY_PERCENT = 33;
 
 interface KnownTrip extends Trip {
@@ -81,7 +83,10 @@ function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
     : { ...trip, measuredAt: at, round };
 }
 
-/** A region that was slow gets no requests, so its recovery would never be measured. */
+/**
+ * Whether a measurement has expired. A region that was slow gets no requests, so its recovery would otherwise never be
+ * noticed.
+ */
 const isOutdated = ({ measuredAt }: KnownTrip, now: EpochMillis): boolean =>
   measuredAt !== undefined && between(measuredAt, now) > TRIP_RETENTION_MILLIS;
 

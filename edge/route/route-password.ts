@@ -7,7 +7,7 @@ import type { Route } from "../../config/schema/schema.ts";
 import { layersOf } from "../../config/schema/site-actions.ts";
 import { anyOf, hostOf, type RouteSubject } from "./match-route.ts";
 
-/** The names of the secrets that a route has from the site, and by itself. */
+/** The names of the secrets that hold a route's passwords: the site-wide one, and the route's own. */
 export type Passwords = Readonly<Partial<Record<"site" | "route", string>>>;
 
 const rulesOf = memoizedFor((route: Route) =>
@@ -22,13 +22,16 @@ export function passwordsAt(route: Route, { host, alias = host }: Pick<RouteSubj
   return Object.fromEntries(rules.map(({ layer, secret }) => [layer, secret]));
 }
 
-/** Whether `route` admits a password at this host that is not the one which `other` has from the site. */
+/** Whether, at this host, `route` accepts its own password where `other` requires a different, site-wide one. */
 export function replacesSitePassword(route: Route, other: Route, subject: RouteSubject): boolean {
   const own = passwordsAt(route, subject).route;
   const { site, route: othersOwn } = passwordsAt(other, subject);
   return own !== undefined && site !== undefined && othersOwn === undefined && own !== site;
 }
 
-/** Whether that may be so at any host. */
+/**
+ * Whether `route` has its own password and `other` a site-wide one, so that `replacesSitePassword` may hold at some
+ * host.
+ */
 export const mayReplaceSitePassword = (route: Route, other: Route): boolean =>
   layersOf(route).route.password !== undefined && layersOf(other).site.password !== undefined;

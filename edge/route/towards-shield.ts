@@ -7,7 +7,7 @@ import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import type { Trip } from "../../config/runtime/geo/expected-trip.ts";
 import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts";
 
-/** How much slower a hit may become for the sake of misses. */
+/** How much farther than the nearest a region may be, and still be preferred for lying on the way to the shield. */
 export const ALMOST_AS_NEAR_MILLIS = 10;
 
 /** The trips, best first; equal ones in their given order. `placeOf`: where a region's shards run. */
@@ -19,7 +19,7 @@ export function towardsShield(
   const left = trips.toSorted((a, b) => a.roundTrip - b.roundTrip);
   if (shield === undefined) return left;
   const onward = (region: RegionId): number => (region === shield ? 0 : roundTrip(placeOf(region), placeOf(shield)));
-  // A hit and a miss together: a miss must gain more than a hit loses.
+  // The time of one hit plus one miss. So a farther region wins only if a miss gains more than a hit loses.
   const cost = (trip: Trip): number => 2 * trip.roundTrip + onward(trip.region);
   const ordered: Trip[] = [];
   for (let [nearest] = left; nearest !== undefined; [nearest] = left) {

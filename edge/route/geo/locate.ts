@@ -33,7 +33,7 @@ export interface LocateInput {
   readonly region: RegionId | undefined;
 }
 
-/** `Meridian-From` names no place. Other invalid values are skipped in favour of the next source. */
+/** The error for an invalid `Meridian-From`. Invalid values from other sources are skipped instead. */
 export interface NoPlace {
   readonly kind: "invalid";
   readonly detail: string;
@@ -51,7 +51,10 @@ export function locate(input: LocateInput): Place | NoPlace {
   return { ...place, dataCentre: dataCentre(input.cf?.colo ?? "") ?? nearestDataCentre(place.coordinates) };
 }
 
-/** Undefined for an address that the database does not contain; the next source is then used. */
+/**
+ * The place that `Meridian-From` names. Undefined for an address that the database lacks, so that the next source is
+ * used.
+ */
 function placeFrom(text: string, input: LocateInput): Place | NoPlace | undefined {
   const from = parseMeridianFrom(text);
   const source = "meridian-from";
@@ -96,8 +99,8 @@ function placeOfCountry(code: string | undefined, source: Place["source"]): Plac
 }
 
 /**
- * A point only: the region that a client reached says nothing about its country, which keys and preferences use.
- * Without a region: western Europe, near the centre of the hemisphere with the most land, which minimises the error.
+ * The last resort for a client's place: the region's coordinates, without a country, since keys and preferences would
+ * rely on that. Without a region it is western Europe, near the centre of the world's land, which minimises the error.
  */
 const placeOfRegion = (region: RegionId | undefined): Place => ({
   coordinates: REGIONS[region ?? "weur"].place,
