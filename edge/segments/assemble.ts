@@ -14,8 +14,8 @@ import { rangeOf, segmentsOf } from "./segments.ts";
 import type { ServedBytes } from "./stored-share.ts";
 
 /**
- * Segments that are requested ahead of a client that is faster than they come. With the current one and a probe,
- * that makes the six connections that the platform gives a request.
+ * The most segments that are requested ahead of a fast client. With the current segment and a probe, that makes the six
+ * connections that the platform allows a request.
  */
 export const SEGMENTS_AHEAD = 4;
 
@@ -44,7 +44,6 @@ export type OpenSegment = (index: number, need: Need) => Promise<OpenedSegment>;
 /** `full-window`: the segments ahead are requested together with the first, which saves two round trips. */
 export type WindowMode = "slow-start" | "full-window";
 
-/** A requested segment. */
 interface OpeningSegment {
   readonly opened: Promise<OpenedSegment>;
   readonly need: Need;
@@ -60,8 +59,8 @@ interface CurrentSegment extends OpenedSegment {
 }
 
 /**
- * Bytes that all bodies of the isolate read ahead, at most the flights' share. Not counting the one segment that each
- * body may always request, whose bytes stay with its owner until they are read.
+ * The bytes that all bodies in the isolate are reading ahead; at most the flights' share of memory. Each body's next
+ * segment is not counted, because its bytes stay at the shard until they are read.
  */
 let readAheadBytes = 0;
 
@@ -144,7 +143,7 @@ export function assemble(
     if (index === wanted.first) {
       const opening = open(index, "now");
       if (windowMode === "full-window") readAhead();
-      // Nothing has been sent yet, so the reader can still get an error of its own.
+      // Do not retry the first segment. Nothing has been sent yet, so the client can still get a proper error.
       return begin(index, opening, false);
     }
     const segment = take();
@@ -208,8 +207,8 @@ export function assemble(
 const noLongerNeeded = (): void => undefined;
 
 /**
- * A segment of at most `size` bytes, read into memory. Otherwise its owner would hold them for the readers of any
- * number of edges, and its response would occupy one of the request's six connections.
+ * Reads a segment of at most `size` bytes into memory. Left unread, it would take memory at its shard, which serves any
+ * number of edges, and one of the request's six connections.
  */
 async function buffered({ source, isStored }: OpenedSegment, size: number): Promise<OpenedSegment> {
   const chunks: Uint8Array[] = [];

@@ -15,7 +15,7 @@ export interface JoinPorts {
   readonly waitUntil: (work: Promise<unknown>) => void;
   /** The data centre's store; undefined where there is none. */
   store(admitted: Admitted): DataCentreStore | undefined;
-  /** The way to the owners of the segments in a region. */
+  /** The functions that request segments from a region's shards. */
   segmentOwners(serving: AdmittedRequest, region: RegionId): EdgeSegmentPorts;
 }
 
@@ -26,7 +26,7 @@ interface JoinOptions extends Pick<EdgeSegmentPorts, "fetchFromOrigin"> {
   readonly isLast: boolean;
 }
 
-/** The response for which a manifest stands. */
+/** Builds the full response from a manifest and its segments, or says why the manifest must be fetched again. */
 export function joinSegments(
   serving: AdmittedRequest,
   { response, region }: { readonly response: ManifestResponse; readonly region: RegionId },

@@ -29,7 +29,7 @@ import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-s
 /** How long a response waits for a missing segment, which shows whether the object has been replaced. */
 export const VERSION_CHECK_MILLIS = 2_000;
 
-/** The way to the owners of one object's segments. */
+/** The functions by which an edge gets one object's segments. */
 export interface EdgeSegmentPorts {
   readonly now: () => EpochMillis;
   readonly after: After;
@@ -39,9 +39,9 @@ export interface EdgeSegmentPorts {
   readonly stored: (request: TierRequest, indexes: readonly number[]) => Promise<ReadonlySet<number>>;
   /** Called for each range that is opened. `served` resolves once no more of it is read. */
   readonly onOpen: (served: Promise<ServedBytes>) => void;
-  /** Absent if the data centre's store must not have the object. */
+  /** The object's segments in the data centre's store. Absent if they must not be stored there. */
   readonly near?: NearSegments | undefined;
-  /** Absent if the request must pass a shard. */
+  /** Fetches the rest of the object straight from the origin. Absent if the request must go through a shard. */
   readonly fetchFromOrigin?: FetchPart | undefined;
 }
 
@@ -54,10 +54,16 @@ interface BegunResponse {
 
 type Start = BegunResponse | { readonly kind: "replaced" } | UpstreamFailure;
 
-/** The manifest must be requested from its shard: the object has been replaced or purged, or its bytes are not near. */
+/**
+ * Why the manifest must be requested again from its shard: the object was replaced or purged, or the data centre's
+ * store lacks its segments (`not-near`).
+ */
 export type RefetchReason = "replaced" | "not-near";
 
-/** How much of a response is stored, or that the rest is no longer available. */
+/**
+ * The result of checking the segments before a response begins: how many bytes are cached, or that the object was
+ * replaced.
+ */
 type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "replaced" };
 
 /** Where a segment came from. */
@@ -73,7 +79,7 @@ export class LargeResponse {
   /** Segments that this response had fetched before it read them. They are stored by then. */
   readonly #fetchedEarly = new Set<number>();
 
-  /** `head`: a shard's response to `request`. `isLast`: the request fails if the object was replaced. */
+  /** `manifest`: a shard's response to `request`. `isLast`: the request fails if the object was replaced. */
   constructor(ports: EdgeSegmentPorts, request: TierRequest, manifest: ManifestResponse, isLast: boolean) {
     this.#isLast = isLast;
     this.#ports = ports;
@@ -85,8 +91,8 @@ export class LargeResponse {
   /** The response, or an error in its place. */
   async begin(): Promise<UpstreamResponse | RefetchReason> {
     if (this.#isEdgeHit) return this.#beginNear();
-    // Both may find it replaced, and its owner invalidates it before responding. The next fill must begin after that,
-    // or it would not be stored.
+    // Wait for both calls. Either may find the object replaced, which invalidates the manifest, and a fill that began
+    // before that would not be stored.
     const [started, survey] = await Promise.all([this.#start(), this.#survey()]);
     if (started.kind !== "begun") return this.#instead(started);
     if (survey.kind === "surveyed" && !this.#isOutlived(started)) return this.#released(started, started, survey.share);
@@ -109,7 +115,10 @@ export class LargeResponse {
     return this.#manifest.meta.answered.by === "edge";
   }
 
-  /** If the manifest had to come from a shield, so will the segments. A player may want only the first of them. */
+  /**
+   * How far to read ahead at first. If the manifest came from a shield, so will the segments, and the full window hides
+   * that distance. A media player may want only the first.
+   */
   get #windowMode(): WindowMode {
     return this.#manifest.meta.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
   }
@@ -118,7 +127,7 @@ export class LargeResponse {
   async #beginNear(): Promise<UpstreamResponse | "not-near"> {
     const { head: manifest, ...meta } = this.#manifest.meta;
     const indexes = segmentsWith(manifest.segments, bytesWanted(this.#request, this.#manifest, manifest.segments));
-    // A single segment is looked for at once.
+    // For a single segment, skip the list and read it directly.
     if (indexes.length > 1 && (await this.#ports.near?.listedAmong(indexes))?.size !== indexes.length)
       return "not-near";
     const started = await this.#start();
@@ -189,7 +198,10 @@ export class LargeResponse {
     return { kind: "begun", response: { ...response, body: { kind: "stream", length, open: () => rest } }, first };
   }
 
-  /** Nothing is surveyed if the origin has just sent or confirmed the manifest. */
+  /**
+   * Finds out how much of the response is cached, and whether the object was replaced. Skipped if the origin has just
+   * sent or confirmed the manifest.
+   */
   async #survey(): Promise<Survey> {
     const { meta } = this.#manifest;
     if (meta.answered.by === "origin") return { kind: "surveyed", share: undefined };
@@ -200,7 +212,8 @@ export class LargeResponse {
     // Whether the first segment was stored is known when it arrives. The others are looked up.
     const question = segmentRequest(this.#request, this.#manifest, { index }, "now");
     const held = more.length === 0 ? new Set(indexes) : await this.#held(question, indexes);
-    // Downloads that were given up leave first segments, so the last one is the most likely to come from the origin.
+    // Test the last missing segment. Abandoned downloads leave the first ones cached, so the last is the most likely to
+    // come from the origin.
     const missing = isPlayed(this.#request) ? undefined : more.findLast((one) => !held.has(one));
     if (missing !== undefined && missing > arrivingUpTo && (await this.#isReplaced(missing)))
       return { kind: "replaced" };
@@ -216,8 +229,8 @@ export class LargeResponse {
   }
 
   /**
-   * Fetches a missing segment early, which its owner stores for the reader. A failure or a delay proves nothing: the
-   * reader requests the segment again.
+   * Fetches a missing segment early, to see whether the object was replaced. Its shard stores it for the later read. A
+   * failure or a timeout counts as not replaced.
    */
   async #isReplaced(index: number): Promise<boolean> {
     const { after, segment } = this.#ports;
@@ -246,7 +259,10 @@ export class LargeResponse {
     return validFor !== undefined && between(this.#manifest.requestAt, this.#ports.now()) > validFor;
   }
 
-  /** `fetching`: the first start, which shows where the first segment came from. */
+  /**
+   * The final response, with its metadata. `fetching` is the first attempt, which shows where the first segment came
+   * from.
+   */
   #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamResponse {
     const first = fetching.first === "near" ? FROM_NEAR : fetching.first?.meta;
     const meta = { ...this.#metaOf(first, share), validFor: this.#validFor(begun) };
@@ -265,7 +281,7 @@ export class LargeResponse {
       const cacheStatus = [...above, ...meta.cacheStatus.slice(isCollapsedAtEdge(meta.cacheStatus) ? -2 : -1)];
       return { ...meta, answered: { ...meta.answered, by }, cacheStatus };
     }
-    // The only segment counted as stored until now; its response shows that it was fetched.
+    // The survey found nothing missing, but the first segment turned out to be fetched. So report all bytes as fetched.
     const share = isFetched && expected.fetched === 0 ? { stored: 0, fetched: expected.stored } : expected;
     if (share.fetched === 0) return meta;
     const forwarded = { kind: "forwarded", reason: "partial", stored: true, share, ...manifest.details } as const;
@@ -285,7 +301,7 @@ export class LargeResponse {
     return this.#afterWait({ ...this.#manifest, ...failed });
   }
 
-  /** The wait counts as the shards' time. As time on the way, it would make the region look slow. */
+  /** Adds the wait for segments to the shard's time. Counted as network time, it would make the region look slow. */
   #afterWait(response: UpstreamResponse & { readonly meta: ResponseMeta }): UpstreamResponse {
     const responseAt = this.#ports.now();
     const before = response.meta.timings;

@@ -27,12 +27,15 @@ export class NearSegments {
   readonly #set: SegmentSet;
   readonly #until: EpochMillis;
   #lookups = 0;
-  /** Segments whose reservation has expired. Their owners can wait for the client. */
+  /**
+   * Segments that the client read so slowly that their memory reservation expired. They are retried at their shards,
+   * which can wait.
+   */
   readonly #stalled = new Set<number>();
   /** Whether the store has a segment, as far as this response has seen. */
   readonly #seen = new Map<number, boolean>();
   readonly #writing = new Set<Promise<unknown>>();
-  /** The list, if this response has read it. */
+  /** The segments that the store's list names, if this response has read that list. */
   #listed: ReadonlySet<number> | undefined;
 
   /** `name`: that of the manifest's fill. `freshFor`: how long the manifest can still be used. */
@@ -94,7 +97,10 @@ export class NearSegments {
     return { read: collected.read, cancel };
   }
 
-  /** Once the response has `ended`, corrects the list by what it has seen, if it has used the list. */
+  /**
+   * Once the response has `ended`, updates the store's list of segments with what was found or written. Only a response
+   * that has read the list does so.
+   */
   closeAfter(ended: Promise<unknown>): void {
     this.#ports.waitUntil(ended.then(() => this.#correctList()));
   }
@@ -103,7 +109,7 @@ export class NearSegments {
     while (this.#writing.size > 0) await Promise.all(this.#writing);
     const before = this.#listed;
     if (before === undefined || [...this.#seen].every(([index, isStored]) => before.has(index) === isStored)) return;
-    // Other responses may have added to it meanwhile.
+    // Read the list again, because other responses may have added to it.
     const listed = await this.#readList();
     for (const [index, isStored] of this.#seen) listed[isStored ? "add" : "delete"](index);
     this.#listed = listed;

@@ -1,5 +1,5 @@
-// The edge's way to the owners of a large object's segments: shards of the region that sent the manifest, chosen by each
-// segment's own key.
+// Lets an edge request a large object's segments from their owners. These are shards of the region that sent the
+// manifest, chosen by each segment's own key.
 
 import { NODE_URL } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";

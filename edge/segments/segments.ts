@@ -12,13 +12,14 @@ import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentRequest, SegmentSet } from "../tier/wire.ts";
 
 /**
- * Large objects are stored in pieces of this size, each placed and fetched by itself: 0.5 to 2 MiB cost little hit
- * ratio.
+ * The size of a large object's segments, which are placed and fetched separately. Sizes from 0.5 to 2 MiB cost few
+ * hits.
  */
 export const SEGMENT_BYTES = 1 * MiB;
 /**
- * A larger object is stored in segments if possible, and otherwise stays in memory. With its headers, this much fits
- * the platform's row of 2 MB. Less would split most parts of video streams, which multiplies the requests to shards.
+ * The largest object that is stored on disk in one piece. A larger one is split into segments if possible, and
+ * otherwise stays in memory. With its headers, this much fits the platform's row of 2 MB. Less would split most parts
+ * of video streams, and multiply the requests to shards.
  */
 export const WHOLE_BYTES = 1.75 * MiB;
 
@@ -42,7 +43,6 @@ export function segmentSetOf(
 
 export const countOf = ({ total, size }: SegmentSet): number => Math.ceil(total / size);
 
-/** The byte range of one segment. */
 export const rangeOf = ({ total, size }: SegmentSet, index: number): ByteRange => ({
   first: index * size,
   last: Math.min(total, (index + 1) * size) - 1,

@@ -7,7 +7,7 @@ import type { TierRequest, TierResponse } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
 
-/** Bytes of a response's content. */
+/** How many bytes of a response came from the cache, and how many were fetched. */
 export interface ServedBytes {
   readonly stored: number;
   readonly fetched: number;
