@@ -11,7 +11,10 @@ interface ControlEnvironment {
 
 const UNFINISHED = "This trial is not complete. Repeat the command that deployed it.\n";
 
-/** A binding throws if its Worker is stopped. The commands explain only the platform's own response for that. */
+/**
+ * Turns the exception for a Worker that exceeded its CPU or memory limit into Cloudflare's error 1102, which Meridian's
+ * commands can explain.
+ */
 function passOnLimit(error: unknown): Response {
   if (!/exceeded (?:its )?(?:CPU|memory)/i.test(`${error}`)) throw error;
   return new Response("error code: 1102", { status: 503 });

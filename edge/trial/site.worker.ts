@@ -8,7 +8,7 @@ export { Hub, Meter, Shard } from "../worker.ts";
 
 export default {
   async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
-    // A zone usually does this, and workers.dev has no setting for it.
+    // A zone usually redirects to https, but workers.dev has no setting for that.
     if (request.url.startsWith("http:")) return Response.redirect(request.url.replace("http:", "https:"), 308);
     const response = await meridian.fetch(request, env, ctx);
     // The copy keeps the response's encoding and its WebSocket.
