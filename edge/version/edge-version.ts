@@ -27,10 +27,10 @@ const VERSION_QUERY_INTERVAL_MILLIS = 1_000;
 
 export type EdgeConfig = Config & { readonly handledUnder: HandledUnder };
 
-/** The deployment, and the messages of the request that needs a version. */
+/** What `EdgeVersion` needs from outside: the deployed configuration, calls to shards, and the data centre's store. */
 export interface VersionPorts {
   readonly compiled: Config;
-  /** In production, an edge belongs to no region. */
+  /** The edge's region in the local run. In production, an edge belongs to none. */
   readonly ownRegion: RegionId | undefined;
   /** Keeps the invocation running until this is done, even if its client disconnects. */
   readonly waitUntil: (work: Promise<unknown>) => void;
@@ -39,7 +39,7 @@ export interface VersionPorts {
   /** Validates a version. Undefined if this release cannot use it, which `isUnusable` says from then on. */
   readVersion(id: VersionId, content: VersionContent): Promise<Config | undefined>;
   isUnusable(id: VersionId): boolean;
-  /** Undefined where there is no store. */
+  /** The data centre's store; undefined where there is none. */
   versionStore(): HostStore | undefined;
 }
 
@@ -47,7 +47,7 @@ export class EdgeVersion {
   readonly #now: () => EpochMillis;
   readonly #writer = new RecordWriter();
   #current: { readonly compiled: Config; readonly config: EdgeConfig } | undefined;
-  /** The versions as they were written. */
+  /** The source form of each adopted configuration, for writing to the data centre's store. */
   readonly #contents = new WeakMap<EdgeConfig, VersionContent>();
   /** The newest version that the edge has heard of. It may not have been able to get that version. */
   #newest: VersionRecord | undefined;
@@ -105,7 +105,7 @@ export class EdgeVersion {
    * version.
    */
   async isSuperseded(config: Config, named: VersionId, ports: VersionPorts): Promise<boolean> {
-    // Another request may have taken it over meanwhile.
+    // Another request may already have switched to the new version.
     return !ports.isUnusable(named) && (this.#differsFrom(config, ports) || this.renew(ports));
   }
 
@@ -136,7 +136,7 @@ export class EdgeVersion {
     }
     this.#areRegionsSilent = true;
     await this.#adoptStored(before, ports);
-    // While no region responds, only one request in a while waits for that.
+    // Count the version as confirmed, so that during an outage only an occasional request waits for the timeout.
     this.#confirm(this.#now());
     return this.#differsFrom(before, ports);
   }
@@ -189,7 +189,7 @@ export class EdgeVersion {
   ): Promise<void> {
     const { compiled } = ports;
     const { region } = before.handledUnder;
-    // Another request may have taken it over meanwhile.
+    // Another request may already have switched to this version.
     const known = [this.#current?.config, before].find((config) => config?.handledUnder.version === version);
     const config = known ?? (version === COMPILED ? compiled : content && (await ports.readVersion(version, content)));
     // An edge keeps the version that it has if its release cannot use the new one.
@@ -203,13 +203,16 @@ export class EdgeVersion {
     return this.config(ports).handledUnder.version !== handledUnder?.version;
   }
 
-  /** Requests overlap, so a later one may have got its response first. Nothing was sent later than now. */
+  /**
+   * Records that the version was current at `sentAt`. A late response never moves that time back, and it never lies in
+   * the future.
+   */
   #confirm(sentAt: EpochMillis): void {
     this.#confirmedAt = Math.min(this.#now(), Math.max(this.#confirmedAt, sentAt));
   }
 }
 
-/** Undefined if no shard responds. */
+/** The first response from any shard; undefined if none responds. */
 function firstResponse(responses: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
   return new Promise((resolve) => {
     const handled = responses.map((pending) => pending.then((response) => response && resolve(response)));
@@ -217,7 +220,10 @@ function firstResponse(responses: readonly Promise<VersionTold | undefined>[]): 
   });
 }
 
-/** Whether the record has the same version or a later one. Its writer's clock may differ, so their order counts first. */
+/**
+ * Whether the stored record has the edge's version or a later one. Clocks differ, so `follows` decides between records
+ * that are close in time.
+ */
 function isLater(record: VersionRecord, own: VersionRecord): boolean {
   if (record.version === own.version) return true;
   const ahead = record.confirmedAt - own.confirmedAt;

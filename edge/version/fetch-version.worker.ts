@@ -39,7 +39,10 @@ export async function fetchVersion(
   }
 }
 
-/** A shard knows several versions, and only edges redirect. A list of redirects may take megabytes. */
+/**
+ * Strips a configuration's redirects, which only edges use. They may take megabytes, and a shard keeps several
+ * versions.
+ */
 const withoutRedirects = (config: Config): Config => ({
   ...config,
   ...(config.actions && { actions: undefined }),
@@ -59,7 +62,10 @@ const withoutRedirects = (config: Config): Config => ({
 
 const noRedirect = <Of extends object>(actions: Of): Of => ({ ...actions, redirect: undefined });
 
-/** A preview explains hundreds of URLs under the same two versions, and a large one takes long to validate. */
+/**
+ * Caches validated versions. A preview explains hundreds of URLs under the same two, and a large one takes long to
+ * validate.
+ */
 const validated = new WeakMap<VersionContent, Config>();
 
 /** Validates a version. Undefined if this release cannot use it, which is logged once. */

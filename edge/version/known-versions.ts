@@ -18,7 +18,7 @@ import { canonicalUrls } from "../request/cache-key.ts";
 /** A version as a whole configuration, and as it was written. */
 export interface WholeVersion {
   readonly config: Config;
-  /** Absent for the compiled one. */
+  /** The version as it was written. Absent for the compiled version. */
   readonly content?: VersionContent;
 }
 
@@ -52,7 +52,7 @@ export class KnownVersions {
     return this.#versions.size === 0 ? found : [...new Set([...found, ...this.otherUrls(url)])];
   };
 
-  /** Those under all versions but the compiled one. */
+  /** Like `canonicalUrls`, but possibly with duplicates, and empty if only the compiled version is known. */
   otherUrls = (url: string): readonly string[] =>
     this.#versions.size === 0
       ? []

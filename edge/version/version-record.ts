@@ -8,14 +8,14 @@ import type { VersionContent, VersionId } from "../../config/runtime/version.ts"
 import { type DataCentreStore, STORE_RECORD_BYTES } from "../store/data-centre-store.ts";
 
 const NAME = "version";
-/** Even an old record's rules are newer than the deployed ones. */
+/** The record is kept for a year, because even an old one is newer than the deployed configuration. */
 const RETENTION_MILLIS = millis(365 * 86_400_000);
 /** The pause between an isolate's writes. The first is short, because another isolate may be writing the prior version. */
 const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
 /** The hosts whose last write an isolate remembers. One that is forgotten costs a write. */
 const MAX_HOSTS = 1_024;
-/** Leaves room for the head. */
+/** The largest configuration that a record holds, leaving room for its metadata. */
 const CONTENT_BYTES = STORE_RECORD_BYTES - 4 * KiB;
 
 export interface VersionRecord {
@@ -34,7 +34,7 @@ export interface HostStore {
   readonly store: DataCentreStore;
 }
 
-/** Undefined if the store has no record. Never rejects. */
+/** Reads the data centre's record of the newest version; undefined if there is none. Never rejects. */
 export async function readRecord({ store }: HostStore): Promise<VersionRecord | undefined> {
   const found = await store.get(NAME);
   if (found === undefined) return undefined;
@@ -42,7 +42,7 @@ export async function readRecord({ store }: HostStore): Promise<VersionRecord | 
   return { ...JSON.parse(found.head), content };
 }
 
-/** The writes of one isolate. */
+/** Writes the data centre's version record for one isolate, and limits how often. */
 export class RecordWriter {
   readonly #written = new Map<string, { readonly version: VersionId; readonly dueAt: number }>();
 
