@@ -1,9 +1,10 @@
-// Advice for more hits, and its one form as text. The advisor (edge/advice/advisor.ts) makes it, and `init`, `doctor`,
-// `top`, `explain`, the dashboard and `meridian/test` show it. Paths and names in it come from clients and origins.
+// The types of advice on how to get more cache hits, and its text. The advisor (edge/advice/advisor.ts) makes the
+// advice, and `init`, `doctor`, `top`, `explain`, the dashboard and `meridian/test` show it. Its paths and names come
+// from clients and origins.
 
 import { someOf } from "../text/wording.ts";
 
-/** A sentence, and the lines of a configuration or of a response that it introduces. */
+/** One step of the advice: a sentence, followed by lines of configuration or response headers. */
 export interface AdviceStep {
   readonly text: string;
   readonly lines: string[];
@@ -18,42 +19,50 @@ export interface Advice {
   readonly route: string;
   /** Why the requests have missed, in the words of `Cache-Status`. */
   readonly causes: string[];
-  /** The paths that it is about, the most requested first, and their number. */
+  /** The affected paths, the most requested first. `pathCount` is their total number. */
   readonly paths: string[];
   readonly pathCount: number;
   readonly finding: string;
   readonly steps: AdviceStep[];
-  /** The share of all observed requests that would become hits, 0 to 1. For a check, the share that misses so. */
+  /**
+   * The share of all observed requests that would become hits, 0 to 1. For a check, the share that misses for this
+   * reason.
+   */
   readonly share: number;
-  /** The share may be lower: members may have been counted as guests, or the owner has to confirm cookies. */
+  /**
+   * Set if the real gain may be lower than `share`: logged-in visitors may have counted as guests, or the owner has to
+   * confirm cookies.
+   */
   readonly isUpperBound?: boolean | undefined;
-  /** It wins no hits, and comes first. */
+  /**
+   * Set if the advice keeps visitors from getting the guests' page by mistake. It gains no hits, and is listed first.
+   */
   readonly preventsWrongPages?: boolean | undefined;
-  /** It wins no hits either: it makes cached pages new after an edit. */
+  /** Set if the advice refreshes cached pages after an edit, instead of gaining hits. */
   readonly renewsPages?: boolean | undefined;
-  /** What the owner accepts by following it. */
+  /** The risk of following the advice. */
   readonly price?: string | undefined;
-  /** For a check of refused fills: the headers that visitors sent, and fills did not. */
+  /** For a `check` of why the origin refuses fills: the headers that visitors sent and fills did not. */
   readonly withheld?: string[] | undefined;
 }
 
-/** Misses for which a lifetime might do harm, so that none is advised. */
+/** Misses for which no TTL is advised, because caching them might do harm. */
 export interface WithheldAdvice {
-  /** A stable word, and the same as a clause. */
+  /** Why no TTL is advised, as a stable code. `text` gives the reason as a clause. */
   readonly reason: string;
   readonly text: string;
-  /** The most requested paths, and the number of all. */
+  /** The most requested paths. `pathCount` is the total number. */
   readonly paths: string[];
   readonly pathCount: number;
-  /** Their share of all observed requests, 0 to 1. */
+  /** These misses' share of all observed requests, 0 to 1. */
   readonly share: number;
 }
 
-/** It as a sentence. */
+/** One line that says which paths get no advice, and why. */
 export const withheldLine = ({ paths, pathCount, share, text }: WithheldAdvice): string =>
   `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (${Math.round(100 * share)} % of the requests): ${text}`;
 
-/** Paths that a heading names. */
+/** The most paths that a heading names. */
 export const HEADING_PATHS = 3;
 
 /** What a piece of advice is about, and what is wrong there. */
@@ -85,7 +94,7 @@ export const adviceBody = (advice: Advice): readonly string[] => [
   ...gainAndRisk(advice),
 ];
 
-/** All of it as lines, with an empty one between two pieces. */
+/** The text of a list of advice, with an empty line between two pieces. */
 export const adviceLines = (all: readonly Advice[]): readonly string[] =>
   all.flatMap((advice, index) => [
     ...(index === 0 ? [] : [""]),

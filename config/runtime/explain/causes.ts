@@ -11,16 +11,21 @@ interface CauseText {
   readonly advice?: string;
 }
 
-/** Causes by their names. */
 export type CauseTexts = Readonly<Record<string, CauseText>>;
 
-/** For causes whose remedy depends on the site's headers and settings. The advisor (edge/advice/) finds it by trying. */
+/**
+ * The advice for causes whose remedy depends on the site's headers and settings. The advisor (edge/advice/) finds that
+ * remedy by replaying misses.
+ */
 export const SEE_THE_ADVISOR = "npx meridian top says which setting or header would give hits, if any does.";
 
-/** The cause of the misses that a measurement makes. They say nothing about the site, so rankings put them last. */
+/**
+ * The cause of misses by Meridian's own test requests. These misses say nothing about the site, so rankings put them
+ * last.
+ */
 export const MEASURED = "measurement";
 
-/** The response may be cached, but the cache has none for this request. */
+/** Causes of misses where the response is cacheable, but the cache has none for the request. */
 export const UNUSABLE_CAUSES: CauseTexts = {
   new: {
     text: "a first visit, or the first since a purge or an eviction",
@@ -53,7 +58,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   part: { text: "a range of a file that is not cached" },
 };
 
-/** The response is not cached. */
+/** Reasons why a response is not cached. */
 export const UNCACHED_CAUSES: CauseTexts = {
   "no-freshness": {
     text: "the origin gives it no TTL, or sends max-age=0 or no-cache",
@@ -152,7 +157,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
   "version-changed": { text: "the configuration changed during the request, so the earlier rules decided on caching" },
 };
 
-/** A cached response is outdated. */
+/** Reasons why a cached response is outdated. */
 export const OUTDATED_CAUSES: CauseTexts = {
   "changed-at-origin": {
     text: "the origin has changed it without a purge",
@@ -194,7 +199,7 @@ const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
   },
 };
 
-/** No cache took part. */
+/** Reasons why a request bypassed the cache. */
 export const BYPASS_CAUSES: CauseTexts = {
   redirect: { text: "the route redirects it" },
   preflight: { text: "the route answers preflights" },
@@ -226,7 +231,10 @@ export const BYPASS_CAUSES: CauseTexts = {
 
 const CAUSES: CauseTexts = { ...UNUSABLE_CAUSES, ...UNCACHED_CAUSES, ...BYPASS_CAUSES, ...OUTDATED_CAUSES };
 
-/** The cause, or an error's code, in words. One without an entry comes from a newer edge. */
+/**
+ * The text and advice for a cause or an error's code. An unknown cause, which comes from a newer edge, gets its own
+ * name as text.
+ */
 export function explainCause(cause: string): CauseText {
   const known = Object.hasOwn(CAUSES, cause) ? CAUSES[cause] : undefined;
   if (known !== undefined) return known;
@@ -237,6 +245,6 @@ export function explainCause(cause: string): CauseText {
 /** Whether the remedy for a cause comes from the advisor. */
 export const isAdvised = (cause: string): boolean => CAUSES[cause]?.advice === SEE_THE_ADVISOR;
 
-/** The remedy for a cause that is the same on every site, to show beside the advisor's. */
+/** A cause's advice, if that applies to every site; undefined if it depends on the advisor. */
 export const generalRemedyOf = (cause: string): string | undefined =>
   isAdvised(cause) ? undefined : explainCause(cause).advice;

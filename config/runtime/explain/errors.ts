@@ -4,10 +4,9 @@
 
 import { PURGE_NOT_HERE, RELAY_ADVICE } from "../http/purge-methods.ts";
 
-/** The status, what it means as a phrase, and what to do in sentences. */
+/** An error's status, its meaning as a phrase, and the advice in sentences. */
 export type ErrorText = readonly [status: number, text: string, advice: string];
 
-/** Errors by their codes. */
 export type ErrorTexts = Readonly<Record<string, ErrorText>>;
 
 const RUN_THE_DOCTOR = "npx meridian doctor asks every origin.";
@@ -26,7 +25,7 @@ const RANGES = "Check that the origin answers requests with Range. Its own log m
 export const EXEMPT_FROM_CHALLENGE =
   "Exempt Meridian's origin requests from the rule that the zone's Security Events name (docs/reference/deploying.md).";
 
-/** The origin gave no response that could be used. */
+/** Errors for which the origin gave no usable response. */
 export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-connection-refused": [502, "the origin refuses connections", `Is its server running? ${RUN_THE_DOCTOR}`],
   "origin-connection-terminated": [
@@ -111,7 +110,7 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   loop: [508, "the origin leads back to Meridian", "Point the origin's url and host at the server, not at the CDN."],
 };
 
-/** The request itself is refused. */
+/** Errors that refuse the request itself. */
 export const REQUEST_ERRORS: ErrorTexts = {
   "no-route": [
     404,
@@ -172,7 +171,7 @@ export const REQUEST_ERRORS: ErrorTexts = {
   "origin-cancelled": [502, "the origin request was no longer needed", "Nothing: only logs have this code."],
 };
 
-/** A route's `actions` refuse the request. */
+/** Refusals by a route's `actions`. */
 export const ACTION_ERRORS: ErrorTexts = {
   "country-denied": [403, "the visitor's country is denied", "The list is in actions.access.deny."],
   "address-denied": [403, "the visitor's address is denied", "The list is in actions.access.deny."],
@@ -223,7 +222,7 @@ export const ACTION_ERRORS: ErrorTexts = {
   "token-keys-unavailable": [503, "the issuer's keys cannot be fetched", "Check the URL in actions.jwt.keys."],
 };
 
-/** Meridian has more requests than it can process. */
+/** Errors of overload. */
 export const LOAD_ERRORS: ErrorTexts = {
   "region-overloaded": [503, "the region has more requests than it can process", MORE_SHARDS],
   "shield-overloaded": [503, "the shield has more requests than it can process", MORE_SHARDS],
@@ -246,7 +245,7 @@ export const LOAD_ERRORS: ErrorTexts = {
   "origin-uploads-full": [503, "too many uploads are beginning at once", AGAIN],
 };
 
-/** A region is lost, cut off or being changed. */
+/** Errors due to a region that is lost, cut off or being changed. */
 export const REGION_ERRORS: ErrorTexts = {
   "no-region": [
     503,
@@ -287,10 +286,10 @@ export const REGION_ERRORS: ErrorTexts = {
   "fill-broken": [502, "the answer to an origin request could not be read", LOG],
 };
 
-/** The code of a segment's error ends in the origin's status. */
+/** Stands for all codes that end in the origin's status, such as `segment-origin-500`. */
 const SEGMENT_ORIGIN = "segment-origin-STATUS";
 
-/** A segment of a large file is missing. */
+/** Errors for a missing segment of a large file. */
 export const SEGMENT_ERRORS: ErrorTexts = {
   [SEGMENT_ORIGIN]: [502, "the origin sent an error for a part of the file", RANGES],
   "segment-refused": [502, "the origin sends neither this part of the file nor all of it", RANGES],

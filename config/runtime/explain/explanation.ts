@@ -15,7 +15,7 @@ export interface ExplainQuery {
   readonly method: string;
   /** The client's request headers, which may select a variant or be a part of the key. */
   readonly headers?: readonly (readonly [string, string])[];
-  /** The client's content, if its response can be cached by that. */
+  /** The request's body, for requests that are cached by their body. */
   readonly content?: string;
   /** The version of the configuration to explain; by default the present one. */
   readonly version?: VersionContent & { readonly id: VersionId };
@@ -31,12 +31,11 @@ export interface ExplainedRegion {
    * The round trip by which the region is ranked: from the client's data centre, or in the local run from the client.
    */
   readonly rttMillis: Millis;
-  /** The basis of the round trip. */
   readonly rttSource: TripSource;
   readonly reason: string;
   /**
-   * Set if the edge that explains tries this region last: since when (ISO 8601), and whether it did not respond or was
-   * slow.
+   * Set if the edge that computed the explanation tries this region last, because the region was silent or slow.
+   * `since` is in ISO 8601.
    */
   readonly avoided?: { readonly since: string; readonly because: "lost" | "slow" };
 }
@@ -47,14 +46,14 @@ export interface ExcludedRegion {
   readonly because: "drained" | "residency";
 }
 
-/** The latest purge of one scope by one hub that matches a response. */
+/** A purge that matches a stored response. Only each hub's latest purge of a scope is listed. */
 export interface MatchingPurge {
   /** The id of its receipt. */
   readonly id: string;
-  /** `tag product-7`, `everything`. A purge that was folded has the scope that replaced its own. */
+  /** The purged scope, such as `tag product-7` or `everything`. A folded purge shows the wider scope. */
   readonly scope: string;
   readonly soft: boolean;
-  /** Whether it was known when the response's fetch began, so that it does not affect the response. */
+  /** Whether the purge was already known when the response's fetch began. If so, it does not affect the response. */
   readonly known: boolean;
 }
 
@@ -67,18 +66,18 @@ export interface StoredVariant {
   readonly tiers: readonly ("memory" | "disk")[];
   readonly memoryOnly?: MemoryOnly;
   readonly notWarmed?: NotWarmed;
-  /** Whether it is the variant for the request's headers. */
+  /** Whether this response is the variant for the request's headers. */
   readonly matches: boolean;
-  /** The request headers that select it, with their normalized values; empty if it serves every request. */
+  /** The request headers that select the variant, with their normalized values; empty if it serves every request. */
   readonly selectedBy: Readonly<Record<string, string>>;
   readonly status: number;
-  /** Of the body; absent if unknown. */
+  /** The body's size; absent if unknown. */
   readonly bytes?: number;
   readonly ageSeconds: number;
   /** The freshness left. Negative: for how long it has been stale. */
   readonly freshSeconds: number;
   readonly tags: readonly string[];
-  /** Purges that match it, the latest first. Only those that are not `known` affect it. */
+  /** Purges that match the response, the latest first. Only those that are not `known` affect it. */
   readonly purges: readonly MatchingPurge[];
 }
 
@@ -95,29 +94,29 @@ export interface LiveRegion {
   readonly region: RegionId;
   /** `excluded`: the route's residency forbids it to store or serve the URL, so it was not queried. */
   readonly state: "alive" | "cut-off" | "silent" | "excluded";
-  /** Whether it serves no clients at the moment. */
+  /** Whether the region serves no clients at the moment. */
   readonly drained: boolean;
   /** The shard that owns the key. */
   readonly shard: number;
   readonly stored: readonly StoredVariant[];
-  /** Absent if no visitor's cookie or credential has been compared. */
+  /** Which cookies and headers change the response. Absent if none has been compared. */
   readonly learned?: LearnedTraits | undefined;
   readonly next: {
     readonly outcome: NextOutcome;
-    /** For people. */
+    /** The outcome in words. */
     readonly text: string;
     /** Why the origin would get the whole request (causes.ts). */
     readonly cause?: string;
   };
 }
 
-/** What comparisons with the shared response have shown, as names of cookies (with `=`) and of headers. */
+/** Which cookies and headers change a URL's response, according to comparisons. A cookie's name has a `=`. */
 export interface LearnedTraits {
-  /** Visitors who have them get the shared response. */
+  /** Traits with which visitors get the shared response. */
   readonly harmless: readonly string[];
-  /** The origin has given a visitor who had them another response. */
+  /** Traits with which a visitor got a different response from the origin. */
   readonly suspect: readonly string[];
-  /** Some values have made no difference, and new ones are still compared. */
+  /** Undecided traits: some values have made no difference, and new values are still compared. */
   readonly compared: readonly string[];
 }
 
@@ -129,22 +128,25 @@ export type NotCopied = (typeof NOT_COPIED_BECAUSE)[number];
 export interface EdgeTier {
   readonly copies: boolean;
   readonly because?: NotCopied;
-  /** With copies: the longest time for which they are served without a shard. */
+  /** The longest time for which the edge serves a copy without contacting a shard. Only set with `copies`. */
   readonly leaseSeconds?: number;
-  /** For people. */
+  /** The edge's behaviour in words. */
   readonly text: string;
 }
 
-/** What a visitor's country can decide. */
+/** The kinds of rule that can depend on a visitor's country. */
 export const COUNTRY_RULES = ["route", "access", "key"] as const;
 export type CountryRule = (typeof COUNTRY_RULES)[number];
 
-/** Why `origin` is that server of an origin with replicas. Only `live` shows recent purges and changes. */
+/**
+ * For an origin with replicas: why the request goes to the server in the explanation's `origin`. Recent purges and
+ * changes are considered only with `live`.
+ */
 export interface ReplicaChoice {
   readonly primary: string;
-  /** As `meridian-primary` in Cache-Status; absent if a replica is used. */
+  /** Why the primary is used, as in `meridian-primary` of Cache-Status; absent if a replica is used. */
   readonly whyPrimary?: string | undefined;
-  /** For people. */
+  /** The choice in words. */
   readonly text: string;
 }
 
@@ -162,7 +164,7 @@ export interface Explanation {
   readonly client: {
     readonly coordinates: Coordinates;
     readonly country?: string;
-    /** The source of the place. */
+    /** How the client's place was determined. */
     readonly source: string;
     /** The platform's data centre that most likely accepts the client's connection; locally, the emulated one. */
     readonly dataCentre?: string;
@@ -172,9 +174,12 @@ export interface Explanation {
    * code of a refusal, `redirect` or `preflight`.
    */
   readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
-  /** Absent if the edge responds by itself, or if no region may serve the request. */
+  /** Whether the edge stores copies. Absent if the edge responds by itself, or if no region may serve the request. */
   readonly edge?: EdgeTier;
-  /** In the order in which they are tried. Empty if residency and drains leave none: the request would get an error. */
+  /**
+   * The regions in the order in which they are tried. Empty if residency and drains leave none: the request would get
+   * an error.
+   */
   readonly regions: readonly ExplainedRegion[];
   /** All other configured regions; absent if there are none. */
   readonly excluded?: readonly ExcludedRegion[];
@@ -187,7 +192,7 @@ export interface Explanation {
     readonly index: number;
     readonly ring: string;
     /**
-     * After a change of the region's shards: the one that owned the key before, and is queried for what the owner
+     * The shard that owned the key before the region's shards changed. The new owner queries it for responses that it
      * lacks.
      */
     readonly earlierIndex?: number;
@@ -211,13 +216,19 @@ export interface Explanation {
     readonly reason?: string;
     readonly text: string;
   };
-  /** The names of the route's actions by where they are written, and of the site's that it switches off. Absent without any. */
+  /**
+   * The names of the actions that apply, by where they are configured. `off` lists the site-wide actions that the route
+   * switches off. Absent without any.
+   */
   readonly actions?: Readonly<Record<"site" | "route" | "off", readonly string[]>>;
-  /** Routes whose guards apply too, because they match the path with or without a final slash. Absent without any. */
+  /**
+   * Other routes whose guards, such as passwords, also apply, because they match the path with or without a final
+   * slash. Absent without any.
+   */
   readonly guardedBy?: readonly string[];
   /** The handlers of meridian.worker.ts, which an explanation does not run; absent without any. */
   readonly ownCode?: readonly ("fetch" | "fetchOrigin")[];
-  /** The others of its site, in the order in which they are tried if it fails; absent if there are none. */
+  /** The site's other origins, in the order in which they are tried if `origin` fails; absent if there are none. */
   readonly otherOrigins?: readonly { readonly name: string; readonly url: string }[];
   /** Request headers in the origin's `Vary` that are not forwarded to it; absent if there are none. */
   readonly varyWithheld?: readonly string[];

@@ -4,7 +4,6 @@
 
 import type { CauseTexts } from "./causes.ts";
 
-/** The reasons by their names. */
 export const IMAGE_REASONS = {
   "not-asked": { text: "the URL has no width, and the file is no JPEG or Accept asks for no other format" },
   credentials: { text: "the request has credentials, for which the origin may send another image" },
@@ -34,7 +33,7 @@ export const IMAGE_REASONS = {
 /** Why a visitor gets the original. */
 export type ImageReason = keyof typeof IMAGE_REASONS;
 
-/** These are intended, cost visitors nothing, or end within seconds. */
+/** Reasons that need no warning: they are intended, cost visitors nothing, or end within seconds. */
 const HARMLESS: readonly ImageReason[] = ["not-asked", "not-smaller", "no-transform", "settling"];
 
 /** Whether a word is a reason that the site's owner should be warned of. */
