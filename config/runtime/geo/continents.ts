@@ -5,7 +5,6 @@
 export const CONTINENTS = ["AF", "AN", "AS", "EU", "NA", "OC", "SA"] as const;
 export type Continent = (typeof CONTINENTS)[number];
 
-/** Whether `text` is a continent's code. */
 export const isContinent = (text: string): text is Continent => (CONTINENTS as readonly string[]).includes(text);
 
 /** The meaning of a key in a route's `prefer`. */
@@ -14,8 +13,8 @@ export type Preference =
   | { readonly kind: "country"; readonly country: string };
 
 /**
- * A code that is both means the continent: `SA` is South America, and `country:SA` is Saudi Arabia. All other codes are
- * countries.
+ * Parses a key of `prefer`. A code of both a continent and a country means the continent: `SA` is South America, and
+ * `country:SA` is Saudi Arabia.
  */
 export function preferenceOf(key: string): Preference {
   if (isContinent(key)) return { kind: "continent", continent: key };

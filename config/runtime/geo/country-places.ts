@@ -4,7 +4,6 @@
 import type { Continent } from "./continents.ts";
 import type { Coordinates } from "./regions.ts";
 
-/** What is known of a country. */
 export interface CountryPlace {
   readonly coordinates: Coordinates;
   readonly continent: Continent;

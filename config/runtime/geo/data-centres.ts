@@ -11,7 +11,7 @@ import type { Coordinates, RegionId } from "./regions.ts";
 /** A data centre by its code, the three letters of `request.cf.colo`. */
 export interface DataCentre {
   readonly code: string;
-  /** The airport's, rounded to a degree. */
+  /** The coordinates of the airport that `code` names, rounded to a degree. */
   readonly place: Coordinates;
   /** The time from a request to the start of a new object, for the regions in `TIMED`. */
   readonly newObject: Readonly<Partial<Record<RegionId, Millis>>>;
@@ -37,7 +37,7 @@ export function nearestDataCentre(place: Coordinates): DataCentre {
 
 let located: readonly { readonly centre: DataCentre; readonly point: ReturnType<typeof onUnitSphere> }[] | undefined;
 
-/** The data centres with their points, calculated on first use. */
+/** The data centres with their points on the unit sphere, calculated on first use. */
 const points = (): NonNullable<typeof located> =>
   (located ??= [...dataCentres().values()].map((centre) => ({ centre, point: onUnitSphere(centre.place) })));
 

@@ -1,7 +1,7 @@
-// Estimates the round trip between a data centre and a region's objects until it has been measured. A published time
-// includes the creation of the object. For distant regions it grows with the distance like three round trips, so the
-// estimate is a third of it. Creation is faster in near regions, so the estimate is never below the round trip to the
-// nearest data centre with such objects.
+// Estimates the round trip between a data centre and a region's Durable Objects, until it has been measured. The basis
+// is the published time to create an object there (data-centres.ts). For distant regions that time grows with the
+// distance like three round trips, so the estimate is a third of it. Creation is faster in near regions, so the
+// estimate is never below the round trip to the nearest data centre that hosts the region's objects.
 
 import { type Millis, millis } from "../units.ts";
 import { type DataCentre, dataCentre } from "./data-centres.ts";
@@ -11,19 +11,18 @@ import { REGIONS, type RegionId } from "./regions.ts";
 /** The basis of a round trip: measured responses, published times, or the distance alone. */
 export type TripSource = "measured" | "published" | "distance";
 
-/** The round trip to a region. */
 export interface Trip {
   readonly region: RegionId;
   readonly roundTrip: Millis;
   readonly source: TripSource;
 }
 
-/** Round trips that the published time of a distant region contains. */
+/** How many round trips it takes to create an object in a distant region, according to the published times. */
 const TRIPS_OF_PUBLISHED_TIME = 3;
 
 /**
- * The data centres that had objects in the published data. The parts of `apac` have no data: they list those of `apac`
- * in them.
+ * The data centres that host each region's Durable Objects, according to the published data. `apac-ne` and `apac-se`
+ * have no data, so they list the hosts of `apac` in their area.
  */
 const HOSTS: Readonly<Partial<Record<RegionId, readonly string[]>>> = {
   wnam: ["SEA", "SJC", "LAX", "DEN", "DFW"],

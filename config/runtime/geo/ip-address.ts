@@ -5,7 +5,6 @@
 // It does not use `ipaddr.js`, which accepts `127.1`, `010.0.0.1` and `::8.8.8.8`. Meridian refuses these or reads them
 // differently, so it needs a strict parser anyway. The library is also slower, and every request's address is parsed.
 
-/** A parsed address. */
 export interface IpAddress {
   readonly family: 4 | 6;
   /** Dotted decimal, or IPv6 as in RFC 5952; an IPv4-mapped IPv6 address becomes the IPv4 address. */

@@ -20,7 +20,10 @@ export type ParsedNetwork =
 
 const invalid = (detail: string): ParsedNetwork => ({ kind: "invalid", detail });
 
-/** Parses `203.0.113.0/24`, `2001:db8::/32` or a single address. The `detail` of an invalid one completes "must be". */
+/**
+ * Parses `203.0.113.0/24`, `2001:db8::/32` or a single address. For invalid text, `detail` is the phrase that follows
+ * "must be" in the error message.
+ */
 export function parseIpNetwork(text: string): ParsedNetwork {
   const slash = text.indexOf("/");
   const address = parseIpAddress(slash < 0 ? text : text.slice(0, slash));
@@ -88,8 +91,8 @@ class NetworkSet {
 export type { NetworkSet };
 
 /**
- * The set for a list of a configuration. All routes share the one for the site's list. The annotation lets the
- * dashboard's bundle drop this unused code.
+ * The `NetworkSet` for a list in the configuration. It is built once for each list, so all routes share the set for the
+ * site's list. The annotation lets the dashboard's bundle drop this unused code.
  */
 export const networkSet: (networks: readonly string[]) => NetworkSet = /* @__PURE__ */ memoizedFor(
   (networks) => new NetworkSet(networks),

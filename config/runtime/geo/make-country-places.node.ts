@@ -29,7 +29,7 @@ const COUNTRIES_OF: Readonly<Record<string, string>> = {
   SA: "AR BO BR CL CO EC FK GF GY PE PY SR UY VE",
 };
 
-/** Latitude and longitude that stand for a country in place of the middle of its area, by the reason why. */
+/** Latitudes and longitudes that replace the middle of a country's area, grouped by the reason. */
 const CENTRES: Readonly<Record<string, Readonly<Record<string, readonly [number, number]>>>> = {
   "most people live in one part of a large country: about the centre of its population": {
     AR: [-34, -60.5],

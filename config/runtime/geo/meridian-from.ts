@@ -1,5 +1,5 @@
-// Parses `Meridian-From`, a local client's claimed place. Its callers (the edge's locate.ts, the local front door)
-// decide whether to accept it, and the place.
+// Parses `Meridian-From`, the header in which a local client claims a place. The callers (the edge's locate.ts, the
+// local front door) decide whether to accept the claim, and resolve it to a place.
 
 import { parseIpAddress } from "./ip-address.ts";
 import type { Coordinates } from "./regions.ts";

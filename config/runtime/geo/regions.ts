@@ -31,8 +31,8 @@ export interface RegionInfo {
   readonly country: string;
   readonly place: Coordinates;
   /**
-   * The region in which the platform starts the objects instead: it has none at `place`. The local run emulates
-   * `place`.
+   * The region in which Cloudflare really starts this region's Durable Objects, because it hosts none at `place`. The
+   * local run still emulates `place`.
    */
   readonly runsIn?: RegionId;
 }
@@ -89,5 +89,4 @@ export const REGIONS: Readonly<Record<RegionId, RegionInfo>> = {
   },
 };
 
-/** Whether `text` names a region. */
 export const isRegionId = (text: string): text is RegionId => (REGION_IDS as readonly string[]).includes(text);

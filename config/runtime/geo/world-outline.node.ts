@@ -20,7 +20,7 @@ export interface WorldOutline {
 
 /** Land south of this is Antarctica: polygons that lie wholly below it are not drawn. */
 const ANTARCTIC_LATITUDE = -60;
-/** In units of the drawing, of which three are about two pixels on the dashboard. */
+/** The least distance between two drawn points, in units of the drawing. That is about two pixels on the dashboard. */
 const MIN_STEP = 3;
 
 /** The outline of all land but Antarctica, as large as fits into `width` by `height`, in the middle of it. */
@@ -56,8 +56,8 @@ export function worldOutline(width: number, height: number): WorldOutline {
 }
 
 /**
- * The same polygons with each point relative to the one before. Small numbers repeat, so the path takes half as much of
- * the deployed script.
+ * Rewrites an SVG path with relative coordinates. Small numbers repeat, so the path takes half as much space in the
+ * deployed script.
  */
 function inSteps(path: string): string {
   return path.replaceAll(/M([^Z]*)Z/g, (_polygon, points: string) => {
