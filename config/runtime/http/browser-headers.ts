@@ -5,7 +5,10 @@
 /** As in `Sec-Fetch-Dest`. */
 export type Destination = "document" | "image" | "style" | "script" | "font" | "empty";
 
-/** The distinct values of current Chrome, of Chrome before it had JPEG XL, of Safari and of Firefox, in this order. */
+/**
+ * The distinct `Accept` values of current Chrome, of Chrome before it had JPEG XL, of Safari and of Firefox, in this
+ * order.
+ */
 export const BROWSER_ACCEPT: Readonly<Record<Destination, readonly [string, ...string[]]>> = {
   document: [
     "text/html,application/xhtml+xml,application/xml;q=0.9,image/jxl,image/avif,image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.7",
@@ -28,12 +31,16 @@ export const BROWSER_ACCEPT: Readonly<Record<Destination, readonly [string, ...s
 export const BROWSER_LANGUAGE = "en-US,en;q=0.9";
 
 /**
- * The User-Agent of shared fills. They are made for browsers, so origins must not take them for robots, which get pages
- * without streaming, or a refusal. Detectors such as isbot suspect a single word, also alone in the parentheses.
+ * The User-Agent of fills. Browsers get the responses, so origins must not take a fill for a robot, which they may
+ * refuse or serve without streaming. Detectors such as isbot flag a User-Agent of a single word, or with a single word
+ * in its parentheses.
  */
 export const FILL_AGENT = "Mozilla/5.0 (compatible; Meridian)";
 
-/** The same under `key.device`, with the words by which a theme for phones or tablets knows them. */
+/**
+ * The User-Agents of fills on a route with `key.device`. They contain the words by which sites detect phones and
+ * tablets.
+ */
 export const DEVICE_AGENTS = {
   mobile: `${FILL_AGENT} (Linux; Android 10; K) Mobile Safari/537.36`,
   tablet: `${FILL_AGENT} (Linux; Android 10; Tablet) Safari/537.36`,

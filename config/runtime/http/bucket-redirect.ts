@@ -4,7 +4,7 @@
 
 import type { ReadableHeaders } from "./sign-of-cache.ts";
 
-/** A bucket's reference to another place. */
+/** A bucket's response which says that the request went to the wrong address or region. */
 export interface BucketRedirect {
   /** The bucket's region, if the response names it. */
   readonly region: string | undefined;
@@ -23,7 +23,7 @@ export function bucketRedirect(
   configured: string,
 ): BucketRedirect | undefined {
   const location = headers.get("location") ?? "";
-  // The request had no query, so this one is the service's own: it sends visitors to a presigned URL.
+  // The request had no query, so a `Location` with one is a presigned URL, which is meant for the visitor.
   if (location.includes("?")) return undefined;
   const named = headers.get("x-amz-bucket-region") ?? REGION_IN_HOST.exec(location)?.[1] ?? "";
   const region = BUCKET_REGION.test(named) ? named : undefined;

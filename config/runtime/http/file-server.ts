@@ -9,7 +9,7 @@ import type { ReadableHeaders } from "./sign-of-cache.ts";
 export function isFromFileServer(headers: ReadableHeaders): boolean {
   const modifiedAt = Date.parse(headers.get("last-modified") ?? "");
   if (Number.isNaN(modifiedAt)) return false;
-  // A server stops offering ranges when it compresses, and a bucket's website endpoint never offers them.
+  // `Accept-Ranges` alone would miss compressed files, and those from a bucket's website endpoint.
   return (
     headers.get("accept-ranges") === "bytes" ||
     hasTime(headers.get("etag") ?? "", modifiedAt) ||
@@ -19,7 +19,7 @@ export function isFromFileServer(headers: ReadableHeaders): boolean {
 
 /** The entity tags of nginx, Apache, Express and others: a file's size and time in hexadecimal, and maybe an encoding. */
 const SIZE_AND_TIME = /^(?:W\/)?"([0-9a-f]+(?:-[0-9a-f]+){1,2})(?:-[a-z]+)?"$/;
-/** Servers count that time in seconds, milliseconds or microseconds. */
+/** The units in which servers write a file's time into its entity tag: seconds, milliseconds or microseconds. */
 const UNITS_OF_A_SECOND: readonly number[] = [1, 1e3, 1e6];
 
 function hasTime(tag: string, modifiedAt: number): boolean {

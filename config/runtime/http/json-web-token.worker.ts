@@ -57,9 +57,9 @@ export const TOKEN_LIMITS = {
   keysFreshMillis: 10 * 60_000,
   /** How long known keys are used if the issuer cannot be reached. */
   keysUsedMillis: 24 * 3_600_000,
-  /** Between two attempts to refresh known keys. */
+  /** The least time between two attempts to refresh known keys. */
   keysPauseMillis: 30_000,
-  /** Fetches for tokens with an unknown key id, which any client can make up. */
+  /** The rate limit on fetching keys because of an unknown key id, which any client can make up. */
   unknownKeyFetches: { burst: 3, perSecond: 0.2 },
   /** How often a request checks whether another one has fetched the keys: they cannot notify each other. */
   keysPollMillis: 25,
@@ -76,7 +76,10 @@ interface Known {
   unknownKeyFetches?: Bucket;
 }
 
-/** The issuers' keys in an isolate: one entry for each URL, which only the configuration names. */
+/**
+ * Checks tokens, and caches the issuers' keys for an isolate. The cache has one entry for each key URL in the
+ * configuration.
+ */
 export class TokenChecker {
   readonly #known = new Map<string, Known>();
 
@@ -99,7 +102,7 @@ export class TokenChecker {
     const checked = await this.#verify(token, issuer, keys);
     if (checked !== "unknown-key") return checked;
     const renewed = await this.#keysAfter(onArrival, issuer.keys, known);
-    // The token may be valid. Refused with 401, the client would log out.
+    // The token may be valid, and a 401 would make the client log out.
     if (renewed === undefined) return { kind: "no-keys" };
     const again = renewed === keys ? checked : await this.#verify(token, issuer, renewed);
     return again === "unknown-key" ? { kind: "invalid", detail: "The token's key is none of the issuer's." } : again;
@@ -125,7 +128,7 @@ export class TokenChecker {
       if (problem instanceof errors.JWTExpired) return { kind: "invalid", detail: "The token has expired." };
       if (problem instanceof errors.JWTClaimValidationFailed)
         return { kind: "invalid", detail: `The token's claim "${problem.claim}" is not right here.` };
-      // Whatever else a client sends that is no token of this issuer.
+      // Any other failure also means that this issuer did not make the token.
       return { kind: "invalid", detail: "The token is malformed, or its signature is wrong." };
     }
   }
@@ -184,7 +187,8 @@ async function verifiedClaims(token: string, keys: LocalJWKSet, options: JWTVeri
     return (await jwtVerify(token, keys, options)).payload;
   } catch (problem) {
     if (!(problem instanceof errors.JWKSMultipleMatchingKeys)) throw problem;
-    // A token need not name its key (RFC 7515 section 4.1.4), and while an issuer replaces its key, it has two.
+    // Try each matching key: a token need not name its key (RFC 7515 section 4.1.4), and an issuer has two during a
+    // rotation.
     let wrong: unknown = problem;
     for await (const key of problem) {
       try {

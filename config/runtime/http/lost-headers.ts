@@ -1,4 +1,4 @@
-// Finds what an origin says only in headers that Cloudflare reserves for its own cache, and words the warning. Such an
+// Warns of an origin that sends tags or a TTL only in headers that Cloudflare reserves for its own cache. Such an
 // origin works in the local run, and silently stops working once Meridian is deployed. According to Cloudflare's
 // documentation, `Cache-Tag` is removed before a Worker gets a response ("Cloudflare HTTP headers").
 // `Cloudflare-CDN-Cache-Control` is not passed downstream ("CDN-Cache-Control"), and it is not said whether that
@@ -7,13 +7,16 @@
 import type { ReadableHeaders } from "./sign-of-cache.ts";
 import { tagsIn } from "./tag-headers.ts";
 
-/** What a deployment would not learn from an origin, with an example: a tag, or the header's value. */
+/** Tags or a TTL that Cloudflare would hide from a deployed Meridian. `example` is a tag, or the header's value. */
 export interface HeaderLoss {
   readonly kind: "tags" | "lifetime";
   readonly example: string;
 }
 
-/** The losses in these responses of one origin, at most one of each kind. */
+/**
+ * Finds the tags and TTLs that Cloudflare would hide in one origin's responses. Returns at most one example of each
+ * kind.
+ */
 export function lostHeaders(responses: readonly ReadableHeaders[]): readonly HeaderLoss[] {
   return (
     [
@@ -34,7 +37,10 @@ function lostTag(headers: ReadableHeaders): string | undefined {
   return tagsIn(headers).find((tag) => !arrived.has(tag.toLowerCase()));
 }
 
-/** The value of Cloudflare's header, unless Meridian's own overrides it, or the next one says the same. */
+/**
+ * The value of `Cloudflare-CDN-Cache-Control`, if losing it would matter. Undefined if `Meridian-CDN-Cache-Control`
+ * overrides it, or the header that would apply instead has the same value.
+ */
 function lostControl(headers: ReadableHeaders): string | undefined {
   const value = headers.get("cloudflare-cdn-cache-control");
   if (!value || headers.get("meridian-cdn-cache-control") !== undefined) return undefined;
@@ -42,9 +48,11 @@ function lostControl(headers: ReadableHeaders): string | undefined {
   return value === next ? undefined : value;
 }
 
-/** The words for a loss, without final full stops. `finding` follows the origin's name. */
+/**
+ * The warning about a header that Cloudflare would hide, without final full stops. `finding` follows the origin's name.
+ */
 export function lossText({ kind, example }: HeaderLoss): { readonly finding: string; readonly advice: string } {
-  // The origin wrote it, and it goes to a terminal.
+  // The example comes from the origin, so make it safe for a terminal.
   const shown = example.replace(/[^ -~]/g, "?").replace(/^(.{60}).+/, "$1...");
   switch (kind) {
     case "tags":

@@ -3,7 +3,10 @@
 // without any state. Clients keep these tags, so the mark must never change.
 
 const MARK = "~meridian";
-/** Some clients remove `W/` for `If-Match`, and some servers send no quotes. */
+/**
+ * Matches a marked tag, also without `W/` or quotes: some clients remove `W/` for `If-Match`, and some servers send no
+ * quotes.
+ */
 const MARKED = new RegExp(`^(?:[Ww]/)?(.*)${MARK}("?)$`);
 /** A tag in a list, or in the brackets of WebDAV's `If` (RFC 4918 section 10.4). */
 const TAG = /(?:[Ww]\/)?"[^"]*"|[^\s,[\]]+/g;

@@ -15,8 +15,8 @@ export const RELAY_ADVICE =
 export const PURGE_REFUSAL = `Nothing was purged: the site's address takes no purges. Use the control API (POST /v1/purges), or the relay. ${RELAY_ADVICE}`;
 
 /**
- * Node parses no `BAN`. The local front door refuses such a request itself, and has it counted by sending a `PURGE`
- * with the real method in this header. It changes only the name in reports.
+ * The header with the real method of a refused purge, for reports only. Node cannot parse `BAN`, so the local front
+ * door refuses it, and sends a `PURGE` with this header to have the refusal counted.
  */
 export const SENT_METHOD_HEADER = "meridian-sent-method";
 

@@ -8,8 +8,8 @@ export interface ReadableHeaders {
 }
 
 /**
- * Whether one of the caches in `X-Cache` or a relative had it stored: `HIT`, `Hit from cloudfront`, `MISS, HIT`,
- * `TCP_REFRESH_HIT`.
+ * Whether a value of `X-Cache` or a similar header reports a stored response: `HIT`, `Hit from cloudfront`, `MISS,
+ * HIT`, `TCP_REFRESH_HIT`.
  */
 const saysStored = (value: string): boolean =>
   /(?:^|[^a-z]|refresh)(?:hit|stale|updating|revalidated)\b/i.test(value.replace(/ from [^,]*/gi, ""));
@@ -44,8 +44,8 @@ const membersOf = (value: string): readonly ReadonlySet<string>[] =>
     .map((member) => new Set(member.split(";").map((parameter) => parameter.trim())));
 
 /**
- * `hit`, or a stale response that the origin confirmed (RFC 9211 sections 2.1 to 2.3): its body comes from the store as
- * well.
+ * Whether a member of `Cache-Status` reports a stored body: a hit, or a stale response that the origin confirmed (RFC
+ * 9211 sections 2.1 to 2.3).
  */
 const isFromStore = (parameters: ReadonlySet<string>): boolean =>
   parameters.has("hit") ||

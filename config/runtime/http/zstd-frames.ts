@@ -3,10 +3,10 @@
 // piece. Nothing is decoded or buffered here, and the decoder still checks each frame's content.
 
 const FRAME_MAGIC = 0xfd2fb528;
-/** The first of sixteen (section 3.1.2). */
+/** The first of the sixteen magic numbers of skippable frames (RFC 8878 section 3.1.2). */
 const SKIPPABLE_MAGIC = 0x184d2a50;
 const RUN_LENGTH_BLOCK = 1;
-/** The longest field whose value is needed. */
+/** The size of the longest field of a frame whose value is read. */
 const NUMBER_BYTES = 4;
 
 /** Yields the length of each field of a frame, and receives the field's first bytes as a little-endian number. */
@@ -31,7 +31,7 @@ function* layoutOfFrame(): Layout {
   if (hasChecksum) yield 4;
 }
 
-/** Section 3.1.1.1. */
+/** The length of the frame header after its descriptor byte (RFC 8878 section 3.1.1.1). */
 function headerBytesAfter(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const window = isSingleSegment ? 0 : 1;
@@ -80,7 +80,9 @@ export class ZstdFrames {
   }
 }
 
-/** The bytes that end a frame without a checksum: an empty last block, after a header if none has been `written`. */
+/**
+ * The bytes that end a frame without a checksum: an empty last block. If `written` is 0, a frame header precedes it.
+ */
 export const endOfFrame = (written: number): Uint8Array =>
   Uint8Array.of(...(written === 0 ? [0x28, 0xb5, 0x2f, 0xfd, 0x20, 0] : []), 1, 0, 0);
 
