@@ -3,7 +3,6 @@
 
 import { parseJson } from "./parse-json.ts";
 
-/** The details of a line. */
 export interface LogDetails {
   /** The `Meridian-Request-Id` of the response that the line is about. */
   readonly requestId?: string | undefined;

@@ -7,14 +7,14 @@ import { type Bucket, takeFrom } from "./time/token-bucket.ts";
 import { epochMillis } from "./units.ts";
 
 /**
- * Lines with the same message that an isolate may log at once, and then per second. Logging every request would cost
- * more than serving it.
+ * The most lines with the same message that an isolate may log in a burst. Logging every request would cost more than
+ * serving it.
  */
 export const LOG_BURST = 20;
 export const LOG_LINES_PER_SECOND = 1;
 
 const RATE = { burst: LOG_BURST, perSecond: LOG_LINES_PER_SECOND };
-/** By message, and messages are constants of the code. */
+/** The rate limit's state for each message. Messages are constants in the code, so the map stays small. */
 const said = new Map<string, { readonly bucket: Bucket; readonly omitted: number }>();
 
 /** Writes a line, or counts it in `omitted` of the next line with this message. */

@@ -1,10 +1,12 @@
-// Remembers what a pure function makes of short texts that recur in nearly every request, such as the names of headers
-// and cookies. Clients choose these texts, so their number and length are limited. Beyond that, a call costs what it
-// would cost without this file. What is derived from a part of the configuration is remembered with that part.
+// Caches the results of pure functions for short texts that recur in nearly every request, such as the names of headers
+// and cookies. Clients choose these texts, so the cache limits their number and length. Beyond the limits, the function
+// simply runs again. A result derived from a part of the configuration lives as long as that part.
 
 import { ownCopy } from "./own-copy.ts";
 
-/** Texts that a memoized function remembers, and their length: more names than a site's visitors send, in 100 KB. */
+/**
+ * The most texts that a memoized function caches. That is more names than a site's visitors send, and fits in 100 KB.
+ */
 export const MEMOIZED_TEXTS = 512;
 export const MEMOIZED_CHARACTERS = 64;
 

@@ -1,4 +1,4 @@
-// Parses JSON from outside without throwing, and tests its shape before a schema has.
+// Parses untrusted JSON without throwing, and checks its basic shape before a schema validates it.
 
 /** The value; undefined, which no JSON stands for, if the text is not JSON. */
 export function parseJson(text: string): unknown {

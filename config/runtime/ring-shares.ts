@@ -7,11 +7,14 @@ import { lotsOf, ownerOf, SLOT_BITS } from "./ring-slots.ts";
 import { setLatest } from "./set-latest.ts";
 
 const SLOTS = 2 ** SLOT_BITS;
-/** Two rings for each region, at 64 KiB each. The dashboard needs the same ones whenever it draws. */
+/**
+ * The most slot tables that are cached, at 64 KiB each: two rings for each region. The dashboard needs the same tables
+ * whenever it draws.
+ */
 const MAX_TABLES = 24;
 
 interface SlotTable {
-  /** By slot. A ring has at most 256 shards. */
+  /** The shard that owns each slot. A ring has at most 256 shards, so a byte is enough. */
   readonly owners: Uint8Array;
   readonly shares: readonly number[];
 }

@@ -1,17 +1,19 @@
-// Which shard of a region owns a slot, by weighted rendezvous hashing. Every shard gets a score from slot and shard
-// alone, and the lowest score owns the slot. Thaler and Ravishankar 1998 (rendezvous); the weighted score is
-// -ln(u)/weight, which is lowest with probability weight/sum. The ring (edge/ring/ring.ts) routes keys by these scores,
-// and the command line and the dashboard count them (ring-shares.ts).
+// A cache key hashes to a *slot*, and weighted rendezvous hashing decides which shard of a region owns that slot. Every
+// shard gets a score from slot and shard alone, and the lowest score owns the slot. Thaler and Ravishankar 1998
+// (rendezvous); the weighted score is -ln(u)/weight, which is lowest with probability weight/sum. The ring
+// (edge/ring/ring.ts) routes keys by these scores, and the command line and the dashboard count them (ring-shares.ts).
 
 import type { RegionId } from "./geo/regions.ts";
 import { hash32, mix32 } from "./hash.ts";
 
 /**
- * 256 slots for each of 256 shards: even then each shard's load is within about 20 % of its share, and within 5 % with
- * 4 shards.
+ * Keys hash to 2^16 slots, which is 256 for each of at most 256 shards. Each shard's load is then within about 20 % of
+ * its share, and within 5 % with 4 shards.
  */
 export const SLOT_BITS = 16;
-/** Changes with the algorithm, because equal weights then give other owners. */
+/**
+ * The version of the scoring algorithm. Change it with the algorithm, because the same weights then give other owners.
+ */
 export const ALGORITHM = 1;
 
 /** A shard's weight and seed for its scores. Shards of weight 0 have none. */
@@ -21,7 +23,7 @@ interface Lot {
   readonly seed: number;
 }
 
-/** The lots of the shards that own slots. */
+/** The weight and seed of each shard whose weight is above 0. */
 export const lotsOf = (region: RegionId, weights: readonly number[]): Lot[] =>
   weights
     .map((weight, shard) => ({ shard, weight, seed: hash32(`${region} ${shard}`, ALGORITHM) }))
@@ -30,10 +32,15 @@ export const lotsOf = (region: RegionId, weights: readonly number[]): Lot[] =>
 /** A number between 0 and 1, exclusive, determined by slot and shard. */
 const uniform = (lot: Lot, slot: number): number => (mix32(mix32(slot + 1) ^ lot.seed) + 0.5) / 2 ** 32;
 
-/** The score; the lowest one owns the slot. Equal scores, which 32 bits allow, go to the lower index. */
+/**
+ * A shard's score for a slot; the lowest score owns the slot. Equal scores, which 32 bits allow, go to the lower index.
+ */
 export const drawnBy = (lot: Lot, slot: number): number => -Math.log(uniform(lot, slot)) / lot.weight;
 
-/** Scores one slot. A table of all slots would cost each new isolate's first request tens of milliseconds. */
+/**
+ * The shard that owns a slot. It is computed on demand, because a table of all slots would cost each new isolate's
+ * first request tens of milliseconds.
+ */
 export function ownerOf(lots: readonly Lot[], slot: number): number {
   let owner = 0;
   let lowest = Number.POSITIVE_INFINITY;

@@ -11,7 +11,6 @@ export type Seconds = Unit<"seconds">;
 export type Millis = Unit<"millis">;
 /** An instant: milliseconds since 1970-01-01T00:00:00Z by the local clock. */
 export type EpochMillis = Unit<"epoch-millis">;
-/** A number of bytes. */
 export type Bytes = Unit<"bytes">;
 /** A great-circle distance in kilometres. */
 export type Kilometres = Unit<"kilometres">;

@@ -21,7 +21,6 @@ export const SAVED_COMMENT = "the saved file, applied by meridian up";
 /** The version that each region uses; absent regions use the compiled one. */
 export type ActiveVersions = Readonly<Partial<Record<RegionId, VersionId>>>;
 
-/** The version that a region uses. */
 export const versionIn = (active: ActiveVersions | undefined, region: RegionId): VersionId =>
   active?.[region] ?? COMPILED;
 
@@ -31,13 +30,12 @@ export interface HandledUnder {
   readonly version: VersionId;
 }
 
-/** What a version consists of. */
 export interface VersionContent {
   /** JSON of `{ origins, routes }`, as they were written. */
   readonly settings: string;
   /**
-   * For each route that stores the same responses as in the version before: the version in which its rules last
-   * changed. For all other routes, that is this version.
+   * The routes that keep their stored responses from the previous version, each with the version in which its rules
+   * last changed. The rules of all other routes count as changed in this version.
    */
   readonly kept: Readonly<Record<string, VersionId>>;
   /**
@@ -47,7 +45,7 @@ export interface VersionContent {
   readonly neverCached?: readonly string[];
 }
 
-/** The content alone, of something that has more members. */
+/** Copies only the members of `VersionContent` from a larger object. */
 export const versionContent = ({ settings, kept, neverCached }: VersionContent): VersionContent => ({
   settings,
   kept,

@@ -17,11 +17,17 @@ export interface WarmQuery {
   readonly from?: string;
   /** The id of a purge's receipt: older responses do not count as warm. */
   readonly after?: string;
-  /** The caller reads the body of a response with status 200. Routes that store nothing are then requested too. */
+  /**
+   * Set if the caller wants to read the body of a 200 response. The URL is then requested even if its route stores
+   * nothing.
+   */
   readonly keep?: true;
-  /** Visitors got status 200, and this media type if it is known. No other response is stored. */
+  /**
+   * Set by a refill: the response is stored only if it resembles the one that visitors got, with status 200 and this
+   * media type, if known.
+   */
   readonly like?: { readonly type?: string | undefined };
-  /** As in `PopularUrl`. With a variant, only that one is requested, and only on the visitors' route. */
+  /** The variant that visitors requested, as in `PopularUrl`. Only that variant is fetched, and only on `route`. */
   readonly variant?: string | undefined;
   readonly route?: string | undefined;
 }
@@ -36,31 +42,37 @@ export interface WarmOrder {
 }
 
 export type Warmed =
-  /** Without `content`, the body was read to its end. `stored` is absent if another request's fill decides it. */
+  /**
+   * The URL got a response. Without `content`, its body was read to the end. `stored` is absent if it depends on
+   * another request's fill.
+   */
   | {
       readonly kind: "answered";
       readonly region: RegionId;
       readonly status: number;
       readonly outcome: string;
       readonly stored?: boolean;
-      /** Why it was not stored, as in the `detail` of Cache-Status. */
+      /** Why the response was not stored, as in the `detail` of Cache-Status. */
       readonly cause?: string;
       /** The only Accept-Language that was warmed, if the URL varies by that header. */
       readonly onlyLanguage?: string;
-      /** The query named no country, and visitors who have one get another cached response. */
+      /** Set if the query named no country, and visitors with a known country get a different cached response. */
       readonly lacksCountry?: true;
-      /** The response varies by a header that did not select the query's `variant`, so visitors need another one. */
+      /**
+       * Set if the response varies by a header that the query's `variant` does not cover, so visitors need another
+       * variant.
+       */
       readonly variesMore?: true;
       /** The absolute target, if the response is a redirect. */
       readonly redirect?: string;
-      /** The hosts by which the route's origin may call itself. */
+      /** The host names that the route's origin may use for itself. */
       readonly originHosts?: readonly string[];
       readonly bytes: Bytes;
       readonly took: Millis;
       /** With `keep`: the body, which the caller must begin to read. */
       readonly content?: Chunks;
     }
-  /** The query is invalid for every client. */
+  /** The query is invalid, whichever client it imitates. */
   | { readonly kind: "invalid"; readonly parameter: "url" | "from" | "after"; readonly detail: string }
   /** The request is valid, but there is nothing to warm. */
   | { readonly kind: "passed-over"; readonly reason: "residency" | "not-cached" }
@@ -69,6 +81,9 @@ export type Warmed =
 /** Timeouts of an origin, of Meridian, and of Cloudflare in front of an origin. */
 const TIMEOUTS: ReadonlySet<number> = new Set([408, 504, 522, 524]);
 
-/** Whether a visit has timed out, or got no whole response, which is how a silent node or body shows. */
+/**
+ * Whether warming a URL should be retried: it timed out, or got no complete response, as happens when a node or a body
+ * stalls.
+ */
 export const isWorthRepeating = (warmed: Warmed): boolean =>
   warmed.kind === "failed" || (warmed.kind === "answered" && TIMEOUTS.has(warmed.status));
