@@ -8,7 +8,7 @@ import { hash32 } from "../hash.ts";
 const ADDRESS_BITS = 16;
 const AGENT_BITS = 14;
 
-/** Nodes exchange and store these, so the bits must keep their meaning. */
+/** A set of clients as a bit mask. Nodes exchange and store the sets, so the bits must keep their meaning. */
 export type ClientSet = number;
 
 /** The set of one client. */

@@ -1,7 +1,7 @@
-// Counts in one isolate, and the format of pushes: from an edge to a shard, and from a shard to its region's meter. An
-// isolate counts in memory and delivers changes as a numbered push. Invariant: a push keeps its number, content and
-// recipient until it is acknowledged, so that a retry after a lost response counts nothing twice. The counters send
-// nothing and have no clock; their owner sends and supplies the time.
+// Counts metrics in an isolate's memory, and delivers the changes in numbered messages, the *pushes*: from an edge to a
+// shard, and from a shard to its region's meter. Invariant: a push keeps its number, content and recipient until it is
+// acknowledged, so that a retry after a lost response counts nothing twice. The counters have no network and no clock:
+// their owner sends the pushes and supplies the time.
 
 import { LIMITS } from "../../limits.ts";
 import type { RegionId } from "../geo/regions.ts";
@@ -28,20 +28,27 @@ import { mergeTops, type Tops, takeTops } from "./tops.ts";
 import { RecentResponses, type TracedResponse } from "./traced-response.ts";
 
 /**
- * Edge responses that wait for a push, of each kind (5xx, 4xx, others). Together they add 20 KB to a push.
+ * The most records of an edge's responses that wait for a push, for each kind (5xx, 4xx, others). Together they add 20
+ * KB to a push.
  */
 export const MAX_PENDING_RESPONSES = 16;
-/** Characters of a label's value: names in the configuration are shorter. */
+/** The longest value of a label. Names in the configuration are shorter. */
 export const METRIC_LABEL_CHARACTERS = 64;
-/** Series in one isolate's push: nine regions' routes and outcomes that occur in practice. */
+/** The most series in one push. That covers the routes and outcomes that nine regions have in practice. */
 export const MAX_PUSHED_SERIES = 1_024;
-/** Edges whose last push a shard's isolate remembers; the least recent is forgotten first. */
+/** The most edges for which a shard's isolate remembers the last push. The least recent is forgotten first. */
 const TRACKED_SOURCES = 4_096;
-/** Popular URLs that wait for a push. One push to a meter takes all of them. */
+/** The limits on the popular URLs that wait for a push. All of them fit into one push to a meter. */
 const PENDING_POPULAR = { urls: 1_000, characters: 96 * KiB };
-/** Characters of popular URLs in a push, for each series that it may have. Twelve series leave room for the longest. */
+/**
+ * A push has room for this many characters of popular URLs for each series that it may carry. With twelve series, the
+ * longest URL fits.
+ */
 const POPULAR_CHARACTERS_PER_SERIES = 200;
-/** Countries in a push, likewise. An edge rarely sees 48 in a second, and they add 3 KB to a header. */
+/**
+ * A push has room for this many countries for each series that it may carry. An edge rarely sees 48 countries in a
+ * second, and 48 add 3 KB to a header.
+ */
 const COUNTRIES_PER_SERIES = 4;
 
 /** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */
@@ -68,16 +75,18 @@ export interface MeterPush extends PushId {
   readonly v: 1;
   readonly region: RegionId;
   readonly deltas: Measurements;
-  /** Series that an older meter does not know. It ignores them here, whereas in `deltas` they would fire an alert. */
+  /**
+   * Series that an older meter does not know. An older meter ignores this member, but would fire an alert if the series
+   * were in `deltas`.
+   */
   readonly newerDeltas?: Pick<Measurements, "counters" | "gauges">;
-  /** What was requested most. */
   readonly tops?: Tops;
   readonly countries?: Countries;
-  /** What a refill may fetch. */
+  /** The URLs that a refill may fetch. */
   readonly popular?: readonly PopularUrl[];
-  /** Responses of edges in which no shard took part. */
+  /** Records of the responses that edges sent without a shard. */
   readonly responses?: readonly TracedResponse[];
-  /** The shard that sends it. The meter collects the shard's further counts. */
+  /** The number of the shard that sends the push, so that the meter can collect its later counts. */
   readonly shard?: number;
 }
 
@@ -103,7 +112,7 @@ export interface PushId {
 export interface MeterAcknowledgement {
   readonly v: 1;
   readonly sequence: number;
-  /** Somebody listens to the region's requests. */
+  /** Set while somebody follows the region's requests, as with `meridian tail`. */
   readonly watch?: TailWatch;
 }
 
@@ -119,9 +128,9 @@ export interface MeterSample {
   readonly errors: number;
   readonly clientBytes: number;
   readonly originRequests: number;
-  /** Absent if no origin has responded, and in the samples of releases up to 0.20.0. */
+  /** The bytes received from origins. Absent if no origin has responded, and in samples of releases up to 0.20.0. */
   readonly originBytes?: number;
-  /** Absent if there were none, like all that follow. */
+  /** Origin requests that failed. This count and those below are absent instead of 0. */
   readonly originFailures?: number;
   /** Requests that got 4xx, ours or the origin's. */
   readonly clientErrors?: number;
@@ -143,7 +152,10 @@ export interface MeterSample {
   readonly storedPageSeconds?: number;
   readonly fetchedPages?: number;
   readonly fetchedPageSeconds?: number;
-  /** Where the requests ended. It leaves out those that releases up to 0.22.0 have counted. */
+  /**
+   * The requests by where they ended, such as at the edge or the origin. Requests counted by releases up to 0.22.0 are
+   * missing.
+   */
   readonly endings?: EndingCounts;
   readonly timeToFirstByte?: Distribution;
 }
@@ -166,14 +178,14 @@ export interface HeldSpan {
   readonly seconds: number;
 }
 
-/** One minute's attempts that brought no size of an image (control-plane/meter/original-images.ts). */
+/** One minute's failed attempts to resize an image, for one reason (control-plane/meter/original-images.ts). */
 export interface ImageSpan {
   readonly at: EpochMillis;
   readonly reason: string;
   readonly attempts: number;
 }
 
-/** Five minutes' evictions and refusals (control-plane/meter/cache-usage.ts). */
+/** How many responses the caches evicted or refused to store in five minutes (control-plane/meter/cache-usage.ts). */
 export interface EvictionSpan extends Pick<Measurements, "counters"> {
   readonly at: EpochMillis;
 }
@@ -230,18 +242,18 @@ export function bucketOf(seconds: number): number {
 export class Counters {
   readonly #source: string;
   readonly region: RegionId;
-  /** What was requested most since the last push. */
+  /** The most requested URLs, tags and routes since the last push. */
   readonly tops: Tops = {};
   readonly countries = new Map<string, CountryCounts>();
   readonly popular = new PopularUrls(PENDING_POPULAR);
-  /** Edge responses that wait for a push. They cause none of their own. */
+  /** Records of an edge's responses, which travel with the next push. They do not trigger a push themselves. */
   readonly responses = RecentResponses.byStatus(MAX_PENDING_RESPONSES);
   readonly #counters = new Map<SeriesKey, number>();
   readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();
   readonly #gauges = new Map<SeriesKey, number>();
   #sequence = 0;
   #unacknowledged: { readonly push: MeterPush; readonly to: Recipient } | undefined;
-  /** The last push of each edge that was added. */
+  /** For each edge, the number of its last push that was added. */
   readonly #added = new Map<string, number>();
 
   constructor(source: string, region: RegionId) {
@@ -292,16 +304,17 @@ export class Counters {
   }
 
   /**
-   * The push to send to `to`: the unacknowledged one, unchanged, else at most `max` of the series counted since, and a
-   * third as many responses and names of each list of `tops`. Undefined if there is nothing, or if an unacknowledged
-   * push went to another recipient, which alone can recognize it. Confirm it with `acknowledge`.
+   * Returns the next push for `to`; confirm its delivery with `acknowledge`. An unacknowledged push is repeated
+   * unchanged. A new push has at most `max` series, and a third as many responses and names in each list of `tops`.
+   * Returns undefined if there is nothing to send, or if an unacknowledged push went to another recipient, which alone
+   * can recognize a repeat.
    */
   takeDeltas(to: Recipient = "meter", max: number = MAX_PUSHED_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
       return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
     if (!this.dirty) return undefined;
     this.#sequence += 1;
-    // A busy edge always has more counters than fit, so some room is reserved for its times.
+    // A busy edge always has more counters than fit, so some room is reserved for its histograms.
     const counters = taken(this.#counters, max - Math.min(this.#distributions.size, Math.floor(max / 3)));
     const distributions = taken(this.#distributions, max - counters.length);
     const gauges = taken(this.#gauges, max - counters.length - distributions.length);
@@ -345,8 +358,8 @@ export class Counters {
   }
 
   /**
-   * Adds an edge's push, unless it was added before. What is remembered of that ends with the isolate, like the counts
-   * themselves.
+   * Adds an edge's push, unless it was added before. The record of added pushes is lost with the isolate, like the
+   * counts themselves.
    */
   add(push: MeterPush): void {
     const { source, sequence, tops = {}, countries = {}, popular = [], responses = [] } = push;

@@ -21,7 +21,7 @@ export type Countries = Readonly<Record<string, CountryCounts>>;
 
 const UNKNOWN_COUNTRY = "XX";
 
-/** Adds to a country's counts, in place. Any other code counts as unknown. */
+/** Adds to a country's counts, in place. A code that names no country counts as `XX`. */
 export function addCountry(sums: Map<string, CountryCounts>, code: string | undefined, added: CountryCounts): void {
   const isCountry = code !== undefined && (sums.has(code) || countryPlace(code) !== undefined);
   const key = isCountry ? code : UNKNOWN_COUNTRY;
@@ -35,7 +35,7 @@ export function addCountry(sums: Map<string, CountryCounts>, code: string | unde
   });
 }
 
-/** The sum of pushes, quarters or regions. Those of releases up to 0.17 have no countries. */
+/** Adds up the country counts of several pushes, quarters of an hour or regions. Releases up to 0.17 send none. */
 export function sumCountries(parts: readonly { readonly countries?: Countries | undefined }[]): {
   readonly countries?: Countries;
 } {

@@ -20,8 +20,9 @@ export type Ending = (typeof ENDINGS)[number];
 export type Endings = Readonly<Record<Ending, number>>;
 
 /**
- * Endings as a meter adds them up, without zeros. An edge reports in a series of its own which requests waited at the
- * shield, perhaps in a later push. So `coalescedAtShield` is still a part of `origin` here.
+ * Requests by where they ended, as a meter adds them up; zeros are left out. `coalescedAtShield` counts the requests
+ * that joined a fetch at the shield. They are also counted in `origin`, because an edge reports them in a separate
+ * series, perhaps in a later push.
  */
 export type EndingCounts = Readonly<Partial<Record<Exclude<Ending, "unknown"> | "coalescedAtShield", number>>>;
 
@@ -40,7 +41,6 @@ export function endingOf(tier: string, outcome: string): keyof EndingCounts {
   return TIER_ENDINGS[tier] ?? "redirected";
 }
 
-/** The sum of two counts. */
 export function addEndings(one: EndingCounts = {}, other: EndingCounts = {}): EndingCounts {
   const sum = { ...one };
   for (const [name, count] of Object.entries(other) as [keyof EndingCounts, number][])
@@ -48,7 +48,7 @@ export function addEndings(one: EndingCounts = {}, other: EndingCounts = {}): En
   return sum;
 }
 
-/** All endings of `requests`. Those that `counts` leaves out are unknown. */
+/** Divides a total of `requests` by where they ended. Requests that `counts` does not account for are `unknown`. */
 export function endingsOf(requests: number, counts: EndingCounts = {}): Endings {
   const {
     edge = 0,

@@ -1,14 +1,16 @@
-// What visitors were seen to do that speaks against a lifetime. Edges count it in the lists `writes` and `refusals` of
-// tops.ts, and edge/advice/hazards.ts decides which paths it concerns.
+// A *hazard* is an observed request which suggests that a TTL would be unsafe for a URL, such as a visitor's write.
+// Edges count hazards in the lists `writes` and `refusals` of tops.ts, and edge/advice/hazards.ts decides which paths
+// they concern.
 
 /**
- * `write`: a guest has written to this resource. `create`: the same, from release 0.15 or earlier. `member-write`: a visitor with a login
- * has. `editor`: this page has sent a PUT, PATCH or DELETE. `denial`, `redirect`: this URL has turned a visitor away.
+ * The reasons why a TTL may be unsafe for a URL. `write`: a guest wrote to it (`create` up to release 0.15).
+ * `member-write`: a logged-in visitor wrote to it. `editor`: the page sent a PUT, PATCH or DELETE. `denial`,
+ * `redirect`: the URL turned a visitor away.
  */
 export const HAZARD_KINDS = ["write", "create", "member-write", "editor", "denial", "redirect"] as const;
 
 export interface Hazard {
   readonly kind: (typeof HAZARD_KINDS)[number];
-  /** Without a query. If a redirected URL had one, its `?` stays. */
+  /** The URL without its query. If a redirected URL had a query, the `?` stays. */
   readonly url: string;
 }

@@ -16,25 +16,34 @@ export interface HitCounts {
 /** How many of these requests the hit ratio excludes. */
 export const excludedIn = ({ blocked = 0, redirected = 0 }: EndingCounts = {}): number => blocked + redirected;
 
-/** Whether the hit ratio excludes a response. One without a tier and an outcome is an error. */
+/** Whether the hit ratio excludes a response. Undefined stands for an error, which is not excluded. */
 export const isExcluded = (answered: { readonly by: string; readonly outcome: string } | undefined): boolean =>
   answered !== undefined && excludedIn({ [endingOf(answered.by, answered.outcome)]: 1 }) > 0;
 
 /** The member `excluded`, which is absent instead of 0. */
 export const excludedMember = (excluded = 0): { readonly excluded?: number } => (excluded > 0 ? { excluded } : {});
 
-/** The divisor. An edge sends a few series at a time, so `excluded` may arrive before its requests. */
+/**
+ * The divisor of the hit ratio: the requests that a cache could have served. It is at least `hits`, because an edge may
+ * report `excluded` before the matching `requests`.
+ */
 export const eligibleOf = ({ requests, hits, excluded = 0 }: HitCounts): number => Math.max(hits, requests - excluded);
 
-/** From 0 to 1; null without a request that a cache could have served. */
+/** The hit ratio, from 0 to 1; null without a request that a cache could have served. */
 export const hitRatioOf = (counts: HitCounts): number | null =>
   eligibleOf(counts) > 0 ? counts.hits / eligibleOf(counts) : null;
 
-/** The ratio of a row of `GET /v1/top`, whose `hitRatio` is a number even where there is no ratio. */
+/**
+ * The hit ratio of a row of `GET /v1/top`; null if all its requests are excluded. The row's own `hitRatio` is a number
+ * even then.
+ */
 export const listedRatioOf = (row: Omit<HitCounts, "hits"> & { readonly hitRatio: number }): number | null =>
   row.requests > (row.excluded ?? 0) ? row.hitRatio : null;
 
-/** The main cause of such a row's misses. For a row without a ratio, it is why its requests are excluded. */
+/**
+ * The main cause of the misses in a row of `GET /v1/top`. A cause of excluded requests counts only if all the row's
+ * requests are excluded.
+ */
 export const listedCauseOf = <Cause extends { readonly excluded?: true | undefined }>(
   row: Omit<HitCounts, "hits"> & { readonly causes: readonly Cause[] },
 ): Cause | undefined => row.causes.find(({ excluded }) => !excluded || row.excluded === row.requests);

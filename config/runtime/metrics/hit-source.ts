@@ -8,7 +8,7 @@
 export const HIT_SOURCES = ["edge", "confirmed", "region"] as const;
 export type HitSource = (typeof HIT_SOURCES)[number];
 
-/** The same for people. */
+/** The text that reports show for each source of a hit. */
 export const HIT_TEXTS: Readonly<Record<HitSource, string>> = {
   edge: "at the edge",
   confirmed: "at the edge, confirmed",

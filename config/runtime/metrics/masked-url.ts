@@ -10,13 +10,13 @@ const KNOWN_FORM =
   /mrd_|eyJ[\w-]{8}|[\da-fA-F]{8}(?:-[\da-fA-F]{4}){3}|^(?:[A-Z\d]{4,6}-){2,}[A-Z\d]{4,6}$|\w@[a-zA-Z][\w-]*\.[a-zA-Z]/;
 /** A number that is longer than a date, and hexadecimal digits that spell no word. */
 const LONG_NUMBER = /\d{9}|^[\da-f]{10,}$|^(?=.*\d[a-f]+\d)[\da-f]{8,}$/i;
-/** The parts of `iPhone15Pro`. Random text has short ones. */
+/** Splits a word where its case changes or digits begin: `iPhone15Pro` has four parts. Random text has short parts. */
 const PARTS = /[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g;
 const EXTENSION = /\.[a-z]{2,4}\d?$/;
 
 const countOf = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
 
-/** `word` has only letters and digits. */
+/** Whether a word of letters and digits looks random. */
 function isRandomWord(word: string): boolean {
   if (word.length < 8) return false;
   const [parts, hasDigit] = [countOf(word, PARTS), /\d/.test(word)];
@@ -33,12 +33,12 @@ function isRandomWord(word: string): boolean {
 }
 
 function looksRandom(written: string): boolean {
-  // Letters of other scripts separate words here.
+  // Non-ASCII letters decode to bytes that count as separators between words.
   const text = written.replace(/%(?:25)*([\da-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
   if (text.length < 8) return false;
   const words = text.match(/[a-z\d]+/gi) ?? [];
   if (KNOWN_FORM.test(text) || words.some(isRandomWord)) return true;
-  // The hyphens of base64url may cut it into short words.
+  // Hyphens may cut base64url into short words, so count the changes of case and digits in all words together.
   const changes = countOf(text, PARTS) - words.length;
   return changes >= 5 && changes >= text.length / 4;
 }

@@ -8,19 +8,19 @@ import { hash32 } from "../hash.ts";
 
 /** Longer URLs are not counted, because counts travel in a header. */
 export const POPULAR_URL_CHARACTERS = 1_024;
-/** The same for a variant: a browser's Accept, Accept-Language and Origin fit. */
+/** The longest `variant` that is counted. A browser's Accept, Accept-Language and Origin fit. */
 export const POPULAR_VARIANT_CHARACTERS = 384;
-/** Tags of one response that are remembered. */
+/** The most tags that are remembered of one response. */
 export const POPULAR_TAGS = 128;
 const TAG_DIGITS = 5;
-/** Characters that a URL's JSON has besides its texts. */
+/** The characters that an entry's JSON needs besides its string values. */
 const JSON_CHARACTERS = 80;
 /** A full table shrinks to this share of its limits, so that it is rarely sorted. */
 const RETAINED_SHARE = 0.8;
 
 /** A URL, and its latest response. */
 export interface PopularUrl {
-  /** As the origin gets it with a shared fill. */
+  /** The URL as a fill sends it to the origin. */
   readonly url: string;
   /** The visitors' country, if that is in the cache key. */
   readonly country?: string | undefined;
@@ -29,7 +29,7 @@ export interface PopularUrl {
   /** The request headers that selected the response, as a `variantKey`. Releases up to 0.7.0 do not report it. */
   readonly variant?: string | undefined;
   readonly requests: number;
-  /** The entry is to be forgotten, because its page is gone. It has no requests, so earlier releases ignore it. */
+  /** Set to delete the URL's entry, because its page is gone. `requests` is then 0, so earlier releases ignore it. */
   readonly isGone?: true | undefined;
   /** The `tagCode` of each tag, joined. */
   readonly tags?: string | undefined;
@@ -40,11 +40,11 @@ export interface PopularUrl {
 
 export interface PopularLimits {
   readonly urls: number;
-  /** Of the URLs as JSON. */
+  /** The most characters of all entries together, as JSON. */
   readonly characters: number;
 }
 
-/** A short name for a tag in any case. Two tags rarely have the same one, which costs a refill one needless URL. */
+/** A short hash of a tag, ignoring case. A collision is rare, and only makes a refill fetch a needless URL. */
 export const tagCode = (tag: string): string =>
   (hash32(tag.toLowerCase()) % 36 ** TAG_DIGITS).toString(36).padStart(TAG_DIGITS, "0");
 
@@ -54,7 +54,7 @@ export const tagCodesOf = ({ tags = "" }: PopularUrl): string[] =>
     tags.slice(index * TAG_DIGITS, (index + 1) * TAG_DIGITS),
   );
 
-/** What tells a table to forget an entry. */
+/** A tombstone, which makes a table forget the URL's entry. */
 export const gone = ({ url, country, route, variant }: Omit<PopularUrl, "requests">): PopularUrl => ({
   url,
   country,
@@ -91,8 +91,8 @@ export class PopularUrls {
   }
 
   /**
-   * Adds requests to a URL, and replaces what is known of its response. A 304 has no tags, so the known ones stay. An
-   * entry that is gone replaces the known one, so that the next table forgets it too.
+   * Adds requests to a URL's entry, and replaces the details of its response. A 304 has no tags, so the known tags
+   * stay. A tombstone (`isGone`) replaces the entry, so that the deletion reaches the next node's table too.
    */
   add(more: PopularUrl): void {
     const known = this.remove(more);

@@ -1,6 +1,6 @@
-// One request as `meridian tail` shows it, the listeners' filters, and the messages that carry both. They contain no
-// part of a response. An edge cannot be reached from outside, so it learns of listeners from responses that it gets
-// anyway:
+// The messages of `meridian tail`: a line for each request, and the filter of each *listener*, a client that follows
+// the requests. They contain no part of a response. An edge cannot be reached from outside, so it learns of listeners
+// from responses that it gets anyway:
 //
 //   API --(/tail, every second)--> meter --(/watch, every five seconds)--> shards --(each response's metadata)--> edges
 //   edges --(/lines, at most once a second)--> meter --(response to the next /tail)--> API --> listener
@@ -18,7 +18,7 @@ export interface TailLine {
   /** Path and query, shortened to `LIMITS.tailPathCharacters`. */
   readonly path: string;
   readonly status: number;
-  /** How it was served, as metrics name it: `hit`, `miss`, `bypass` and so on. */
+  /** How the request was served, as metrics name it: `hit`, `miss`, `bypass` and so on. */
   readonly outcome: string;
   /** Where a hit was served; absent for other outcomes. */
   readonly hitFrom?: HitSource;
@@ -28,21 +28,24 @@ export interface TailLine {
    */
   readonly cause?: string;
   readonly route: string;
-  /** Until the response's headers. */
+  /** The time until the response's headers. */
   readonly took: Millis;
   /** The client's network, or its address if the configuration says so. Absent on routes with `residency`. */
   readonly client?: string;
   readonly country?: string;
 }
 
-/** Which requests a listener wants: conditions that all must hold; of the values in a list, one. */
+/**
+ * Selects the requests that `meridian tail` shows. All conditions must hold, and a list matches if any of its values
+ * does.
+ */
 export interface TailFilter {
   /** `404`, or `5xx` for a class. */
   readonly status?: readonly string[];
   /** Upper case. */
   readonly method?: readonly string[];
   readonly outcome?: readonly string[];
-  /** With port, if the client's URL has one; `*.shop.example` for subdomains. */
+  /** Hosts; `*.shop.example` for subdomains. A host without a port matches every port. */
   readonly host?: readonly string[];
   /** The beginning of the path, with its query. */
   readonly path?: string;
@@ -74,16 +77,16 @@ const matchesHost = (wanted: string, host: string): boolean => {
 
 /** What listeners of a region want to know. Meter -> shard, `POST /watch`; shard -> edge, in a response's metadata. */
 export interface TailWatch {
-  /** For how long, from its receipt. */
+  /** How long the filters apply, from the arrival of this message. */
   readonly lasts: Millis;
-  /** A request is reported if one of them matches. */
+  /** A request is reported if any filter matches. */
   readonly filters: readonly TailFilter[];
 }
 
-/** Edge -> meter, `POST /lines`. */
+/** The requests that an edge reports to the meter for `meridian tail`, with `POST /lines`. */
 export interface TailReport {
   readonly v: 1;
-  /** The isolate. */
+  /** The id of the reporting isolate. */
   readonly source: string;
   readonly lines: readonly TailLine[];
   /** Requests that matched as well, but are not among the lines. */
@@ -104,7 +107,7 @@ export interface TailPosition {
   readonly omitted: number;
 }
 
-/** API -> meter, `POST /tail`. Without a position it begins now. */
+/** The control API's poll of a meter for new lines, with `POST /tail`. Without `after`, earlier lines are skipped. */
 export interface TailRequest {
   readonly v: 1;
   readonly listener: string;

@@ -1,5 +1,5 @@
-// A response as it can be looked up by its request's id, for some time. Shards remember their own responses, and meters
-// those of edges. Nothing about clients and no content is stored.
+// Records of recent responses, which can be looked up by their request's id. Shards keep the records of their own
+// responses, and meters those of edges. A record has no body and nothing about the client.
 
 import type { EpochMillis, Millis } from "../units.ts";
 
@@ -13,7 +13,7 @@ export interface TracedResponse {
   readonly url: string;
   readonly route: string;
   readonly status: number;
-  /** How it was served and by which tier, as metrics name them. */
+  /** How the request was served and by which tier, as metrics name them. */
   readonly outcome: string;
   readonly by: string;
   /** Why the store did not serve the request, as one word. */
@@ -29,18 +29,24 @@ export class RecentResponses {
   readonly #lists: readonly { readonly max: number; readonly responses: TracedResponse[] }[];
   readonly #kindOf: (response: TracedResponse) => number;
 
-  /** `max`: the limit of each kind. `kindOf` returns an index into that. */
+  /** `max` has the limit for each kind of response, and `kindOf` returns a response's index in `max`. */
   private constructor(max: readonly number[], kindOf: (response: TracedResponse) => number) {
     this.#lists = max.map((max) => ({ max, responses: [] }));
     this.#kindOf = kindOf;
   }
 
-  /** For edges' responses: `max` server errors, client errors and others. A flood of refusals spares a rare 502. */
+  /**
+   * A store for edges' responses, with up to `max` each of 5xx, 4xx and others. So a flood of refusals does not
+   * displace a rare 502.
+   */
   static byStatus(max: number): RecentResponses {
     return new RecentResponses([max, max, max], ({ status }) => (status >= 500 ? 0 : status >= 400 ? 1 : 2));
   }
 
-  /** For shards' responses. Hits are far more frequent than the others, and say less. */
+  /**
+   * A store for shards' responses, with a separate limit for hits. Hits are far more frequent than the others, and less
+   * informative.
+   */
   static byOutcome(hits: number, others: number): RecentResponses {
     return new RecentResponses([hits, others], ({ outcome }) => (outcome === "hit" ? 0 : 1));
   }
@@ -50,7 +56,7 @@ export class RecentResponses {
     if (list !== undefined && list.responses.push(response) > list.max) list.responses.shift();
   }
 
-  /** Removes and returns up to `max` of them, in the order of their kinds. */
+  /** Removes and returns up to `max` responses, in the order of their kinds. */
   take(max: number): TracedResponse[] {
     const taken: TracedResponse[] = [];
     for (const { responses } of this.#lists) taken.push(...responses.splice(0, max - taken.length));
