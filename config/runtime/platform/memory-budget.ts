@@ -46,14 +46,15 @@ export function sharesOf(memoryMiB: number): MemoryShares {
 }
 
 /**
- * What the shards' hashes of folded purges take from the entries. They count twice, because the region's hub may be in the
- * isolate with its own. Entries keep what they have in the smallest budget, so that the largest response still fits. A full
- * table therefore exceeds a budget below 61 MiB, by up to 8 MiB.
+ * The bytes that the shards' hashes of folded purges borrow from the share for stored responses. The hashes count
+ * twice, because the region's hub may keep its own in the same isolate. The share never falls below its size in the
+ * smallest budget, so the largest response still fits. A full table of hashes therefore exceeds a budget below 61 MiB,
+ * by up to 8 MiB.
  */
 export const lentToHashes = ({ entries }: MemoryShares, hashes: Bytes): Bytes =>
   bytes(Math.min(2 * hashes, entries - MIN_ENTRY_SHARE));
 
-/** Why a budget cannot be used, completing "memoryMiB ..."; undefined if it can. */
+/** Why a value of `memoryMiB` is invalid, as the phrase that follows the setting's name; undefined if it is valid. */
 export function whyNoBudget(memoryMiB: number): string | undefined {
   const { min, max } = LIMITS.memoryMiB;
   if (memoryMiB < min) {

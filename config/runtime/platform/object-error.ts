@@ -8,7 +8,7 @@
 
 /**
  * Whether a node refused the request because it is overloaded. workerd also sets `overloaded` when it resets an object
- * for its memory or for slow storage. The next instance has no queue.
+ * for its memory or for slow storage. That does not count, because the next instance has no queue.
  */
 export const isOverloaded = (cause: unknown): boolean => has(cause, "overloaded") && !has(cause, "durableObjectReset");
 

@@ -13,10 +13,8 @@ const OBJECT_WORDS = {
 /** A daily limit of Durable Objects. */
 export type ObjectLimit = keyof typeof OBJECT_WORDS;
 
-/** A limit of the plan. */
 export type PlanLimit = ObjectLimit | "worker-requests" | "processor-time";
 
-/** Every `ObjectLimit`. */
 export const OBJECT_LIMITS = /* @__PURE__ */ Object.keys(OBJECT_WORDS) as readonly ObjectLimit[];
 
 /** The limit because of which a call to a Durable Object has thrown; undefined for any other error. */
@@ -25,7 +23,10 @@ export const limitOfError = (cause: unknown): ObjectLimit | undefined =>
     String(cause).includes(`Exceeded allowed ${OBJECT_WORDS[limit]} in Durable Objects free tier`),
   );
 
-/** Whether a response may be Cloudflare's page for a limit of this account. One that has passed Meridian is the origin's. */
+/**
+ * Whether a response may be Cloudflare's error page for a limit of this account. A response with `Meridian-Request-Id`
+ * has passed through Meridian, so it is not that page.
+ */
 export const mayBeLimit = (status: number, headers: Readonly<Record<string, unknown>> | undefined): boolean =>
   (status === 429 || status === 503) && headers?.["meridian-request-id"] === undefined;
 
@@ -79,7 +80,10 @@ export const PLAN_LIMITS: Readonly<Record<PlanLimit, { readonly finding: string;
 /** What happened and what helps, without a final full stop. */
 export const explainLimit = (limit: PlanLimit): string => `${PLAN_LIMITS[limit].finding}. ${PLAN_LIMITS[limit].advice}`;
 
-/** A hint for a site without hits, if it may be on the Free plan. Visitors' responses do not name a limit of objects. */
+/**
+ * A hint for a site on workers.dev that gets no hits: it may have used up a limit of the Free plan. Visitors' responses
+ * do not reveal a limit of Durable Objects.
+ */
 export const hintsWithoutHits = (url: string): string[] =>
   /^https?:\/\/[^/]+\.workers\.dev(?:\/|$)/.test(url)
     ? [
