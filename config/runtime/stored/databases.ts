@@ -27,11 +27,14 @@ const HUB_TABLES = `
 export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstTables: HUB_TABLES, migrations: [] };
 
 /**
- * The keys `isolate`, `versions`, `transformations` and `turn ROOM`, and the table `shelf`. That table exists only while `shelfMiB` is
- * above 0, and the disk cache creates it (edge/shard/disk-cache/disk-cache.worker.ts). So a migration must allow for its absence, and
- * may drop it.
+ * A shard stores the keys `isolate`, `versions`, `transformations` and `turn ROOM`, and the table `shelf`. That table
+ * exists only while `shelfMiB` is above 0, and the disk cache creates it (edge/shard/disk-cache/disk-cache.worker.ts).
+ * So a migration must allow for its absence, and may drop it.
  */
 export const SHARD_DATABASE: DatabaseFormat = { name: "the shard's database", migrations: [] };
 
-/** The keys `ledger` (control-plane/meter/ledger.ts) and `quarter TIME`, which releases up to 0.10.0 neither have nor read. */
+/**
+ * A meter stores the keys `ledger` (control-plane/meter/ledger.ts) and `quarter TIME`, which releases up to 0.10.0
+ * neither have nor read.
+ */
 export const METER_DATABASE: DatabaseFormat = { name: "the meter's database", migrations: [] };

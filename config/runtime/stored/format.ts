@@ -9,7 +9,7 @@
 export interface StoredFormat<Migration> {
   /** What messages call the data. */
   readonly name: string;
-  /** The first leads from format 1 to 2. Only append: a released migration has already run on users' data. */
+  /** The first migration leads from format 1 to 2. Only append: a released migration has already run on users' data. */
   readonly migrations: readonly Migration[];
 }
 
@@ -40,6 +40,9 @@ export function planMigration<Migration>(
   return { kind: "readable", steps: steps.filter(({ to }) => to > found) };
 }
 
-/** The refusal within an error's text, which is all that the caller of a Durable Object gets. */
+/**
+ * Extracts the message about an unreadable format from an error's text. That text is all that the caller of a Durable
+ * Object gets.
+ */
 export const refusalIn = (text: string): string | undefined =>
   /\bthe [\w' ]{1,80}, but this release reads up to format \d+; [\w ]+/.exec(text)?.[0];

@@ -19,7 +19,10 @@ export interface DatabaseFormat extends StoredFormat<(database: ObjectDatabase) 
 /** Selects the format's number as `version`. */
 export const FORMAT_QUERY = "SELECT version FROM format";
 
-/** Throws for a format that this release does not know, and if a migration does. Then the object must not start. */
+/**
+ * Migrates a database to the present format. Throws if this release does not know its format, or if a migration fails.
+ * The object must not start then.
+ */
 export function migrateDatabase(database: ObjectDatabase, format: DatabaseFormat): void {
   const { sql } = database;
   sql.exec("CREATE TABLE IF NOT EXISTS format (version INTEGER NOT NULL)");
