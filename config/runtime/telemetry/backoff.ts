@@ -18,7 +18,10 @@ export class Backoff {
     return this.#until;
   }
 
-  /** A delivery has failed. `random`, from 0 to 1, decides half of the pause, so that isolates return apart. */
+  /**
+   * Starts a pause after a failed delivery. `random`, from 0 to 1, takes up to half off the pause, so that isolates do
+   * not retry together.
+   */
   failed(now: number, random: number, retryAfterMillis = 0): void {
     const { first, max, retryAfter } = EXPORT_PAUSE_MILLIS;
     const own = Math.min(max, first * 2 ** this.#failures) * (0.5 + random / 2);
@@ -26,7 +29,7 @@ export class Backoff {
     this.#until = Math.max(this.#until, Math.ceil(now + Math.max(own, Math.min(retryAfter, retryAfterMillis))));
   }
 
-  /** The receiver has responded. A pause that it demanded in response to another delivery remains. */
+  /** Resets the doubling, because the receiver has responded. A pause that has already begun still applies. */
   responded(): void {
     this.#failures = 0;
   }

@@ -21,9 +21,9 @@ function encodeValue(value: Attribute): object {
 /** Milliseconds since 1970 as nanoseconds. A double cannot hold today's nanoseconds, but it holds microseconds. */
 export const inNanoseconds = (at: number): string => `${Math.round(at * 1_000)}000`;
 
-/** What a receiver did not accept of a batch for which it reported success. That part is never sent again. */
+/** The part of a batch that a receiver rejected although it reported success. That part is never sent again. */
 export interface PartialSuccess {
-  /** Spans or data points; 0 if the receiver only warns. */
+  /** The number of rejected spans or data points; 0 if the receiver only warns. */
   readonly rejected: number;
   readonly reason: string;
 }
@@ -32,7 +32,10 @@ interface ExportResponse {
   readonly partialSuccess?: { readonly [Name in "rejectedSpans" | "rejectedDataPoints" | "errorMessage"]?: unknown };
 }
 
-/** Undefined if everything was accepted, for which collectors send no `partialSuccess` or an empty one. */
+/**
+ * Reads `partialSuccess` from a collector's response. Undefined if it is absent or empty, which means that everything
+ * was accepted.
+ */
 function partialSuccessOf(body: string): PartialSuccess | undefined {
   const partial = (parseJson(body) as ExportResponse | null | undefined)?.partialSuccess;
   const rejected = Math.max(0, Math.floor(Number(partial?.rejectedSpans ?? partial?.rejectedDataPoints))) || 0;
