@@ -1,4 +1,4 @@
-// What the launcher and the script of a run for tests agree on.
+// The paths, headers and types that the launcher shares with the Worker when Meridian runs inside a test.
 
 /** The path at which a region's control port tells how many fills its shards have under way. */
 export const FILLS_PATH = "/fills";
@@ -6,13 +6,19 @@ export const FILLS_PATH = "/fills";
 /** The path at which a region's control port advances its clock. */
 export const ADVANCE_PATH = "/advance";
 
-/** The binding that tells a starting region how many milliseconds a test has let pass. Absent if it never has. */
+/**
+ * The binding that tells a starting region by how many milliseconds a test has advanced the clock. Absent if it has
+ * not.
+ */
 export const ADVANCED_BINDING = "MERIDIAN_ADVANCED_MILLIS";
 
 /** The request header with a JSON object whose members replace those of `request.cf`. `up` reads it too. */
 export const CF_HEADER = "meridian-cf";
 
-/** The header of each request to the binding server: the cluster key, and which object it is meant for. */
+/**
+ * The header of requests to the local process that holds the bindings of the team's own code. It has the cluster key,
+ * and the object that a request is meant for.
+ */
 export const BINDING_SERVER_HEADER = "meridian-internal-bindings";
 
 /** A value on its way between a test and the runtime (test-values.web.ts). */

@@ -3,12 +3,15 @@
 
 import type { Chain, Outcome, Packed } from "./test-run.ts";
 
-/** The member by which an argument that stands for the result of a chain, such as a statement of D1, gives that chain. */
+/**
+ * Marks an argument that stands for the result of calls on a binding, such as a prepared statement of D1. The member
+ * under this symbol holds those calls as a `Chain`.
+ */
 export const CHAIN: unique symbol = Symbol("chain");
 
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice("[object ".length, -1);
 
-/** A function takes only so many arguments. */
+/** The bytes for each call of `String.fromCharCode`, because a call's number of arguments is limited. */
 const PIECE_BYTES = 8_192;
 
 /** A body's bytes, as one character each. */
@@ -48,7 +51,7 @@ export async function pack(value: unknown): Promise<Packed> {
     }
     case "Response": {
       const { status, headers, body } = value as Response;
-      // Both runtimes have decoded the body of a response that they have fetched.
+      // `fetch` has already decoded the body in both runtimes, so its encoding and length would be wrong.
       const remaining = [...headers].filter(([name]) => name !== "content-encoding" && name !== "content-length");
       return [kind, await textOf(body), { status, headers: remaining }];
     }
@@ -62,14 +65,17 @@ export async function pack(value: unknown): Promise<Packed> {
   }
 }
 
-/** With those of its class, where the runtime's objects keep theirs. */
+/**
+ * An object's members except functions. Inherited ones are included, because the runtime's objects keep their members
+ * on the prototype.
+ */
 function membersOf(object: object): [name: string, value: unknown][] {
   const members: [string, unknown][] = [];
   for (const name in object) members.push([name, Reflect.get(object, name)]);
   return members.filter(([, value]) => typeof value !== "function");
 }
 
-/** `follow` gives the result of a chain. */
+/** Restores a packed value. `follow` runs a `Chain` of calls on a binding, and returns the result. */
 export function unpack(packed: Packed, follow?: (chain: Chain) => unknown): unknown {
   if (packed === null || typeof packed !== "object") return packed;
   const [kind, ...parts] = packed;
@@ -97,7 +103,7 @@ export function unpack(packed: Packed, follow?: (chain: Chain) => unknown): unkn
   return Object.hasOwn(makers, kind) ? makers[kind]?.() : withReaders(Object.fromEntries(members()));
 }
 
-/** An object of R2 is read like a response. */
+/** Adds `text()`, `json()` and the like to an object whose `body` is a stream, such as an object of R2. */
 function withReaders(object: Readonly<Record<string, unknown>>): object {
   if (tagOf(object.body) !== "ReadableStream") return object;
   const response = new Response(object.body as ReadableStream);
@@ -114,7 +120,7 @@ export const outcomeOf = async (call: () => unknown): Promise<Outcome> =>
     error: error instanceof Error ? error.message : String(error),
   }));
 
-/** The other side's result. Throws its error. */
+/** Unpacks the result of a call between a test and the runtime, or throws the call's error. */
 export function resultOf(outcome: Outcome): unknown {
   if ("error" in outcome) throw new Error(outcome.error);
   return unpack(outcome.value);
