@@ -18,7 +18,10 @@ const FORMATS: Readonly<Record<string, string>> = {
   url: 'an http or https URL, such as "https://origin.example"',
 };
 
-/** Completes "must be". Undefined for an error that only its schema can word, such as a pattern's. */
+/**
+ * The words that follow "must be" in the message for a validation error, such as "a whole number". Undefined if only
+ * the schema can describe the error, as with a pattern.
+ */
 export function expectationOf(issue: z.core.$ZodIssue | z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case "invalid_type":

@@ -8,9 +8,15 @@
  */
 const UNPRINTABLE = /[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
-/** `text` with every such character as `\u001b`, as in JSON, so that JSON stays valid and equal. */
+/**
+ * Escapes the characters that are unsafe for a terminal, as in `\u001b`. That is JSON's notation, so JSON keeps its
+ * value.
+ */
 export const printable = (text: string): string =>
   text.replace(UNPRINTABLE, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 
-/** Whether a text has none of these characters, tabs and line ends included: the rule for names and notes. */
+/**
+ * Whether a text has no tab, no line end and no character that is unsafe for a terminal. Names and notes must pass this
+ * check.
+ */
 export const isPlain = (text: string): boolean => text.search(UNPRINTABLE) === -1 && !/[\t\n]/.test(text);

@@ -1,6 +1,6 @@
 // Recognizes a slip of the keyboard, so that an error about an unknown name can say which one was meant.
 
-/** Whether two texts differ by one added, missing or changed letter, or by two swapped neighbours. */
+/** Whether two texts differ at most by one added, missing or changed letter, or by two swapped neighbours. */
 export function isSlip(a: string, b: string): boolean {
   let start = 0;
   while (start < a.length && start < b.length && a[start] === b[start]) start++;

@@ -4,6 +4,6 @@
 export const formatPlural = (count: number, noun: string, plural = `${noun}s`): string =>
   `${count} ${count === 1 ? noun : plural}`;
 
-/** `a, b and 3 more`, for two names of five in `all`. */
+/** Lists some names out of a total of `all`: `a, b and 3 more`. */
 export const someOf = (named: readonly string[], all: number): string =>
   named.join(", ") + (all > named.length ? ` and ${all - named.length} more` : "");
