@@ -1,8 +1,8 @@
-// The clock and the timers of one request at an edge. A deployed clock never passes the due time of the request's
+// The clock and the timers of one request at an edge. On Cloudflare, the clock stops at the due time of the request's
 // earliest pending timer, and shows that time in the timer's callback (workerd, `IoContext::now`). In a busy isolate,
-// an edge would then release a response under a lease that has expired. Invariant: no timer of this request holds back
-// a reading. Overdue timers are cleared first, and no work runs in a native timer's callback. A Durable Object cannot
-// afford to clear timers, and waits instead (timers.ts).
+// an edge could therefore read too early a time, and release a response under an expired lease. Invariant: no timer of
+// this request holds the clock back when it is read. Overdue timers are cleared first, and no work runs in a native
+// timer's callback. A Durable Object cannot afford to clear timers, so it waits instead (timers.ts).
 
 import { type EpochMillis, millis } from "../units.ts";
 import type { After, TimerPorts } from "./timers.ts";
@@ -18,7 +18,10 @@ interface PendingTimer {
   readonly run: () => void;
 }
 
-/** Only its own request may use an instance: no other can clear its timers. */
+/**
+ * One request's clock, which its pending timers do not hold back. No other request may use it, because only the request
+ * that started a timer can clear it.
+ */
 export class RequestClock {
   readonly #ports: RequestClockPorts;
   readonly #pending = new Set<PendingTimer>();

@@ -1,21 +1,23 @@
 // Timers of a Durable Object. An object lives for days and starts ten timers for each fetch, most of which are
-// cancelled. Of each timer that is cleared workerd keeps about 250 bytes until the object ends, and it fires at most
-// one timer per millisecond. So all delays of an object share ticks: while any delay is pending, a native timer runs
-// for at most `TICK_MILLIS`, and it is never cleared. A delay can therefore be late by one tick. An object without
-// pending delays has no timer after one tick, because a native timer would keep it billed.
+// cancelled. workerd keeps about 250 bytes of each cleared timer until the object ends, and fires at most one timer per
+// millisecond. So all delays of an object share ticks: while any delay is pending, a native timer runs for at most
+// `TICK_MILLIS`, and it is never cleared. A delay can therefore be late by one tick. An object without pending delays
+// has no timer after one tick, because a native timer would keep it billed.
 //
-// A deployed clock never passes the due time of a pending native timer, and shows that time in the timer's callback
-// (workerd, `IoContext::now`). So a late tick holds the clock back, at exactly its due time. A clock that shows any
-// other time is not held. Invariant: while the clock may be held, no delay ends, no native timer starts, and
-// `caughtUp` waits (docs/reference/consistency.md, "Clocks that fall behind"). That fails inside `blockConcurrencyWhile`, so an
-// object uses that only before it has any timer. The local runtime never holds its clock.
+// On Cloudflare, the clock never passes the due time of a pending native timer, and shows that time in the timer's
+// callback (workerd, `IoContext::now`). So a late tick holds the clock back, at exactly its due time. A clock that
+// shows any other time is not held. Invariant: while the clock may be held, no delay ends, no native timer starts, and
+// `caughtUp` waits (docs/reference/consistency.md, "Clocks that fall behind"). That fails inside
+// `blockConcurrencyWhile`, so an object uses that only before it has any timer. The local runtime never holds its
+// clock.
 //
 // Only these keep an object awake, and each ends with its work:
 // - A shard: the deadlines of waiting requests; a lent slot, until five seconds after its last renewal; a fetch, for a
 //   second after its last client. A streaming response notices an orderly close at the next byte, or after ten minutes.
 // - A hub: about two seconds after a purge, to record it as complete; moments between two pushes, to batch purges; an
 //   alarm while another hub lacks events, or a region has missed a change.
-// - A meter: an alarm while there are counts to collect or write; a second at most in every five during `meridian tail`.
+// - A meter: an alarm while there are counts to collect or write; a second at most in every five during `meridian
+//   tail`.
 
 import { type EpochMillis, type Millis, millis } from "../units.ts";
 
@@ -38,9 +40,9 @@ export interface TimerPorts {
 }
 
 /**
- * The readings between which a native timer is due, by the platform's clock. The runtime adds the delay to a reading of
- * its own (`TimeoutManagerImpl::setTimeoutImpl`), which lies between ours before and after the start. They are equal
- * if the clock stands still during an event, as a deployed one does.
+ * The range of clock readings in which a native timer is due. The runtime adds the delay to its own reading
+ * (`TimeoutManagerImpl::setTimeoutImpl`), which lies between ours from before and after the start. The bounds are equal
+ * if the clock stands still during an event, as on Cloudflare.
  */
 interface DueReadings {
   readonly earliest: number;
@@ -54,9 +56,12 @@ interface DueReadings {
 export class Timers {
   readonly #ports: TimerPorts;
   readonly #tick: Millis;
-  /** What is due at each instant. */
+  /** The pending callbacks, by their due time. */
   readonly #due = new Map<number, Set<() => void>>();
-  /** When the native timers are due. Each is earlier than those before it, so there is at most one for each millisecond of a tick. */
+  /**
+   * The pending native timers, by their due time. A new one starts only if it is due before all others, so there is at
+   * most one for each millisecond of a tick.
+   */
   readonly #native = new Map<number, DueReadings>();
   #nextNativeAt = Number.POSITIVE_INFINITY;
   #catchingUp: PromiseWithResolvers<void> | undefined;
@@ -97,8 +102,9 @@ export class Timers {
   }
 
   /**
-   * Whether the clock shows the due time of a native timer. It may be any of them: the earliest releases the clock when
-   * its callback ends, one event before `#fired`, and the next can hold it meanwhile.
+   * Whether a native timer may be holding the clock back, because the clock shows its due time. All timers are checked:
+   * the earliest releases the clock when its callback ends, one event before `#fired`, and the next can hold it
+   * meanwhile.
    */
   #mayBeHeld(): boolean {
     if (this.#native.size === 0) return false;

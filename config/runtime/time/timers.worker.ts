@@ -9,9 +9,9 @@ import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
 import { type After, Timers } from "./timers.ts";
 
 /**
- * A body that takes an event to read. Text would not do: workerd 1.20261217.1 reads it in a microtask. Node has no such
- * pipe, and needs none, because its timers hold no clock. In a Durable Object the pipe closes only once earlier writes
- * are confirmed, as a response would leave only then.
+ * An empty stream whose reading ends in a new event, for `nextEvent`. A string would not do: workerd 1.20261217.1 reads
+ * it in a microtask. Node has no such stream and needs none, because its timers do not hold the clock back. In a
+ * Durable Object the stream closes only once earlier writes are confirmed, just as a response would leave only then.
  */
 function closedPipe(): ReadableStream | string {
   if (typeof IdentityTransformStream === "undefined") return "-";
@@ -20,7 +20,7 @@ function closedPipe(): ReadableStream | string {
   return readable;
 }
 
-/** The platform's own. Only the probe of `meridian doctor` uses them directly. */
+/** The platform's own clock and timers. Only the probe of `meridian doctor` uses them directly. */
 export const NATIVE_TIMERS: RequestClockPorts = {
   now: () => epochMillis(Date.now()),
   start(delay, fire) {
@@ -38,7 +38,10 @@ const ownClock = (): RequestClock => requestClocks.getStore() ?? new RequestCloc
 /** Runs a request of a stateless Worker, and all that it causes, with a clock that its timers do not hold back. */
 export const withRequestClock = <Result>(serve: () => Result): Result => requestClocks.run(ownClock(), serve);
 
-/** The time of this process, which may be wrong: the local run can set it so (edge/local/local-clock.worker.ts). */
+/**
+ * The present time by this process's clock. The local run can set that clock wrong on purpose
+ * (edge/local/local-clock.worker.ts).
+ */
 export const now = (): EpochMillis => requestClocks.getStore()?.now() ?? NATIVE_TIMERS.now();
 
 /** Timers of one request of a stateless Worker. */

@@ -6,7 +6,7 @@
 
 export type Waits = "endless" | "as-deployed";
 
-/** Longer than a request or a test may take. */
+/** The timeout that stands for no limit. It is longer than a request or a test may take. */
 export const ENDLESS_MILLIS = 600_000;
 
 /** The path at which a region's control port takes its `Waits` from the launcher. */
