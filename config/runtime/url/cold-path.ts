@@ -2,9 +2,9 @@
 
 const PARAMETER = "meridian-probe=";
 
-/** `path` with a query parameter that makes its URL one that no cache has. `token`: not used before. */
+/** Adds a query parameter to `path`, so that no cache has its URL. `token` must not have been used before. */
 export const coldPath = (path: string, token: string): string =>
   `${path}${path.includes("?") ? "&" : "?"}${PARAMETER}${token}`;
 
-/** Whether a cache key has that parameter. */
+/** Whether a cache key has the parameter that `coldPath` adds. */
 export const isColdKey = (key: string): boolean => key.includes(PARAMETER);

@@ -14,8 +14,9 @@ const siteOf = (aliases: Aliases, host: string): string | undefined =>
 const sitesIn = memoizedFor((aliases: Aliases): ReadonlySet<string> => new Set(Object.values(aliases)));
 
 /**
- * The site of an alias at a port that `aliases` does not list. Routes and passwords ignore ports, so the alias must hold
- * there too. The port stays, because a page at another port must not pass the site's checks against request forgery.
+ * Resolves an alias at a port that `aliases` does not list, keeping the port: `alias:8443` becomes `site:8443`. Routes
+ * and passwords ignore ports, so aliases must apply at every port too. The port is kept because a page at another port
+ * must not pass the site's checks against request forgery.
  */
 function siteAtPort(aliases: Aliases, host: string): string | undefined {
   const name = withoutPort(host);
@@ -36,8 +37,8 @@ export function withoutAlias(aliases: Aliases, url: string): string {
 }
 
 /**
- * The URLs that a purge of a normalized URL or prefix covers. `//h:443/` is `h` over https and `h:443` over http, of
- * which one may be an alias and the other not.
+ * Resolves aliases in the normalized URL or prefix of a purge. `//h:443/` gives two URLs, because it means `h` over
+ * https and `h:443` over http, and only one of those may be an alias.
  */
 export function sitesOfUrl(aliases: Aliases, url: string): string[] {
   if (!/^\/\/[^/?]*:(?:80|443)(?:[/?]|$)/.test(url)) return [withoutAlias(aliases, url)];
@@ -48,9 +49,9 @@ export function sitesOfUrl(aliases: Aliases, url: string): string[] {
 }
 
 /**
- * The hosts, without port, that a purge of `host` covers: those that it is an alias of, on any port, and itself unless
- * it is an alias. A host with `*.` covers only responses stored under such names, not sites that have an alias among
- * them.
+ * Resolves aliases in the host of a purge, and returns hosts without ports. They are the sites of which `host` is an
+ * alias at any port, and `host` itself unless it is an alias. A wildcard such as `*.a.example` is not resolved, even if
+ * it matches an alias.
  */
 export function sitesOfHost(aliases: Aliases, host: string): string[] {
   const sites = Object.entries(aliases)

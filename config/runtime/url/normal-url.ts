@@ -67,11 +67,14 @@ function normalized(text: string): NormalUrl {
  */
 export const writtenTarget = (text: string): string => targetOfUrl(new URL(text.replaceAll("\\", "%5C")).href);
 
-/** A normalized URL with another spelling of its path and query, if there is one. */
+/** Replaces the path and query of a normalized URL with `target`, if that is defined. */
 export const withTarget = (url: string, target: string | undefined): string =>
   target === undefined ? url : url.slice(0, pathStart(url)) + target;
 
-/** An escape with a small letter, or of an unreserved character. Rewriting all would be slow for many accents. */
+/**
+ * Finds an escape that needs normalizing: one with a lower-case digit, or of an unreserved character. Rewriting every
+ * escape would be slow for URLs with many accents.
+ */
 const ABNORMAL_ESCAPE = /%(?:[a-f]|[0-9A-F][a-f]|2[DE]|3[0-9]|[46][1-9A-F]|[57][0-9A]|5F|7E)/;
 
 /**
@@ -104,7 +107,7 @@ export const targetOfUrl = (url: string): string => url.slice(pathStart(url));
 export const normalizePart = (text: string): string =>
   normalEscapes(text.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/?%]+/g, (run) => encodeURIComponent(run.toWellFormed())));
 
-/** The same for a part of a query. */
+/** Normalizes a part of a query. Unlike in a path, brackets stay unescaped. */
 export const normalizeQuery = (text: string): string =>
   normalEscapes(text.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/?%[\]]+/g, encodeURIComponent));
 

@@ -30,17 +30,21 @@ export interface Grant {
    */
   readonly host: string;
   readonly scope:
-    | { readonly kind: "url" /** Path and query without the parameters above. */; readonly target: string }
+    | { readonly kind: "url" /** Path and query without `SIGNATURE_PARAMETERS`. */; readonly target: string }
     | { readonly kind: "prefix" /** The beginning of paths; ends in "/". */; readonly prefix: string };
   /** Seconds since 1970; the expiry time. */
   readonly expires: number;
   /**
-   * The only client that may use it, as `clientNetwork` (ip-network.ts) returns it: an IPv4 address, or an IPv6 /64.
+   * The only client that may use the signature, as `clientNetwork` (ip-network.ts) returns it: an IPv4 address, or an
+   * IPv6 /64.
    */
   readonly network?: string | undefined;
 }
 
-/** Path and query of a normalized URL without the parameters above, as signed. */
+/**
+ * A path and query as they are signed, with brackets escaped. `target` must be normalized, and without
+ * `SIGNATURE_PARAMETERS`.
+ */
 export const signedTarget = (target: string): string => target.replaceAll("[", "%5B").replaceAll("]", "%5D");
 
 /** The text whose UTF-8 bytes are signed. Its first line makes signatures for other purposes invalid here. */

@@ -6,7 +6,10 @@ import { normalizePart } from "./normal-url.ts";
 
 const NONE: readonly string[] = [];
 
-/** The patterns that a rule spares, in normal spelling. A folder is also spared without its last slash. */
+/**
+ * The normalized path patterns that a redirect skips to avoid a loop: `/de/*` and `/de` for a redirect from `/*` to
+ * `/de/*`.
+ */
 export function sparedBy({ from, to }: { readonly from: string; readonly to: string }): readonly string[] {
   if (!from.endsWith("*")) return NONE;
   const target = normalizePart(to.replace(/[?#].*/, ""));
@@ -14,6 +17,6 @@ export function sparedBy({ from, to }: { readonly from: string; readonly to: str
   return target.endsWith("/*") ? [target, target.slice(0, -2)] : [target];
 }
 
-/** Whether a normalized path matches one of those patterns. */
+/** Whether a normalized path matches one of the patterns from `sparedBy`. */
 export const isSpared = (spared: readonly string[], path: string): boolean =>
   spared.some((one) => (one.endsWith("*") ? path.startsWith(one.slice(0, -1)) : path === one));

@@ -1,6 +1,7 @@
-// How the most lenient servers decode a path. Rules that must hold for every origin look at each round's result: those
-// of protected routes and folders, and that a signed request stays in its bucket. The result is never sent or stored.
-// It accepts more than RFC 3986 section 2.1 allows, because such servers do.
+// Decodes a path as the most lenient servers do, which accept more than RFC 3986 section 2.1 allows. A path may be
+// decoded several times on its way, so rules that must hold for every origin check the result of each round. Those
+// rules guard protected routes and folders, and keep a signed request in its bucket. The result is never sent or
+// stored.
 
 /** Rounds of unescaping a path to find how an origin may read it: a proxy, a server and a framework, one each. */
 export const UNESCAPE_ROUNDS = 3;
