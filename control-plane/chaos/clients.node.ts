@@ -24,7 +24,7 @@ export interface ClientOptions {
   readonly paths: readonly string[];
   /** Requests a second from each place. */
   readonly perSecond: number;
-  /** One request in so many is for a URL that no cache has. */
+  /** Every nth request is for a new URL, which no cache has. */
   readonly uncachedEvery: number;
 }
 
@@ -36,7 +36,7 @@ export class SteadyClients {
   readonly #open = new Set<Promise<void>>();
   #isStopped = false;
   #sent = 0;
-  /** In the order of the responses. */
+  /** One sample for each finished request, in the order in which they finished. */
   readonly samples: ChaosSample[] = [];
 
   constructor(options: ClientOptions) {
@@ -50,7 +50,7 @@ export class SteadyClients {
     });
   }
 
-  /** Since the clients were created. */
+  /** The time since the clients were created. */
   get elapsed(): Millis {
     return millis(performance.now() - this.#startedAt);
   }

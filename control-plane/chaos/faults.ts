@@ -16,7 +16,7 @@ export interface LocalFault {
   readonly name: string;
   /** What it does, for the report. */
   readonly meaning: string;
-  /** Paths of POST requests. */
+  /** The paths to POST to at the launcher's endpoint, in order to begin the fault. */
   readonly begin: readonly string[];
   readonly end: readonly string[];
 }
@@ -74,7 +74,7 @@ export function parseFault(name: string, targets: Targets): ParsedFault {
   return { kind: "fault", fault: { name, meaning: FAULT_KINDS[usage] ?? "", begin, end } };
 }
 
-/** The numbers that a fault may have. The launcher refuses others (`LOCAL_LIMITS`). */
+/** The allowed range of a fault's numeric argument, by its placeholder. The launcher refuses other values. */
 const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   PERCENT: [1, 99],
   SECONDS: [-3_600, 3_600],

@@ -8,19 +8,21 @@ import type { Phase } from "./timeline.ts";
 
 export interface ChaosOptions {
   readonly faults: readonly LocalFault[];
-  /** How long each fault lasts. */
   readonly faultFor: Seconds;
-  /** Before the first fault, and after each one. */
+  /** How long the clients run without a fault: before the first fault, and after each one. */
   readonly restFor: Seconds;
   /** Sends a POST request to the launcher. Rejects if it fails. */
   readonly call: (path: string) => Promise<void>;
-  /** Called when a phase begins; undefined: without a fault. */
+  /** Called when a fault begins, and with undefined when a period without a fault begins. */
   readonly onPhase: (fault: LocalFault | undefined) => void;
   /** Ends the run early. */
   readonly signal: AbortSignal;
 }
 
-/** Returns the phases that took place. Rejects if a fault could not be begun or ended, after all calls that end it. */
+/**
+ * Causes each fault in turn, and returns the phases that took place. Rejects if a fault could not be begun or ended,
+ * but first makes all calls that end it.
+ */
 export async function causeFaults(clients: SteadyClients, options: ChaosOptions): Promise<Phase[]> {
   const { faults, faultFor, restFor, call, onPhase, signal } = options;
   const wait = (seconds: Seconds): Promise<void> => sleep(1000 * seconds, undefined, { signal }).catch(() => undefined);

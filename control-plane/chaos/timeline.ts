@@ -16,12 +16,12 @@ export interface ChaosSample {
   readonly place: string;
   /** When the request was due. */
   readonly at: Millis;
-  /** Until the whole response had arrived. */
+  /** The time from `at` until the whole response had arrived. */
   readonly took: Millis;
   readonly received: Received;
 }
 
-/** A time during which a fault lasted, or none (`name` is undefined). */
+/** A period of the measurement with one fault, or without any if `name` is undefined. */
 export interface Phase {
   readonly name: string | undefined;
   readonly from: Millis;
@@ -42,7 +42,7 @@ export interface PhaseReport {
   readonly disturbedFor: Millis;
 }
 
-/** A client notices a response that takes longer. */
+/** A response that takes longer than this counts as a disturbance. */
 const NOTICED = millis(1_000);
 
 export function receivedOf(status: number, outcome: CacheOutcome): Received {
@@ -58,8 +58,8 @@ export const countReceived = (samples: readonly ChaosSample[]): Record<Received,
 };
 
 /**
- * The phases in order, each with the requests from its beginning until the next one: the recovery belongs to the fault.
- * A request that was sent without a fault, and had no response when the next one began, belongs to the next one.
+ * Summarizes each phase's requests, including those of the recovery after its fault. A request that was sent between
+ * faults, and was still waiting when the next fault began, counts for that next fault.
  */
 export function reportOn(samples: readonly ChaosSample[], phases: readonly Phase[]): PhaseReport[] {
   const phaseOf = ({ at, took }: ChaosSample): Phase | undefined => {
