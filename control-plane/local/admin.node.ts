@@ -19,7 +19,6 @@ import type { RunWaits } from "./supervision/run-waits.ts";
 /** How far a region's clock can be set wrong: an hour, as after a mistaken change to summer time. */
 const CLOCK_MILLIS = 3_600_000;
 
-/** A region as the endpoint shows it. */
 export interface RegionStatus {
   readonly region: RegionId;
   /** `down`: it was stopped. `restarting`: it crashed and is being restarted. `failed`: it crashed too often. */
@@ -33,7 +32,7 @@ export interface RegionStatus {
 /** The endpoint's response to every request that it does not refuse: the run as it is now. */
 export interface LauncherResponse {
   readonly regions: readonly RegionStatus[];
-  /** As `FROM>TO`, where TO is a region or `origin:NAME`. */
+  /** The run's links as `FROM>TO`, where TO is a region or `origin:NAME`. */
   readonly links: readonly string[];
 }
 
@@ -42,19 +41,18 @@ export interface Controls {
   regions(): RegionStatus[];
   stopRegion(region: RegionId): Promise<boolean>;
   startRegion(region: RegionId): Promise<boolean>;
-  /** Stops a region's process, which keeps its connections, or lets it continue. */
+  /** Suspends or resumes a region's process. Its connections stay open meanwhile. */
   freeze(region: RegionId, signal: "SIGSTOP" | "SIGCONT"): boolean;
   /**
    * Makes all writes of a region's process to its disk fail, or succeed again. Rejects if the machine cannot do that.
    */
   limitDisk(region: RegionId, disk: "full" | "free"): Promise<boolean>;
-  /** Sets a region's clock so much ahead of the machine's; a negative time sets it back. */
+  /** Sets a region's clock ahead of the machine's by `ahead`; a negative value sets it back. */
   setClock(region: RegionId, ahead: Millis): Promise<boolean>;
   readonly cables: Cables;
   readonly waits: RunWaits;
 }
 
-/** Makes the endpoint's server. */
 export function createAdmin(token: string, controls: Controls): Server {
   return createServer(async (request, response) => {
     try {

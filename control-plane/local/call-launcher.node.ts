@@ -41,7 +41,7 @@ export async function callLauncher(
 export async function beginExperiment({ admin, token = "" }: LauncherAddress): Promise<() => void> {
   const request = get(`${admin}/experiment`, { headers: { Authorization: `Bearer ${token}` }, agent: false });
   const [response] = await once(request, "response");
-  // A launcher that stops meanwhile fails the next call.
+  // Errors are ignored here: if the launcher stops meanwhile, the next call to it fails.
   for (const part of [request, response]) part.on("error", () => undefined);
   return () => void request.destroy();
 }

@@ -1,6 +1,7 @@
-// A run: its regions, links, doors and the example origin, the operations on it, and its stop. It maintains the
-// regions' states for the doors (live, drained or down) and the record of the run on disk, and supervises every
-// process: one that exits by itself is restarted, one that was stopped stays stopped.
+// A local run and the operations on it. A run has regions, links between them, the example origin, and doors: the
+// proxies that clients connect to. It maintains the regions' states for the doors (live, drained or down) and the
+// record of the run on disk, and supervises every process: one that exits by itself is restarted, one that was stopped
+// stays stopped.
 
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -46,7 +47,6 @@ interface Parts {
   readonly onEvent: (event: LaunchEvent) => void;
 }
 
-/** A participating region. */
 interface Member {
   readonly place: Coordinates;
   readonly process: LocalRegion;
@@ -70,7 +70,7 @@ export class Cluster implements Controls {
   cables = new Cables(new Map());
   ways: readonly OriginWay[] = [];
   servers: Server[] = [];
-  /** The servers that only the regions call. */
+  /** Servers in the launcher that only the regions call, such as the request log's receiver. */
   receivers: Server[] = [];
   startedFrom: StartedFrom | undefined;
   origin: ExampleOrigin | undefined;
@@ -153,7 +153,7 @@ export class Cluster implements Controls {
   }
 
   async startRegions(): Promise<void> {
-    // First, because the oldest runtime owns the data.
+    // The binding server starts first, because Miniflare gives shared data to the oldest runtime.
     if (this.#bindingServer !== undefined) await this.#supervised.get(this.#bindingServer)?.start();
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
   }
@@ -211,7 +211,7 @@ export class Cluster implements Controls {
     return this.#stopped;
   }
 
-  /** Stops a region's process, which keeps its connections, or lets it continue. */
+  /** Suspends or resumes a region's process. Its connections stay open meanwhile. */
   freeze(region: RegionId, signal: "SIGSTOP" | "SIGCONT"): boolean {
     const pid = this.#regions.get(region)?.process.pid;
     if (pid === undefined) return false;
@@ -255,7 +255,7 @@ export class Cluster implements Controls {
     await sendWaits(ports.control, bindings.CLUSTER_KEY ?? "", waits).catch(() => undefined);
   }
 
-  /** Reports a process's change, and updates the record of the run. */
+  /** Reports that a process was lost, was restarted or has failed, and updates `run.json`. */
   #heard(name: string, region: RegionId | undefined, event: SupervisionEvent): void {
     if (this.isStopping) return;
     this.#parts.onEvent(supervisionEvent(name, region, event));
@@ -355,7 +355,7 @@ export class Cluster implements Controls {
     return this.#drained.has(region) ? "drained" : "live";
   }
 
-  /** A region's state for its user: one that is down may be restarting, or have failed. */
+  /** A region's state as the user sees it, which distinguishes `restarting` and `failed` from `down`. */
   #stateOf(region: RegionId): RegionStatus["state"] {
     const supervision = this.#regions.get(region)?.supervised.state;
     if (supervision === "failed") return "failed";

@@ -8,7 +8,7 @@ export type LaunchEvent =
   | { readonly kind: "step"; readonly step: string; readonly tookMillis: Millis }
   /** Information for the user, with advice. */
   | { readonly kind: "notice"; readonly text: string }
-  /** A saved file is in effect, waits for a restart of the regions, or has a mistake and changes nothing. */
+  /** The state of a saved file: it is in effect, waits for the regions to restart, or was refused for an error. */
   | { readonly kind: "reload"; readonly state: "applied" | "restarting" | "refused"; readonly text: string }
   /** A region's process exited by itself; it is restarted after a pause. */
   | { readonly kind: "region-lost"; readonly region: RegionId; readonly text: string }
@@ -20,14 +20,14 @@ export type LaunchEvent =
       readonly text: string;
     };
 
-/** What a run does for its visitors. Only a terminal shows it. */
+/** A request at the front door, or a log line of the team's own code. Only a terminal shows these. */
 export type Activity =
   | {
       readonly kind: "request";
       readonly method: string;
       readonly target: string;
       readonly status: number;
-      /** Until the response's header has reached the front door. */
+      /** The time until the response's headers reached the front door. */
       readonly took: Millis;
       readonly cacheStatus: string | undefined;
       /** The code of Meridian's own refusal or error, such as `no-route`. */

@@ -66,7 +66,7 @@ export class ExampleOrigin implements Child {
     if (child === undefined || hasEnded(child)) return;
     const ended = once(child, "exit");
     child.kill("SIGTERM");
-    // Open downloads would delay its exit until they end.
+    // The process gets only a second, because open downloads would delay its exit until they end.
     await Promise.race([ended, sleep(1000, undefined, { ref: false })]);
     if (!hasEnded(child)) child.kill("SIGKILL");
     await ended;

@@ -50,7 +50,7 @@ export function runIn(stateFolder: string): RunRecord | undefined {
 }
 
 /**
- * A URL for the API at `api`: `/path` is short for a URL at the front door of the local run. All other text is returned
+ * Expands `/path` to a URL at the local run's front door, if `api` is that run's control API. Other text is returned
  * unchanged.
  */
 export function siteUrl(text: string, api: string, folder: string): string {
@@ -66,7 +66,7 @@ export function localSite(api: string, folder: string): string | undefined {
 /** A run that is active, and its launcher. */
 export interface LocalRun {
   readonly run: RunRecord;
-  /** Rejects with a message for the user. */
+  /** Calls the launcher's endpoint. Rejects with a message for the user. */
   readonly call: (method: "GET" | "POST", path: string) => Promise<LauncherResponse>;
   /** Gives the run the timeouts of a deployment, until the returned function is called. */
   readonly beginExperiment: () => Promise<() => void>;
@@ -92,7 +92,7 @@ export async function localRegions(folder: string, api: string): Promise<readonl
     const { run, call } = localRun(findStateFolder(folder));
     return run.control === api ? (await call("GET", "/regions")).regions : undefined;
   } catch {
-    // Supplementary: the rest is valid without it.
+    // The regions' states are only extra information, so the caller continues without them.
     return undefined;
   }
 }

@@ -70,19 +70,25 @@ import type { RunSettings, StartedFrom } from "./state/state-files.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
 
-/** Origins that can be added or moved before the regions must restart. Each takes two ports for each region. */
+/** How many origins can be added or moved before the regions must restart. Each takes two ports for each region. */
 const SPARE_WAYS = 8;
 
 export interface LaunchOptions {
   /** The validated configuration, as written in its file. */
   readonly config: Config;
-  /** The same without defaults. With it, applied versions survive a release that changes them. */
+  /**
+   * The configuration without defaults filled in. With it, applied versions survive a release that changes the
+   * defaults.
+   */
   readonly written?: ConfigInput;
-  /** That file, for `meridian config`. The team's own Worker is beside it. */
+  /** The configuration's file, for `meridian config`. The team's own Worker is beside it. */
   readonly configFile?: string;
-  /** The participating regions; by default all of the configuration, as it lists them. The first is home. */
+  /**
+   * The regions to run; by default all that are configured, in their order. Clients that name no place are at the
+   * first.
+   */
   readonly regions?: readonly RegionId[];
-  /** The first replaces every origin, and the others are its backups. */
+  /** URLs that override the configured origins. The first replaces every origin, and the others are its backups. */
   readonly originUrls?: readonly string[];
   readonly distances?: "emulated" | "none";
   readonly schemes?: Surroundings["schemes"];
@@ -93,17 +99,23 @@ export interface LaunchOptions {
   readonly geoDatabase?: string;
   /** Another script for the regions, for tests of the launcher itself. */
   readonly workerEntry?: string;
-  /** The waits that this script has for good. Without them, the launcher sets them by the run's faults. */
+  /**
+   * The timeout mode, if the regions' script has a fixed one. Otherwise the launcher turns timeouts on while the run
+   * has a fault.
+   */
   readonly waits?: Waits;
   /** Replaces `bundleProject`. Tests share one bundle among many runs. */
   readonly bundle?: typeof bundleProject;
-  /** Whether the run is prepared for reload.node.ts. */
+  /** Whether the run can be changed while it serves (reload.node.ts). */
   readonly reloads?: boolean;
   /** Secrets by name, in addition to those of this process's environment. */
   readonly secrets?: Readonly<Record<string, string | undefined>>;
   /** A test's variables and secrets, which replace all others of their names. */
   readonly env?: Variables | undefined;
-  /** In a run for tests: the bindings that the test has replaced. The others' data is in the state folder. */
+  /**
+   * The bindings that a test has replaced; only set in a run for tests. The other bindings then keep their data in the
+   * state folder.
+   */
   readonly stubs?: Stubs;
   /** Called when the regions have joined, before the doors open. */
   readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
@@ -129,11 +141,11 @@ export interface Plan {
   readonly onEvent: (event: LaunchEvent) => void;
 }
 
-/** A run with what it was made from. */
+/** A running cluster, with the plan and script that it was started from. */
 export interface Launched {
   readonly cluster: Cluster;
   readonly barriers: NonNullable<Surroundings["barriers"]>;
-  /** Change it with `usePlan`. */
+  /** The current plan. Change it only with `usePlan`. */
   plan: Plan;
   script: Script;
   readonly ownLines: OwnLines;
@@ -191,7 +203,7 @@ async function start(plan: Plan): Promise<Launched> {
     const { frontDoor, control } = plan.ports;
     const at = (port: number): string => `http://127.0.0.1:${port}`;
     cluster.addresses = { frontDoor: at(frontDoor), control: at(control), direct: "", admin: "" };
-    // Reported before it is done, because a slow machine may need half a minute for it.
+    // This step is reported before it runs, because a slow machine may need half a minute for it.
     step(
       `starting ${plan.regions.length === 1 ? "one region" : `${plan.regions.length} regions, one process each`}: ${plan.regions.join(" ")}`,
     );
@@ -216,7 +228,8 @@ export type Startable = Pick<Launched, "plan" | "script">;
 export async function withCode(plan: Plan, bundle: (options: BundleOptions) => Promise<Script>): Promise<Startable> {
   const file = plan.options.configFile && ownWorkerOf(plan.options.configFile);
   if (!file || !existsSync(file)) return { plan: { ...plan, declared: NO_BINDINGS }, script: await bundle({}) };
-  // Reading takes longer than bundling, and few projects have settings for the bundler. So both begin at once.
+  // Reading wrangler's files takes longer than bundling, and they rarely change the bundler's settings. So bundling
+  // begins at once, and is repeated if they do.
   const early = bundle({ settings: plan.declared.ownBuild });
   const [declared] = await Promise.all([readBindings(file, plan.declared), Promise.allSettled([early])]);
   const isRight = isDeepStrictEqual(declared.ownBuild, plan.declared.ownBuild);
@@ -247,7 +260,7 @@ export async function startRegions(run: Launched, next: Startable): Promise<"kep
   const flags = declared.flags.filter((flag) => !COMPATIBILITY.flags.some((usual) => usual === flag));
   await startWith(flags).catch(async (error: Error) => {
     if (flags.length === 0 || error instanceof PortInUse) throw error;
-    // The platform may know a flag that this runtime does not.
+    // Retry without the team's compatibility flags: the platform may know a flag that this runtime does not.
     await cluster.removeRegions();
     await startWith([]);
     onEvent({ kind: "notice", text: `running without the flags ${flags.join(", ")}. With them, ${error.message}` });
@@ -258,7 +271,7 @@ export async function startRegions(run: Launched, next: Startable): Promise<"kep
   return caches.includes("emptied") ? "emptied" : "kept";
 }
 
-/** Makes the doors and the next record of the run follow a plan. */
+/** Makes `plan` the current one, which the doors and the next `run.json` then use. */
 export function usePlan(run: Launched, plan: Plan): void {
   run.plan = plan;
   run.recheck = recheckOrigins(othersOrigins(plan), (text) => plan.onEvent({ kind: "notice", text }));
@@ -317,7 +330,6 @@ export const othersOrigins = ({ config, wantsExample, ports }: Plan): Config["or
     ),
   );
 
-/** Starts the example shop. */
 export async function addExampleOrigin(cluster: Cluster, plan: Plan): Promise<void> {
   const { exampleOrigin: port, exampleCopy: copyPort } = plan.ports;
   const logFile = join(plan.folder.path, "logs", "origin.log");
@@ -403,14 +415,17 @@ async function addRegions(
   await plan.held.release(...[...ports.values(), serverPorts ?? {}].flatMap(Object.values));
 }
 
-/** The routes and origins of version 0. A rollback to it stores them, so they must have no defaults either. */
+/**
+ * Returns the run's initial routes and origins (version 0) as the user wrote them, without defaults. A rollback to
+ * version 0 stores them in this form.
+ */
 export function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
   if (written === undefined) return undefined;
   const checked = validate(written);
   return checked.kind === "valid" ? asWritten(config, written, checked.config) : undefined;
 }
 
-/** Damaged files may have been the cause of a crash, so each restart checks them. */
+/** Checks and repairs a region's databases before each start, because a damaged file may have caused a crash. */
 const mendRegion = ({ folder, regions, onEvent }: Plan, id: RegionId): Promise<void> =>
   mendDatabases(
     folder,

@@ -9,7 +9,7 @@ import type { Millis } from "../../config/runtime/units.ts";
 import type { Refusal, TokenCommand } from "../hub/commands.ts";
 import { coversAll, type Vector } from "../purge/vector.ts";
 
-/** Shows a region that a command comes from the launcher. */
+/** Signs a command, which proves to a region that it comes from the launcher. */
 const macOf = (clusterKey: string, command: string): string =>
   createHmac("sha256", clusterKey).update(command).digest("base64url");
 
@@ -65,7 +65,7 @@ export async function queryBehind(port: number, token: string): Promise<readonly
 }
 
 /**
- * Sets the clock of the region behind `controlPort` so much ahead of the machine's. False if the region does not do it;
+ * Sets the clock of the region behind `controlPort` ahead of the machine's by `ahead`. False if the region refuses;
  * rejects if it is down.
  */
 export async function sendClock(controlPort: number, clusterKey: string, ahead: Millis): Promise<boolean> {
@@ -75,7 +75,7 @@ export async function sendClock(controlPort: number, clusterKey: string, ahead: 
   return response.ok;
 }
 
-/** Sets how the region behind `controlPort` waits for other nodes. Rejects if it is down. */
+/** Turns the timeouts of the region behind `controlPort` on or off. Rejects if it is down. */
 export async function sendWaits(controlPort: number, clusterKey: string, waits: Waits): Promise<void> {
   const query = new URLSearchParams({ waits, mac: macOf(clusterKey, `waits ${waits}`) });
   const response = await fetch(`http://127.0.0.1:${controlPort}${WAITS_PATH}?${query}`, { method: "POST" });

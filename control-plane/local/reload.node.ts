@@ -27,21 +27,25 @@ import type { LocalRegion } from "./region.node.ts";
 
 /** How long a restart waits for the requests in progress at each door. New ones wait meanwhile. */
 const FINISH_MILLIS = 10_000;
-/** How long a region may take to use a version. One that is cut off follows later. */
+/** How long a reload waits for each region to switch to a new version. A region that is cut off switches later. */
 const TAKE_OVER_MILLIS = 5_000;
 
 /** The settings that differ between two plans, and that no version can change. */
 export function fixedChanges(before: Plan, after: Plan): string[] {
   const of = ({ options: { config, written }, regions }: Plan): Readonly<Record<string, unknown>> => {
     const { origins: _origins, routes: _routes, actions: _actions, ...fixed } = config;
-    // The first region is home, and a local run has its own default for `shelfMiB`.
+    // The regions' order matters, since clients are at the first by default. `shelfMiB` is compared as written, since a
+    // local run has its own default.
     return { ...fixed, regions: [config.regions, regions], shelfMiB: written?.shelfMiB };
   };
   const [one, other] = [of(before), of(after)];
   return Object.keys({ ...one, ...other }).filter((name) => !isDeepStrictEqual(one[name], other[name]));
 }
 
-/** A start tolerates two errors that a version must not have. */
+/**
+ * Whether a plan could be applied as a version. A start tolerates a missing secret or an oversized configuration, but a
+ * version does not.
+ */
 const canBeVersion = (plan: Plan): boolean =>
   bindingsOf(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
 
@@ -82,7 +86,7 @@ async function linkOrigins(cluster: Cluster, config: Config): Promise<"prepared"
 const send = ({ options }: LocalRegion, path: string, value?: string): Promise<string | undefined> =>
   sendReload(options.ports.control, options.bindings.CLUSTER_KEY ?? "", path, value);
 
-/** Has the edges of all regions poll for the version until they use this one. */
+/** Makes the edges of all regions poll for the current version until they use `version`. */
 export async function takeOver(cluster: Cluster, version: VersionId): Promise<void> {
   const deadline = performance.now() + TAKE_OVER_MILLIS;
   const awaitVersion = async (region: LocalRegion): Promise<void> => {
@@ -101,10 +105,10 @@ export async function restart(
   beforeOpening?: () => Promise<void>,
 ): Promise<"kept" | "emptied"> {
   const { cluster, barriers } = run;
-  // Under the same name, the version in use stays valid, and so do the cache keys of its routes.
+  // Keeping `settingsName` keeps the version in use valid, and with it the cache keys of its routes.
   const plan = canBeVersion(next.plan) ? { ...next.plan, settingsName: run.plan.settingsName } : next.plan;
   await startExample(cluster, plan);
-  // In this order, because an origin may purge before it responds.
+  // The control door closes last, because an origin may send a purge before it responds to a request in progress.
   await barriers.front.close(FINISH_MILLIS);
   await barriers.control.close(FINISH_MILLIS);
   try {

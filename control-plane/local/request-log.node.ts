@@ -11,13 +11,16 @@ import { MiB } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { openOn } from "./door/door.node.ts";
 
-/** The request log's file; with the one before it, twice as much. A batch has half a million characters at most. */
+/**
+ * The size at which the request log's file is rotated. With the previous file, the log takes twice as much. A batch has
+ * half a million characters at most.
+ */
 const REQUEST_LOG_BYTES = 64 * MiB;
 const REQUEST_LOG_BATCH_BYTES = 4 * MiB;
 
 /**
- * The configuration of a local run, whose request log goes to `file`: the site's own receiver should not get it. The
- * receiver of the run is added to `servers`.
+ * Returns the configuration with its request log redirected to `file`, because the site's real receiver should not get
+ * local requests. The local receiver is added to `servers`.
  */
 export async function withLocalLog(config: Config, file: string, servers: Server[]): Promise<Config> {
   const { telemetry } = config;
@@ -28,7 +31,7 @@ export async function withLocalLog(config: Config, file: string, servers: Server
   return { ...config, telemetry: { ...telemetry, requestLog: { ...requestLog, to: url } } };
 }
 
-/** Starts the receiver; `url` is where to send batches. Only who knows it can write. */
+/** Starts the receiver. Batches go to `url`, whose random path keeps others from writing. */
 async function receiveRequestLog(file: string): Promise<{ readonly server: Server; readonly url: string }> {
   const path = `/${randomUUID()}`;
   // One batch after the other, so that no line is written in the middle of another.

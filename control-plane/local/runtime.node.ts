@@ -25,11 +25,14 @@ import { type RuntimeLine, whyNotStarted } from "./supervision/runtime-lines.ts"
 export const HOST = "127.0.0.1";
 
 /**
- * A runtime's heap for old objects: an isolate's memory on the platform. V8 otherwise lets it grow with the
- * machine's memory.
+ * The limit of a runtime's heap for old objects, which equals an isolate's memory on the platform. V8 otherwise lets it
+ * grow with the machine's memory.
  */
 const HEAP_MIB = 128;
-/** Room for new objects. V8 would give a small heap less, and collect them while their requests still need them. */
+/**
+ * The size of V8's space for new objects. V8 would give a small heap less, and collect them while their requests still
+ * need them.
+ */
 const YOUNG_MIB = 4;
 /**
  * The size at which V8 first collects an isolate's old objects. Miniflare emulates the Cache API in two more isolates,
@@ -48,7 +51,7 @@ export interface Wiring {
 }
 
 export interface RuntimeOptions {
-  /** `unused` is the port of Miniflare's own entry. It identifies the process. */
+  /** `unused` is the port that Miniflare itself listens on. It identifies the process. */
   readonly ports: { readonly unused: number };
   readonly script: Script;
   /** The user's variables and secrets. */
@@ -74,7 +77,7 @@ export const leadingTo = (port: number): { external: { address: string; http: ob
   external: { address: `${HOST}:${port}`, http: {} },
 });
 
-/** `start` and `stop` wait for each other; calling either twice does nothing more. */
+/** One workerd process. `start` and `stop` wait for each other; calling either twice does nothing more. */
 export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
   readonly options: Options;
   #miniflare: Miniflare | undefined;
@@ -92,7 +95,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
   protected abstract prepare(): Promise<RuntimeWorker>;
   /** Runs after each end of the process. */
   protected abstract cleanUp(): Promise<void>;
-  /** Takes a line that `onLine` has not reported. */
+  /** Handles a log line that `onLine` has not reported. */
   protected abstract heard(line: RuntimeLine): void;
 
   /** A text that identifies the process by its command line. */
@@ -218,7 +221,8 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
       ],
     });
     for (const { config } of options.workers) {
-      // Any later version may turn `images` on. The team's own binding of that type or name comes first.
+      // Every runtime gets an Images binding, because a later version may turn `images` on. The team's own binding of
+      // that type or name takes precedence.
       const hasImages = Object.values(config.env ?? {}).some(({ type }) => type === "images");
       if (!hasImages) config.env = { [IMAGES_BINDING]: { type: "images" }, ...config.env };
     }
@@ -227,8 +231,9 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
 }
 
 /**
- * The runtime fetches the script while it starts. As a part of its configuration, the script would be copied up to a
- * hundred times, once for each piece that Miniflare appends, and this process would keep much of that memory.
+ * A small main module that makes the runtime fetch the real script while it starts. Inside Miniflare's configuration,
+ * the script would be copied up to a hundred times, once for each appended piece, and this process would keep much of
+ * that memory.
  */
 const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./worker.js";';
 
@@ -266,7 +271,7 @@ function limitHeap(): void {
 }
 
 /**
- * Makes Miniflare start runtimes with runtime.sh, which passes everything on to the same program. Only the emulation of
+ * Makes Miniflare start workerd through runtime.sh, which ignores the signal for a refused write. Only the emulation of
  * a full disk needs that, so a system that cannot run the script does without it.
  */
 function surviveFullDisk(): void {
@@ -292,7 +297,7 @@ class CrashLog extends RuntimeLog {
     if (/runtime crashed/i.test(message)) this.#onCrash();
   }
   override error(): void {
-    // A failed restart: the runtime is disposed of as lost already.
+    // Miniflare's errors are ignored: its restart may fail, but the runtime has already been disposed of.
   }
 }
 
