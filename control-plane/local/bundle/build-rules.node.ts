@@ -11,7 +11,9 @@ import type { BuildOptions, Plugin } from "esbuild";
 import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
 import { readBytes, readTextLeniently } from "../../input/read-text.node.ts";
 
-/** WebAssembly by the name under which the script imports it. The platform compiles none from bytes. */
+/**
+ * Wasm modules, by the name under which the script imports them. The platform cannot compile WebAssembly from bytes.
+ */
 export type WasmModules = Record<string, Uint8Array>;
 
 const DEFAULT_RULES = [
@@ -20,10 +22,11 @@ const DEFAULT_RULES = [
   { type: "CompiledWasm", globs: ["**/*.wasm", "**/*.wasm?module"] },
 ];
 
-/** The bundler's options. `wasm` gets the modules that the code imports. */
+/** Returns the bundler's options. The build adds to `wasm` each Wasm module that the code imports. */
 export function wranglerRules(settings: BuildSettings, wasm: WasmModules): BuildOptions & { plugins: Plugin[] } {
   const { folder = "", alias, rules = [], define, tsconfig, jsxFactory, jsxFragment, keepNames = true } = settings;
-  // Always production, because the same script runs everywhere. A variable of that name keeps its effect.
+  // NODE_ENV is "production", because the same script runs everywhere. If the team has set that variable, it is read at
+  // run time.
   const mode = settings.setsNodeEnv ? "process.env.NODE_ENV" : '"production"';
   const modes = ["", "global.", "globalThis."].map((owner) => [`${owner}process.env.NODE_ENV`, mode]);
   return {
@@ -54,7 +57,10 @@ const aliases = (alias: Readonly<Record<string, string>>, resolveDir: string): P
 
 const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
 
-/** Text and data become part of the script, so no rule for the upload has to find them again. */
+/**
+ * A plugin for imports of text, binary and Wasm files. Text and binary files are inlined, so the upload needs no rule
+ * to find them.
+ */
 const assets = (rules: NonNullable<BuildSettings["rules"]>, wasm: WasmModules): Plugin => ({
   name: "assets",
   setup(build) {
@@ -75,7 +81,8 @@ const assets = (rules: NonNullable<BuildSettings["rules"]>, wasm: WasmModules): 
     build.onLoad({ filter: /./, namespace: "file" }, ({ path, pluginData }) => {
       if (pluginData !== "Text" && pluginData !== "Data") return undefined;
       const bytes = readBytes(path);
-      // Only a text in UTF-16 has zero bytes. Any other keeps its line ends.
+      // A text with zero bytes is UTF-16, and needs decoding. Any other text is used unchanged, so it keeps its line
+      // ends.
       if (pluginData === "Text")
         return { contents: bytes.includes(0) ? readTextLeniently(path) : bytes, loader: "text" };
       const text = Buffer.from(bytes).toString("base64");
@@ -84,7 +91,10 @@ const assets = (rules: NonNullable<BuildSettings["rules"]>, wasm: WasmModules): 
   },
 });
 
-/** Node's modules are the runtime's. Packages that only add `fetch` and the like to Node get wrangler's replacements. */
+/**
+ * A plugin that leaves Node's built-in modules to the runtime. Like wrangler, it replaces packages that only polyfill
+ * `fetch` and the like.
+ */
 const nodeModules: Plugin = {
   name: "node-modules",
   async setup({ onResolve, onLoad }) {

@@ -1,8 +1,8 @@
-// Bundles the script that every region runs: the edge, its Durable Objects and the control API, by path (the local
-// launcher imports nothing of them). Deployments are built here too (`meridian build`), so the local run has the same
-// script, under the same compatibility date and flags. **Decided: wrangler does not bundle.** Its bundle is half as
-// large again, and each isolate has to parse it before it responds. It also wraps every function to keep its name, even
-// those that are made for each request.
+// Bundles the script that every region runs: the edge, its Durable Objects and the control API. The launcher names
+// their files by path, and imports none of them. Deployments are built here too (`meridian build`), so the local run
+// has the same script, under the same compatibility date and flags. **Decided: wrangler does not bundle.** Its bundle
+// is half as large again, and each isolate has to parse it before it responds. It also wraps every function to keep its
+// name, even those that are made for each request.
 
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -21,7 +21,7 @@ import type { OwnDecoder } from "./own-decoder.ts";
 export const LOCAL_ENTRY: string = moduleFile("edge/local/local.worker.ts");
 export { COMPATIBILITY } from "../../package/wrangler-file.node.ts";
 
-/** What a runtime runs. Only a script with a team's own code has more than `code`. */
+/** The bundled script that a region runs. Without a team's own code, only `code` is set. */
 export interface Script extends Built {
   readonly wasm?: WasmModules;
   /** The digest of the team's `fetchOrigin`. */
@@ -32,7 +32,7 @@ export interface Script extends Built {
 export interface BundleOptions {
   /** Only a deployed script has its configuration in it. */
   readonly configuration?: string;
-  /** These two apply to the team's own code. */
+  /** The settings for building the team's own code. `plugins` also applies only to that code. */
   readonly settings?: BuildSettings | undefined;
   readonly plugins?: readonly Plugin[];
 }
@@ -40,7 +40,7 @@ export interface BundleOptions {
 // Some packages call `require` for Node's built-in modules, which workerd has.
 const BANNER = 'import { createRequire as __createRequire } from "node:module"; const require = __createRequire("/");';
 
-/** The installed package has the dashboard ready, and lacks what it is built from. */
+/** Returns the bundled dashboard. The installed package has it prebuilt, and lacks its sources. */
 const dashboard = async (): Promise<string> =>
   IS_COMPILED ? readFile(BUILT_DASHBOARD, "utf8") : (await import("../../dashboard/build.node.ts")).bundleDashboard();
 
@@ -64,7 +64,10 @@ const OWN_ENTRY = "meridian:own";
 const PUBLIC_ENTRY = "meridian/worker";
 const PLATFORM = "cloudflare:workers";
 
-/** Provides an entry with the exports of both scripts. To the team's own, "meridian/worker" wraps `entry`. */
+/**
+ * A plugin whose entry has the exports of both Meridian and the team's own code. When that code imports
+ * "meridian/worker", it gets a wrapper around `entry`.
+ */
 const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "deployed"): Plugin => ({
   name: "joined",
   setup({ onResolve, onLoad }) {
@@ -96,14 +99,20 @@ const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "d
   },
 });
 
-/** The releases contradict each other for such code, and the newer holds. */
+/**
+ * Returns a warning if the team's code decompresses responses without requesting an encoding. Up to 0.9.0 such code got
+ * compressed bytes; later releases give it plain ones.
+ */
 const warningAbout = (decoder: OwnDecoder | undefined): string | undefined =>
   decoder?.kind === "does-not-ask"
     ? `${shown(decoder.file)}:${decoder.line} decompresses, but the responses of meridian.fetch are plain already. If it is ` +
       'meant for those, remove it, or ask for the compressed bytes: request.headers.set("Accept-Encoding", "gzip")'
     : undefined;
 
-/** Where the team's own Worker is, if it has one. The example stands in for the project's own configuration. */
+/**
+ * The path at which the team's own Worker would be: beside the configuration. For the example's configuration, it is
+ * beside the project's.
+ */
 export const ownWorkerOf = (configFile: string): string =>
   resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");
 
@@ -122,7 +131,7 @@ export async function bundleProject(
   return { ...built, wasm: own.wasm, hook: await digestOfHook(own), warning: warningAbout(own.decoder) };
 }
 
-/** Like `bundleProject`, for a process that bundles nothing else. The bundler's own process would stay, with its memory. */
+/** Like `bundleProject`, but then stops the bundler's process to free its memory. For callers that bundle only once. */
 export const bundleAndStop: typeof bundleProject = (...what) => bundleProject(...what).finally(stop);
 
 /** The code of `entry` alone. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */

@@ -1,6 +1,6 @@
-// Builds a team's meridian.worker.ts with its imports, but without Meridian: bundle.node.ts joins the two. So no setting
-// for the team's code changes Meridian's, and the result can be searched for what the team has written.
-// The code does not depend on comments, or on where the project is.
+// Builds a team's meridian.worker.ts with its imports, but without Meridian: bundle.node.ts joins the two. So no
+// setting for the team's code changes Meridian's, and the result can be searched for what the team has written. Neither
+// comments nor the project's location affect the built code.
 
 import { hash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -17,7 +17,10 @@ export interface OwnBuild extends Built {
   readonly decoder: OwnDecoder | undefined;
 }
 
-/** The bundler, like Node, would take the team's files for UTF-8. `sources` gets their texts. */
+/**
+ * A plugin that decodes the team's source files, which the bundler would assume to be UTF-8. It adds their texts to
+ * `sources`.
+ */
 const decoding = (sources: Map<string, string>): Plugin => ({
   name: "decoding",
   setup({ onLoad }) {
@@ -59,28 +62,32 @@ export async function buildOwnCode(
   return { ...built, wasm, decoder: ownDecoder(sources) };
 }
 
-/** The same code, in which only the names of properties remain. Functions and variables are renamed. */
+/**
+ * Returns the code with its functions and variables renamed, so that a search for a name finds only properties and
+ * strings.
+ */
 export const minified = async ({ code }: Built): Promise<string> =>
   (await transform(code, { format: "esm", minify: true })).code;
 
 /**
- * Identifies the code that makes cached responses; undefined if it has no hook. The code is searched and not run, so any
- * property named `fetchOrigin` counts as the hook.
+ * Returns the digest of the team's code if it has a `fetchOrigin` hook, whose responses are cached; otherwise
+ * undefined. The code is searched and not run, so any property of that name counts as the hook.
  */
 export const digestOfHook = async (built: Built): Promise<string | undefined> =>
   built.code.includes("fetchOrigin") && /\bfetchOrigin\b/.test(await minified(built))
     ? hash("sha256", built.code)
     : undefined;
 
-/** The same for the code in `ownFile`, which need not exist. Never rejects. */
+/** Builds the code in `ownFile` and returns its `digestOfHook`; undefined if the file does not exist. Never rejects. */
 export async function hookDigest(ownFile: string, settings?: BuildSettings): Promise<string | undefined> {
   if (!existsSync(ownFile)) return undefined;
-  // Building the whole script reports a mistake. If that succeeds, the file has been saved meanwhile.
-  // The digests that earlier releases have recorded are of code whose names were not preserved.
+  // A failed build gets a random digest. The build of the whole script then reports the error, unless the file was
+  // saved meanwhile.
+  // `keepNames` is off, because it was off for the digests that earlier releases have recorded.
   return buildOwnCode(ownFile, { ...settings, keepNames: false }).then(digestOfHook, () => randomUUID());
 }
 
-/** A hook's digest together with its variables, in any order. */
+/** Combines a hook's digest and its variables into one digest. The order of the variables does not matter. */
 export const withVariables = (
   digest: string | undefined,
   variables: Readonly<Record<string, unknown>>,

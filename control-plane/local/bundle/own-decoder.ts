@@ -6,23 +6,29 @@
 import { ENCODINGS } from "../../../edge/http/accept-encoding.ts";
 
 export type OwnDecoder =
-  /** `encodings`: the texts in the code that could be its Accept-Encoding. */
+  /** The code mentions Accept-Encoding. `encodings` are its string literals that could be that header's value. */
   | { readonly kind: "asks"; readonly encodings: readonly string[] }
-  /** The code never names that header, so it gets plain bytes. The place is that of its first decoder. */
+  /** The code never mentions Accept-Encoding, so it gets plain bytes. `file` and `line` locate its first decoder. */
   | { readonly kind: "does-not-ask"; readonly file: string; readonly line: number };
 
-/** Those of the runtime, node:zlib, pako and fflate. Data other than responses is often in `deflate`. */
+/**
+ * Matches the decompression functions of the runtime, node:zlib, pako and fflate. A `DecompressionStream` for `deflate`
+ * is excluded, because it is often for data other than responses.
+ */
 const DECODER =
   /\bDecompressionStream\b(?!\(\s*["'`]deflate)|\b(?:create|async)?(?:gunzip|ungzip|unzip|inflate|(?:brotli|zstd)?decompress)(?:Sync)?\b/i;
 const STRING = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`/g;
 const STRING_OR_COMMENT = new RegExp(String.raw`(${STRING.source})|//.*|/\*[^]*?\*/`, "g");
-/** One that renames nothing. It may be left over from a decoder. */
+/** Matches an import without `as`. Such an import does not count as a decoder, since it may be unused. */
 const PLAIN_IMPORT = /^import\s*\{(?:(?!\bas\b)[^}])*\}/gm;
 const LIST_OF_ENCODINGS = new RegExp(String.raw`^(?:${ENCODINGS.join("|")}|deflate|identity|[\s,;q=.\d])+$`);
 
 const blank = (text: string): string => text.replaceAll(/[^\n]/g, " ");
 
-/** `sources`: the texts of the team's files by path. Undefined if they have no decoder, or do not call Meridian. */
+/**
+ * Searches the team's source texts, given by path, for a decoder. Undefined if they have none, or do not import
+ * "meridian/worker".
+ */
 export function ownDecoder(sources: ReadonlyMap<string, string>): OwnDecoder | undefined {
   const files = [...sources.keys()].sort().map((file) => ({
     file,
