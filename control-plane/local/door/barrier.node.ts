@@ -3,14 +3,14 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 
-/** A stream that its client keeps open for good, and opens again by itself. */
+/** Whether a request is for an endless stream, such as server-sent events. Its client reconnects by itself. */
 const isEndless = ({ headers, url = "" }: IncomingMessage): boolean =>
   headers.accept === "text/event-stream" || /^\/v1\/tail(?:\?|$)/.test(url);
 
 export class Barrier {
   #closed: PromiseWithResolvers<void> | undefined;
   readonly #inProgress = new Set<ServerResponse>();
-  /** How often it has been closed. */
+  /** How many times the barrier has been closed. */
   closings = 0;
   #onIdle: (() => void) | undefined;
 

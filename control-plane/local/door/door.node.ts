@@ -23,13 +23,13 @@ import { requestTarget } from "./request-target.ts";
 /** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
 const REFUSED_CONNECTION_MILLIS = 1_000;
 /**
- * A request's line and headers at a door: more than `REQUEST_HEADER_BYTES` and a URL, so that the edge rejects excess
- * itself, and less than the 128 KiB that workerd reads of a head.
+ * The maximum size of a request's line and headers. It is more than `REQUEST_HEADER_BYTES` and a URL, so that the edge
+ * rejects excess itself, and less than the 128 KiB that workerd reads of a head.
  */
 export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;
 /**
- * Client connections of a door; more get 503, and beyond the second value are closed. Each takes a file descriptor,
- * and another while its request is at a region.
+ * The most client connections that a door serves. Up to `DOOR_CONNECTIONS_REFUSED` more get a 503, and the rest are
+ * closed. Each takes a file descriptor, and another while its request is at a region.
  */
 export const DOOR_CONNECTIONS = 12_288;
 const DOOR_CONNECTIONS_REFUSED = 1_024;
@@ -41,9 +41,12 @@ export interface DoorOptions {
   readonly barrier?: Barrier | undefined;
   /** Called with the outcome of each request, and its time, which is zero for a WebSocket. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed, took: Millis) => void;
-  /** Called with the door's port for each purge that Node cannot parse, or whose sender has left. */
+  /**
+   * Called for each purge request that reaches no edge, because Node cannot parse it or its sender has left. `port` is
+   * the door's.
+   */
   readonly onUnseenPurge?: (purge: UnseenPurge, port: number) => void;
-  /** Clients' connections at once; DOOR_CONNECTIONS by default. */
+  /** The most simultaneous client connections; DOOR_CONNECTIONS by default. */
   readonly connections?: number;
 }
 
@@ -151,8 +154,8 @@ export function createDoor(options: DoorOptions): Server {
 }
 
 /**
- * Like `hand`, once the barrier is open. A request that outlasts the barrier's timeout, such as a long poll, loses its
- * region. If it may be repeated, it goes to the restarted ones.
+ * Waits until the regions are not restarting, and then forwards the request with `hand`. A restart may cut off a slow
+ * request, such as a long poll. If that request is repeatable, it is sent again to the restarted regions.
  */
 async function handThrough(
   request: IncomingMessage,
@@ -174,7 +177,10 @@ async function handThrough(
 
 const METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
 
-/** Where a request goes, once its target is understood. A target in absolute form becomes a path and a Host. */
+/**
+ * Validates a request's target, and decides where to forward the request and with which headers. A target in absolute
+ * form becomes a path and a Host.
+ */
 function passageOf(
   request: IncomingMessage,
   options: DoorOptions,
@@ -196,7 +202,7 @@ function passageOf(
   return { ...passage, kind: "passage", headers: [...headers, ["Host", target.host]] };
 }
 
-/** A problem that the door itself reports. */
+/** An error response that the door makes itself. */
 interface DoorProblem {
   readonly status: number;
   readonly headers: readonly (readonly [name: string, value: string])[];
@@ -212,7 +218,7 @@ const CODES: Readonly<Record<number, readonly [code: string, proxyError: string]
   503: ["unreachable", "destination_unavailable"],
 };
 
-/** Error types of problems that share their status with more usual ones, by their code. */
+/** The `Proxy-Status` error for each problem code that is not its status's default in `CODES`. */
 const SPECIAL_ERRORS = {
   "too-many-connections": "connection_limit_reached",
   "lost-on-the-way": "connection_terminated",

@@ -1,6 +1,6 @@
-// The three doors of a local run: the front door, which sends clients to a data centre as anycast would; the control
-// door, which stays up while one region is; and the direct door, which leads to the origin without the CDN.
-// Distances are those of a connection that is already open: setting one up costs no extra round trip here.
+// The three doors (proxies) of a local run. The front door sends clients to a data centre as anycast would. The control
+// door serves the control API while any region is up. The direct door leads to the origin without the CDN. Distances
+// are those of a connection that is already open: setting one up costs no extra round trip here.
 
 import { createHmac, createSecretKey, type KeyObject } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
@@ -35,11 +35,10 @@ export interface Surroundings {
   readonly edgePort: (region: RegionId) => number;
   readonly controlPort: (region: RegionId) => number;
   readonly clusterKey: string;
-  /** Only in a run that can be reloaded. */
+  /** The barriers that hold new requests while the regions restart. Only a run that can be reloaded has them. */
   readonly barriers?: { readonly front: Barrier; readonly control: Barrier } | undefined;
-  /** Whether distances are emulated. */
   readonly distances: "emulated" | "none";
-  /** `claimed`: the front door asserts https for a client that requests it. Only for tests. */
+  /** With `claimed`, a client may name its scheme in a header, so that plain http counts as https. Only for tests. */
   readonly schemes?: "claimed" | undefined;
 }
 
@@ -57,15 +56,15 @@ const placeOf = (request: IncomingMessage, surroundings: Surroundings): Coordina
 const INTERNAL = ["meridian-internal-*"];
 
 /**
- * The front door: leads to the client's nearest data centre, whose edge runs in the process of the nearest live region,
- * and asserts the client's address under the cluster key. `onHanded` is called after each request.
+ * Creates the front door. It sends a request to the client's nearest data centre, whose edge runs in the nearest live
+ * region's process. It signs the client's address with the cluster key. `onHanded` is called after each request.
  */
 export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptions["onHanded"]): Server {
   const clusterKey = createSecretKey(surroundings.clusterKey, "utf8");
-  /** Until when each unresponsive port is tried last; at most one entry per region. */
+  /** For each unresponsive edge's port, the time until which the door tries it last. At most one entry per region. */
   const silentUntil = new Map<number, number>();
   const isSilent = ({ port }: ProxyTarget): boolean => (silentUntil.get(port) ?? 0) > Date.now();
-  /** By port, as well. */
+  /** Each region's queue, by its edge's port. */
   const queues = new Map<number, RegionQueue>();
   const queueOf = (port: number): RegionQueue => {
     const probe = () => untilCaughtUp({ host: "127.0.0.1", port });
@@ -78,7 +77,8 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
     barrier: surroundings.barriers?.front,
     choose: (request) => {
       const place = placeOf(request, surroundings);
-      // An edge delays only the start of a message, so a WebSocket goes to the region's own, over the whole distance.
+      // An emulated data centre delays only the start of a message. So a WebSocket skips it, and the door delays all
+      // its bytes by the distance to the region.
       const centre = request.headers.upgrade?.toLowerCase() === "websocket" ? undefined : nearestDataCentre(place);
       const targets = nearestFirst(place, surroundings.doors())
         .map((door): ProxyTarget => {
@@ -101,7 +101,10 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
   });
 }
 
-/** The control API's door: any live region's, nearest to home first. `onHanded` is called after each request. */
+/**
+ * Creates the door to the control API of any live region. The run's first region is preferred, and then those nearest
+ * to it. `onHanded` is called after each request.
+ */
 export function createControlDoor(
   surroundings: Surroundings,
   onHanded: (request: IncomingMessage, handed: Handed) => void,
@@ -126,7 +129,7 @@ export interface DirectOrigin {
   readonly url: URL;
   /** The `Host` that the origin gets; by default that of `url`. */
   readonly host?: string | undefined;
-  /** Absent when the origin's place is unknown: then nothing is added to its real distance. */
+  /** The origin's location. If it is unknown, no emulated distance is added to the real one. */
   readonly place: Coordinates | undefined;
 }
 

@@ -37,20 +37,21 @@ export interface Atlas {
   readonly country: (code: string) => Coordinates | undefined;
   /** An address's place, if known: its own, or its country's. Called only for public addresses. */
   readonly address: (address: string) => Coordinates | undefined;
-  /** The place of clients that name none. */
+  /** The location of clients that name none: that of the run's first region. */
   readonly home: Coordinates;
 }
 
-/** How a client was placed. `unknown`: its place could not be read or found, so it is at home. */
+/**
+ * A client's location, and how it was found. With `unknown`, the client's header was unusable, so `Atlas.home` is used.
+ */
 export interface ClientPlace {
   readonly kind: "country" | "address" | "coordinates" | "home" | "unknown";
   readonly place: Coordinates;
 }
 
 /**
- * Places a client by its `Meridian-From` header (a country, an address or `lat,long`), else at the launcher's home. It
- * never refuses a request: for an unreadable or unknown place the client is at home with the kind `unknown`. The edge
- * receives the header too, and may refuse it.
+ * Locates a client by its `Meridian-From` header: a country, an address or `lat,long`. If the header is missing,
+ * invalid or names an unknown place, the client is at `atlas.home`. Only the edge may refuse a bad header.
  */
 export function placeClient(header: string | undefined, atlas: Atlas): ClientPlace {
   if (header === undefined || header.trim() === "") return { kind: "home", place: atlas.home };

@@ -10,7 +10,7 @@ import { LOCAL_LIMITS } from "../limits.ts";
 /** One pool for all doors, created on first use. Idle connections do not keep the process alive. */
 let pool: Agent | undefined;
 export const openPool = (): Agent => {
-  // The far end has the relevant timeouts.
+  // The pool sets no timeouts, because the far end has its own.
   pool ??= new Agent({
     allowH2: false,
     headersTimeout: 0,

@@ -1,6 +1,6 @@
-// Makes a site's purges at the front door known, although all are refused. Node's parser knows `PURGE`, but not `BAN` or
-// `PURGEKEYS`, so those never reach an edge. Nor does a `PURGE` whose sender leaves at once. Invariant: nothing
-// here purges, and no such request reaches an origin.
+// Reports the purge requests that a site sends to the front door, all of which are refused. Node's parser knows
+// `PURGE`, but not `BAN` or `PURGEKEYS`, so those never reach an edge. Nor does a `PURGE` whose sender leaves at once.
+// Invariant: nothing here purges, and no such request reaches an origin.
 
 import { type IncomingMessage, request } from "node:http";
 import {
@@ -10,9 +10,9 @@ import {
   SENT_METHOD_HEADER,
 } from "../../../config/runtime/http/purge-methods.ts";
 
-/** Methods that one run reports on the screen, each once. Real senders use two or three. */
+/** How many different purge methods, such as `BAN`, one run reports on the screen. Real senders use two or three. */
 const NOTICED_METHODS = 8;
-/** How long an edge may take to count a purge, and how many are counted at once. Further ones are only refused. */
+/** How long an edge may take to count a refused purge. Beyond `COUNTED_AT_ONCE` at a time, purges go uncounted. */
 const COUNTING_MILLIS = 5_000;
 const COUNTED_AT_ONCE = 16;
 
@@ -23,18 +23,24 @@ export interface UnseenPurge {
   readonly host: string | undefined;
 }
 
-/** The purge in the bytes that Node's parser rejected; undefined if they are something else. */
+/** Parses a purge request from bytes that Node's parser rejected; undefined if they are something else. */
 export function purgeIn(packet: Buffer | undefined): UnseenPurge | undefined {
   const head = packet?.toString("latin1") ?? "";
   const [, method = "", target = ""] = /^(\S+) ([!-~]+) HTTP\/1\.[01]\r?\n/.exec(head) ?? [];
   return isPurgeMethod(method) ? { method, target, host: /^host: *([!-~]+)/im.exec(head)?.[1] } : undefined;
 }
 
-/** The purge in a request whose client has left; undefined if it is none, or was itself sent to be counted. */
+/**
+ * Returns the purge if a request whose client has left is a `PURGE`. Undefined for the requests of `purgeCounter`
+ * itself.
+ */
 export const abandonedPurge = ({ method, url = "/", headers }: IncomingMessage): UnseenPurge | undefined =>
   method === "PURGE" && !(SENT_METHOD_HEADER in headers) ? { method, target: url, host: headers.host } : undefined;
 
-/** Returns a function that has an edge count such a purge, by sending a `PURGE` in its place to the door at `port`. */
+/**
+ * Returns a function that makes an edge count a purge request which never reached it. The function sends a `PURGE` in
+ * its place to the door at `port`.
+ */
 export function purgeCounter(): (purge: UnseenPurge, port: number) => void {
   let open = 0;
   return ({ method, target, host }, port) => {
@@ -44,7 +50,7 @@ export function purgeCounter(): (purge: UnseenPurge, port: number) => void {
     const signal = AbortSignal.timeout(COUNTING_MILLIS);
     request({ host: "127.0.0.1", port, method: "PURGE", path: target, headers, agent: false, signal })
       .on("response", (response) => response.resume())
-      // The client has its refusal, and the count is an estimate.
+      // A failure is harmless: the client was already refused, and the count is only an estimate.
       .on("error", () => undefined)
       .on("close", () => {
         open -= 1;
@@ -53,7 +59,9 @@ export function purgeCounter(): (purge: UnseenPurge, port: number) => void {
   };
 }
 
-/** Returns a function for each request at the front door, which reports the first purge with each method. */
+/**
+ * Returns a function to call with each request at the front door. It reports the first purge request of each method.
+ */
 export function purgeNotices(
   onNotice: (text: string) => void,
 ): (request: Pick<IncomingMessage, "method" | "url" | "headers">) => void {

@@ -8,13 +8,12 @@ import type { Millis } from "../../../config/runtime/units.ts";
 import { DelayStream } from "../link/delay-stream.node.ts";
 import { endToEnd } from "./end-to-end-headers.ts";
 
-/** Where a response comes from. */
 export interface ResponseSource {
   /** The emulated round-trip time between the client and the source. */
   readonly roundTrip: Millis;
 }
 
-/** The way back to a client. Destroying it aborts the response. */
+/** Returns a stream that writes to `client` after the emulated round trip. Destroying it aborts the response. */
 export function wayBack(client: Writable, { roundTrip }: ResponseSource): Writable {
   if (roundTrip <= 0) return client;
   const way = new DelayStream(roundTrip);
@@ -24,7 +23,6 @@ export function wayBack(client: Writable, { roundTrip }: ResponseSource): Writab
   return way;
 }
 
-/** The head of a response. */
 export interface ResponseHead {
   readonly status: number;
   readonly message: string | undefined;

@@ -1,5 +1,6 @@
-// Detects a hung target: the kernel accepts connections for a process that hangs. A slow one responds to the probe, and
-// the request keeps waiting for it. A busy one may serve a crowd before it gets to the probe, and is then probed again.
+// Detects with a probe request whether a door's target has hung, since the kernel still accepts connections for a hung
+// process. A slow target responds to the probe, so the request keeps waiting. A busy target may respond only to other
+// requests, and is then probed again.
 
 import { request as httpRequest } from "node:http";
 import { setImmediate } from "node:timers/promises";
@@ -15,7 +16,7 @@ const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
 /** How many requests each target has responded to. */
 const responseCounts = new Map<string, number>();
 
-/** Call it for each response from a target. */
+/** Counts a response from a target as a sign of life. Must be called for each response. */
 export function noteResponse(target: Endpoint): void {
   const name = nameOf(target);
   responseCounts.set(name, (responseCounts.get(name) ?? 0) + 1);
@@ -37,9 +38,9 @@ export function watch(target: Endpoint, onSilent: () => void): () => void {
 }
 
 /**
- * Resolves once a target has done what it can for the requests that it was sent, or is gone. The runtime responds to a
- * probe before the requests that it has read together with it. It reads a second one only when it has nothing else to
- * do.
+ * Resolves once a target has done what it can for the requests that it was sent, or is gone. That takes two probes: the
+ * runtime responds to the first ahead of requests that it read at the same time, but reads the second only when it is
+ * idle.
  */
 export async function untilCaughtUp(target: Endpoint): Promise<void> {
   if (await probe(target)) await probe(target);
@@ -61,13 +62,16 @@ export async function respondsToProbe(target: Endpoint, timeoutMillis: number): 
   for (;;) {
     const before = responseCounts.get(nameOf(target));
     if (await probe(target, AbortSignal.timeout(timeoutMillis))) return true;
-    // If this process was busy itself, its timers have come before the responses that it has not read yet.
+    // If this process was busy, the timeout may have fired while responses were waiting to be read. Read them first.
     await setImmediate();
     if (responseCounts.get(nameOf(target)) === before) return false;
   }
 }
 
-/** It uses a method that an edge's runtime refuses by itself, so it is never counted as a client's request. */
+/**
+ * Sends a probe, and returns whether the target responded. The runtime itself refuses the probe's method, so no edge
+ * counts it as a client's request.
+ */
 function probe({ host, port }: Endpoint, signal?: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {
     const question = httpRequest({ host, port, method: "M-SEARCH", path: "/", agent: false, signal });
