@@ -7,7 +7,7 @@ import type { Bytes, Millis } from "../../../config/runtime/units.ts";
 interface DelayedItem<Item> {
   readonly item: Item;
   readonly size: Bytes;
-  /** By the caller's monotonic clock, in milliseconds. */
+  /** When the item may leave, in milliseconds by the caller's monotonic clock. */
   readonly dueAt: number;
 }
 
@@ -19,7 +19,7 @@ export class DelayQueue<Item> {
   #bytes = 0;
   #onHold = false;
 
-  /** `capacity` is when the queue reports itself full; it still accepts items. */
+  /** The queue reports itself full at `capacity` bytes, but still accepts items. */
   constructor(delay: Millis, capacity: Bytes) {
     this.#delay = delay;
     this.#capacity = capacity;

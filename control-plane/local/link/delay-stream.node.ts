@@ -7,7 +7,7 @@ import { DelayQueue } from "./delay-queue.ts";
 
 /** Bytes in flight in each direction of an emulated connection: 150 ms at 28 MB/s, more than a shop needs. */
 const LINK_BYTES = 4 * MiB;
-/** When a packet that a link lost is sent again: the least that TCP waits on most systems. */
+/** The extra delay of a lost packet: TCP's minimum retransmission timeout on most systems. */
 const RETRANSMISSION_MILLIS = 200;
 
 const END = Symbol("end of stream");

@@ -16,7 +16,10 @@ export function readOnAfterFailedWrite(socket: Socket): Socket {
   return socket;
 }
 
-/** Lets a client finish its upload after the response, for a limited time. Many clients read only when they have. */
+/**
+ * Lets a client finish its upload after the response was sent, for a limited time. Many clients read only after
+ * uploading everything.
+ */
 export function lingerAfterResponse(request: IncomingMessage, response: ServerResponse): void {
   const { socket } = request;
   // Node's own listener closes a connection that is not kept alive, so this one has to come first.

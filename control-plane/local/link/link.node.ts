@@ -1,6 +1,6 @@
 // A link: the emulated way from one place to another, as a TCP forwarder that delays bytes in both directions. It can
-// be cut, slowed down and healed. It never inspects the bytes. Bounded: connections by count, bytes in flight per
-// direction. A cut is silent (bytes stay in flight, like lost packets that are retransmitted) or resets the
+// be cut, slowed down and healed. It never inspects the bytes. It limits its connections, and the bytes in flight in
+// each direction. A cut is silent (bytes stay in flight, like lost packets that are retransmitted) or resets the
 // connections. A link to an https origin adds TLS, because the runtime cannot connect to one name and request another.
 
 import { once } from "node:events";
@@ -21,7 +21,7 @@ const LINK_HANDSHAKE_MILLIS = 15_000;
 /** How a link fails: `silent` delivers nothing, `reset` resets every connection at once. */
 export type Cut = "silent" | "reset";
 
-/** What a link does to what it delivers. */
+/** The extra delay and packet loss of a degraded link. */
 export interface Impairment {
   /** Added to the delay in each direction. */
   readonly delay: Millis;
@@ -29,12 +29,12 @@ export interface Impairment {
   readonly loss: number;
 }
 
-/** A link's target and length. */
 export interface LinkOptions extends OriginAddress {
-  /** One-way delay, for connections that do not come by the short way. */
+  /** The delay in each direction. Connections to the link's `short` port have none. */
   readonly oneWay: Millis;
   /**
-   * Whether a refused connection gets a 521 response instead of a reset. Failover must know that nothing has arrived.
+   * Whether a refused connection gets a 521 response instead of a reset. Failover must know that the origin has not
+   * received the request.
    */
   readonly reportsRefusal?: boolean;
 }
@@ -45,7 +45,7 @@ export type Tap = (sent: Readable) => void;
 interface Connection {
   readonly near: Socket;
   readonly oneWay: Millis;
-  /** Absent until the connection to the far end is made, which waits while the link is cut. */
+  /** The connection to the link's target. A cut link does not make it until it is healed. */
   far?: Socket;
   readonly outward: DelayStream;
   readonly homeward: DelayStream;
@@ -54,7 +54,7 @@ interface Connection {
 /** Responds with the status by which the platform reports a failed connection (origin/failure.ts). */
 function reportFailure({ near }: Connection, status: number): void {
   const response = `HTTP/1.1 ${status} No Connection\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
-  // The runtime takes a response that precedes its request for a lost connection.
+  // Wait for the request first: the runtime would treat an earlier response as a lost connection.
   near.once("data", () => near.end(response)).once("end", () => near.end());
 }
 
@@ -72,8 +72,8 @@ export class Link {
   }
 
   /**
-   * Starts listening on 127.0.0.1. Returns the port that leads over this link. The `short` way has the link's faults
-   * but not its length: it is for the edges of emulated data centres, which add their own distances.
+   * Starts listening on 127.0.0.1, and returns the port. A `short` port has the link's faults but not its distance. It
+   * is for the edges of emulated data centres, which add their own distances.
    */
   async listen(way: "whole" | "short" = "whole"): Promise<number> {
     const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
@@ -188,7 +188,7 @@ export class Link {
 
   #join(connection: Connection, far: Socket): void {
     let isBroken = false;
-    // A reset travels behind the bytes that were sent before it, which may be an early response to an upload.
+    // A reset is passed on only after the bytes that preceded it, which may be an early response to an upload.
     const onBroken = (): void => {
       if (isBroken) return;
       isBroken = true;
@@ -209,7 +209,10 @@ export class Link {
     });
   }
 
-  /** `pipe` ends each direction separately. The connection is closed when both ends are, or if one breaks. */
+  /**
+   * Drops a connection once both of its sockets have closed, or calls `onBroken` if `end` breaks. `pipe` only ends each
+   * direction separately.
+   */
   #watch(connection: Connection, end: Socket, onBroken = () => this.#reset(connection)): void {
     end.on("error", onBroken);
     end.on("close", () => {

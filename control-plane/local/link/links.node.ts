@@ -1,6 +1,6 @@
 // All links of a run: one for each ordered pair of regions, and one from each region to each origin. Decides the target
-// of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
-// (link.node.ts), and can be cut. An origin on another machine adds its real distance.
+// of each region's bindings. Without emulated distances, links delay nothing, but still signal a caller's abort to the
+// far end (link.node.ts), and can be cut. An origin on another machine adds its real distance.
 
 import type { Destinations } from "../../../config/rpc/emulated-edges.ts";
 import { roundTrip } from "../../../config/runtime/geo/distance.ts";
@@ -23,14 +23,12 @@ export interface Cabling {
   readonly destinations: Readonly<Record<string, Destinations>>;
 }
 
-/** The name of a link in `Cabling.links`. */
 export const linkName = (from: RegionId, to: LinkEnd): string => `${from}>${to}`;
 
 /** The links of a run, to cut and heal them. Each method returns false if there is no such link. */
 export class Cables {
   readonly links: ReadonlyMap<string, Link>;
 
-  /** `links`: by their names. */
   constructor(links: ReadonlyMap<string, Link>) {
     this.links = links;
   }
@@ -82,7 +80,7 @@ export class Cables {
 
 const peerBinding = (region: RegionId): string => `PEER_${region.toUpperCase()}`;
 
-/** The target of a spare link, which nothing calls. */
+/** The placeholder target of a link that is kept for a future origin. Nothing calls it. */
 const NOWHERE = { host: "127.0.0.1", port: 0 } as const;
 
 /** Creates every link between `regions`, whose processes listen on `internalPorts`. */

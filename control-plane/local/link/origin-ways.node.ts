@@ -1,5 +1,5 @@
-// The ways from the regions to the origins. A way is one binding, with a link from each region. A run that follows its
-// files has spare ways, so that a new or moved origin needs no restart. Invariant: a way that has led to an origin never
+// Assigns origins to *ways*. A way is one service binding, with a link from each region. A run that reloads its files
+// has spare ways, so that a new or moved origin needs no restart. Invariant: a way that has led to an origin never
 // leads elsewhere, because the runtime keeps its connections.
 
 import { isDeepStrictEqual } from "node:util";
@@ -20,7 +20,7 @@ export interface OriginWay {
   readonly binding: `ORIGIN_${string}`;
   readonly place: Coordinates;
   readonly links: Map<RegionId, Link>;
-  /** Absent while the way is spare. */
+  /** The origin that this binding leads to; absent while the binding is spare. */
   end?: OriginEnd;
 }
 
@@ -33,10 +33,13 @@ function endsOf(config: Config): { readonly end: OriginEnd; readonly place: Coor
   });
 }
 
-/** A way to each origin, still without links. The spare ones are divided among the places of these origins. */
+/**
+ * Returns a binding for each origin, and `spares` more, all still without links. The spare ones are spread over the
+ * origins' places.
+ */
 export function planWays(config: Config, spares: number): OriginWay[] {
   const used = endsOf(config).map((way) => ({ ...way, binding: originBinding(way.end.name), links: new Map() }));
-  // The binding of an origin has no small letters.
+  // A spare name cannot collide with an origin's binding, which is all in upper case.
   const spare = Array.from({ length: spares }, (_, index): OriginWay => {
     const { place } = used[index % used.length] as OriginWay;
     return { binding: `ORIGIN_spare_${index}`, place, links: new Map() };
@@ -44,7 +47,10 @@ export function planWays(config: Config, spares: number): OriginWay[] {
   return [...used, ...spare];
 }
 
-/** The way to each origin of `config`, by name, taking spare ones as needed. Undefined if none is left at some place. */
+/**
+ * Returns the binding for each origin of `config`, by the origin's name. A new or moved origin takes a spare one.
+ * Undefined if there is no spare one at its place.
+ */
 export function takeWays(ways: readonly OriginWay[], config: Config): ReadonlyMap<string, OriginWay> | undefined {
   const taken = new Map<string, OriginWay>();
   for (const { end, place } of endsOf(config)) {
