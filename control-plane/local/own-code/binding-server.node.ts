@@ -1,5 +1,6 @@
 // The runtime with the data of a team's own bindings, and with its Durable Objects. It runs only if wrangler's file
-// declares some. **Decided: it is no region**, so that all regions see the same data whichever of them is lost or frozen.
+// declares some. **Decided: it is separate from the regions**, so that all regions see the same data whichever of them
+// is lost or frozen.
 
 import { existsSync } from "node:fs";
 import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
@@ -44,7 +45,7 @@ export class BindingServer extends Runtime<BindingServerOptions> {
   }
 
   protected async cleanUp(): Promise<void> {
-    // All its files are the team's data.
+    // There is nothing to delete: all of this runtime's files are the team's data.
   }
 
   protected heard(line: RuntimeLine): void {

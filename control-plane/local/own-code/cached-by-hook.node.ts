@@ -6,10 +6,12 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 
-/** What the user reads about it. */
+/** The notice for the user when the cache was emptied. */
 export const EMPTIED = "emptied the cache, because fetchOrigin or its variables have changed";
 
-/** Prepares a region's folder for the hook with this digest, or for none. */
+/**
+ * Empties a region's cache unless it was filled under the `fetchOrigin` hook with this digest. Undefined means no hook.
+ */
 export function prepareCacheFor(digest: string | undefined, regionFolder: string): "kept" | "emptied" {
   const [record, shards] = [join(regionFolder, "fetch-origin.digest"), join(regionFolder, "do", "meridian-Shard")];
   if (digest === (existsSync(record) ? readTextLeniently(record) : undefined)) return "kept";

@@ -1,6 +1,6 @@
-// Finds the files that give a team's own code its variables, secrets and bindings, and has wrangler read them: Meridian's
-// wrangler file, and `.dev.vars` or `.env` beside it. Without any of them, wrangler is not loaded.
-// No message contains a value.
+// Finds the files that give a team's own code its variables, secrets and bindings, and has wrangler read them:
+// Meridian's wrangler file, and `.dev.vars` or `.env` beside it. Without any of them, wrangler is not loaded. No
+// message contains a variable's value.
 
 import { fork } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -13,15 +13,15 @@ import { type Stamps, stamp } from "../sources/stamps.node.ts";
 import type { DeclaredBindings } from "./given-bindings.ts";
 
 export interface ReadBindings extends DeclaredBindings {
-  /** The files as they were before they were read, whether they exist or not. */
+  /** Each candidate file's size and modification time before it was read, including files that do not exist. */
   readonly stamps: Stamps;
   /** Why nothing could be read. */
   readonly error?: string;
-  /** A notice about a file that the user may expect to be read. */
+  /** A notice about a file that was ignored, although the user may expect it to be read. */
   readonly unread?: string | undefined;
 }
 
-/** Those of a project without own code. */
+/** The bindings of a project without own code. */
 export const NO_BINDINGS: ReadBindings = { variables: {}, required: [], types: {}, flags: [], stamps: new Map() };
 
 const SECRET_FILES = [".dev.vars", ".env", ".env.local"];
@@ -31,7 +31,7 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
   const stamps: Stamps = new Map();
   const present = (folder: string, names: readonly string[]): string[] =>
     names.map((name) => join(folder, name)).filter((file) => stamp(stamps, file));
-  // A configuration in another folder may have its own files there.
+  // A configuration outside the project's folder may have its own wrangler files beside it.
   const beside = dirname(ownFile);
   const isApart =
     beside !== dirname(PROJECT.configuration) && present(beside, [...WRANGLER_NAMES, ...SECRET_FILES]).length > 0;
@@ -61,11 +61,14 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
   return { ...nothing, error: misread ?? `wrangler cannot read ${place} (npx meridian deploy --dry-run says why)` };
 }
 
-/** A text is the place of a mistake in wrangler's file. */
+/**
+ * Has wrangler read the files in a child process. Returns the bindings, a string that locates an error in wrangler's
+ * file, or undefined if the process fails.
+ */
 function queryWrangler(file: string, folder: string): Promise<DeclaredBindings | string | undefined> {
   const child = fork(moduleFile("control-plane/deploy/wrangler/bindings-main.node.ts"), [file, folder], {
     env: { ...ENVIRONMENT, WRANGLER_WRITE_LOGS: "false" },
-    // An error's text may quote a value.
+    // The output is discarded, because an error message may quote a secret.
     stdio: ["ignore", "ignore", "ignore", "ipc"],
     timeout: LOAD_MILLIS,
     killSignal: "SIGKILL",

@@ -11,14 +11,14 @@ import { secretNames } from "../../../config/schema/secrets.ts";
 /** Texts or JSON values, by name. */
 export type Variables = Readonly<Record<string, unknown>>;
 
-/** By the binding's name. */
+/** The method names of each binding that a test has replaced, by the binding's name. */
 export type StubMethods = Readonly<Record<string, readonly string[]>>;
 
 /** What wrangler's files declare. */
 export interface DeclaredBindings {
   /** Variables and secrets. */
   readonly variables: Variables;
-  /** `secrets.required`. */
+  /** The names in `secrets.required` of wrangler's file. */
   readonly required: readonly string[];
   /** The type of each binding, by its name. */
   readonly types: Readonly<Record<string, string>>;
@@ -43,7 +43,7 @@ export interface Emulated {
 
 export interface GivenBindings {
   readonly variables: Variables;
-  /** Absent if the code has none of these. */
+  /** The bindings that Miniflare must emulate, such as KV or Durable Objects; absent if there are none. */
   readonly emulated?: Emulated | undefined;
   /** The methods of the bindings that a test has replaced. */
   readonly stubs?: StubMethods | undefined;
@@ -52,7 +52,7 @@ export interface GivenBindings {
   readonly notices: readonly string[];
 }
 
-/** What wrangler's files declare for Meridian itself. */
+/** The bindings that wrangler's files declare for Meridian itself. */
 const DEPLOYED = ["CLUSTER_KEY", "API_TOKENS", "SHARD", "HUB", "METER", "VERSION", "MERIDIAN_CONTROL_HOST"];
 const LOCAL = /^(?:MERIDIAN_|PEER_|GEO$)/;
 

@@ -11,7 +11,7 @@ const MENTION = /(?<!\.)\.([\w$]+)|(?<=["'`])([\w$.-]+)(?=["'`])|[{,]([\w$]+):/g
 
 /** The names that the code in `ownFile` mentions; none if there is no such file, or it does not build. */
 export async function mentionedNames(ownFile: string, settings?: BuildSettings): Promise<ReadonlySet<string>> {
-  // Building the whole script reports a mistake, and stops the deployment.
+  // A build error is ignored here. The build of the whole script reports it, and stops the deployment.
   const code = existsSync(ownFile)
     ? await buildOwnCode(ownFile, { ...settings, keepNames: false }).then(minified, () => "")
     : "";

@@ -1,6 +1,6 @@
-// Words the runtimes' lines about a team's own code: its exceptions, with places in its source files, and the warning
-// about changed URLs. One instance serves all regions of a run, so the user reads each once. The source map comes with
-// the script, so the places stay right while files are edited.
+// Turns log lines about a team's own code into notices: its exceptions, with places in its source files, and the
+// warning about changed URLs. One instance serves all regions of a run, so the user reads each once. The source map
+// comes with the script, so the places stay right while files are edited.
 
 import { SourceMap, type SourceOrigin } from "node:module";
 import { resolve } from "node:path";
@@ -10,7 +10,7 @@ import { moduleFile, withDocumentPaths } from "../../package/locations.node.ts";
 import type { Script } from "../bundle/bundle.node.ts";
 import { Repetition, type RuntimeLine } from "../supervision/runtime-lines.ts";
 
-/** Characters of an exception's text on the screen. The region's log has all of it. */
+/** The most characters of an exception that the screen shows. The region's log has all of it. */
 const EXCEPTION_CHARACTERS = 500;
 
 const IN_SCRIPT = /\bworker\.js:(\d+):(\d+)/g;
@@ -20,7 +20,10 @@ const OF_MERIDIAN = ["edge/", "origin/", "control-plane/", "config/runtime/"].ma
 const isOwn = (place: string): boolean =>
   !/node_modules|^joined:/.test(place) && !OF_MERIDIAN.some((folder) => resolve(place).startsWith(folder));
 
-/** Whether own code has printed a line. Meridian's are JSON, and the runtime's own begin with a mark or a place in its source, or have its stack. */
+/**
+ * Whether a log line was printed by the team's own code. That excludes Meridian's JSON lines, and the runtime's, which
+ * have a known prefix or a native stack.
+ */
 export const isOwnLog = ({ level, message }: RuntimeLine): boolean =>
   ["log", "info", "warn", "debug"].includes(level) &&
   readLogLine(message) === undefined &&
@@ -29,7 +32,7 @@ export const isOwnLog = ({ level, message }: RuntimeLine): boolean =>
 
 export class OwnLines {
   readonly #notify: (text: string) => void;
-  /** Parsed when it is first needed. */
+  /** The script's source map, kept as text until it is first needed. */
   #map: SourceMap | string | undefined;
   #said = new Repetition();
   #hasWarned = false;

@@ -1,6 +1,7 @@
-// Connects a team's own bindings in a runtime. Regions and the binding server have the same ones, and these are Miniflare's. Its
-// shared storage leads KV, R2, D1 and rate limiters to the oldest runtime, which is the binding server. In a region, the team's
-// Durable Objects are proxies (edge/local/own-bindings.worker.ts). A test's stubs are called by way of the launcher.
+// Adds a team's own bindings, as Miniflare emulates them, to a region or to the binding server, which holds their data.
+// Miniflare sends calls of KV, R2, D1 and rate limiters to the oldest runtime, which is that server. In a region, the
+// team's Durable Objects are proxies (edge/local/own-bindings.worker.ts). A test's stubs are called through the
+// launcher.
 
 import { join } from "node:path";
 import { kCurrentWorker, type Request, Response, type V4WorkerOptions } from "miniflare";
@@ -15,11 +16,11 @@ export interface Stubs {
 }
 
 export interface Surroundings {
-  /** That of the whole run. */
+  /** The state folder of the whole run, not of one region. */
   readonly stateFolder: string;
-  /** Absent without a binding server. */
+  /** The binding server's port, if the run has that server. */
   readonly serverPort: number | undefined;
-  /** Present in a run for tests, which shares nothing with wrangler or another run. */
+  /** The test's stubs. Only a run for tests has them, and it shares no data with wrangler or another run. */
   readonly stubs: Stubs | undefined;
 }
 
@@ -40,7 +41,7 @@ export function wire(runtime: "region" | "binding-server", given: GivenBindings,
   const isOwn = ({ scriptName = name }: ObjectBinding): boolean => scriptName === name;
   const bound = objects.filter(([, object]) => isOwn(object)).map(([, { className }]) => className);
   const ownClasses = [...new Set([...bound, ...Object.keys(classes)])];
-  // With the same key, the proxies have the same ids as the objects.
+  // All runtimes use the same `unsafeUniqueKey`, so a region's proxy has the same id as the real Durable Object.
   const own = (className: string) => ({
     className,
     useSQLite: classes[className] ?? false,
@@ -48,7 +49,7 @@ export function wire(runtime: "region" | "binding-server", given: GivenBindings,
   });
   const bindings = {
     ...options,
-    // A Worker has at most one, so Miniflare takes no list.
+    // A Worker has at most one Images binding, so Miniflare takes no list.
     images: Object.keys(options.images ?? {}).map((binding) => ({ binding }))[0],
     durableObjects: Object.fromEntries(
       objects.map(([at, object]) => [at, isOwn(object) ? own(object.className) : object]),
@@ -66,7 +67,10 @@ export function wire(runtime: "region" | "binding-server", given: GivenBindings,
   return { bindings, shared: { name, folder, registry }, exports: runtime === "region" ? proxiesFor(ownClasses) : "" };
 }
 
-/** An export of the main module hides the one of that name from the script. */
+/**
+ * Returns code for the main module that exports a proxy for each Durable Object class. That export hides the script's
+ * class of the same name.
+ */
 const proxiesFor = (classes: readonly string[]): string =>
   `import * as script from "./worker.js";${classes
     .map((className, index) => {
