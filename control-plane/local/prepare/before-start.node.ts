@@ -44,7 +44,7 @@ export async function holdPorts(
   for (const [port, purpose] of wanted) await held.hold(port, purpose, leftovers === "ended" ? "short" : "none");
 }
 
-/** A failure to start, worded for the user. */
+/** Converts a port or file error into a `CannotLaunch` with advice. Other errors are returned unchanged. */
 export function cannotLaunch(error: unknown): unknown {
   if (error instanceof PortInUse) return Object.assign(new CannotLaunch(1, error.message), { cause: error });
   const words = error instanceof CannotLaunch ? undefined : describeFileError(error as FileError);

@@ -27,7 +27,7 @@ export function ignoreWranglerFiles(folder: string): void {
   const rules = existsSync(file) ? readTextLeniently(file) : "";
   const names = rules.split("\n").map((line) => line.trim().replaceAll(/^\/|[/*]$/g, ""));
   const missing = [".dev.vars", ".wrangler"].filter((name) => !names.includes(name));
-  // Even if nothing is missing: git finds no rule in UTF-16.
+  // The call is needed even if no line is missing: it converts a UTF-16 file, which git cannot read.
   if (appendLines(file, missing) === "converted") say(`saved ${shown(file)} as UTF-8, because git cannot read UTF-16`);
   if (missing.length > 0) say(`added ${missing.join(" and ")} to ${shown(file)}`);
 }
@@ -57,7 +57,6 @@ async function findWrangler(): Promise<number | undefined> {
   return current?.pid;
 }
 
-/** Prepares a run with this configuration. */
 export async function prepareWranglerDev(config: Config): Promise<void> {
   const folder = dirname(wranglerFile());
   ignoreWranglerFiles(folder);

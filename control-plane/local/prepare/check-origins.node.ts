@@ -13,7 +13,7 @@ const ORIGIN_CHECK_MILLIS = 3_000;
 /** How long a run waits until it checks the origins again, while clients get errors: two messages a minute. */
 const ORIGIN_RECHECK_MILLIS = 30_000;
 
-/** A sentence for each origin that cannot be reached. */
+/** Returns a message for each origin that cannot be reached. */
 export async function checkOrigins(origins: Config["origins"]): Promise<readonly string[]> {
   const errors = await Promise.all(
     Object.entries(origins).map(async ([name, { url, host }]) => {

@@ -19,7 +19,7 @@ import { repeatedKeys } from "./repeated-keys.node.ts";
 /** The configuration used without `--config`. */
 export const DEFAULT_CONFIG: string = PROJECT.configuration;
 
-/** That of the example shop. */
+/** The example shop's configuration file. */
 export const EXAMPLE_CONFIG: string = moduleFile("config/example.config.ts");
 
 /** The project's configuration file, or the example's until there is one. */
@@ -97,7 +97,10 @@ export function invalidFile(file: string, errors: readonly ConfigError[]): Unusa
   );
 }
 
-/** One line for an error of the import, with the line in the file or in one of its `sources`, which Node names in the stack only. */
+/**
+ * Describes a failed import in one line. Where the error's stack names a line in `file` or in one of `sources`, the
+ * text includes it.
+ */
 function whyUnreadable(file: string, sources: ReadonlySet<string>, error: Error): string {
   if (!existsSync(file)) return `There is no file ${file}`;
   const { message, stack = "" } = error;

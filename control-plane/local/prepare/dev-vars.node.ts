@@ -1,6 +1,6 @@
-// The two secrets that Meridian needs under `wrangler dev`, and the `.dev.vars` in which a build leaves them if wrangler
-// is started directly. Beside that file, wrangler reads no `.env`. So `meridian wrangler dev` passes them in other ways,
-// and both it and `up` disregard a file that has nothing else.
+// Provides the two secrets that Meridian needs under `wrangler dev`. If wrangler is started directly, the build writes
+// them to `.dev.vars`. But wrangler reads no `.env` while that file exists. So `meridian wrangler dev` passes the
+// secrets in other ways, and both it and `up` ignore a `.dev.vars` that has nothing else.
 
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -8,12 +8,15 @@ import { join } from "node:path";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "../state/state-folder.node.ts";
 
-/** Releases have written these words, so they must stay. */
+/**
+ * The first line of a `.dev.vars` that Meridian has written. It must not change, because it identifies the files of
+ * earlier releases.
+ */
 const HEADING = "# Secrets of `npx meridian wrangler dev`, made from .meridian/ at its first start.";
 
 export type DevSecrets = Readonly<Record<"CLUSTER_KEY" | "API_TOKENS", string>>;
 
-/** Those of this installation, so that its admin token works for the local run and for `wrangler dev`. */
+/** Returns this installation's secrets, so that one admin token works for the local run and for `wrangler dev`. */
 export async function devSecrets(notice: (text: string) => void): Promise<DevSecrets> {
   const folder = new StateFolder(DEFAULT_STATE_FOLDER, notice);
   await folder.prepare();

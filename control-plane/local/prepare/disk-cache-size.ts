@@ -3,10 +3,15 @@
 
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 
-/** What the disk caches of one region hold together. It is enough for the most shards that a region can have, at 1 MiB. */
+/**
+ * The total size of one region's disk caches. Even with the most shards that a region can have, each gets at least 1
+ * MiB.
+ */
 const REGION_DISK_CACHES_MIB = 256;
 
-/** The configuration with the local default. Without `written`, all of its values count as the user's. */
+/**
+ * Applies the local default for `shelfMiB`, unless `written` sets it. Without `written`, the value in `config` stays.
+ */
 export function withLocalDiskCaches(config: Config, written: Pick<ConfigInput, "shelfMiB"> = config): Config {
   if (written.shelfMiB !== undefined) return config;
   const counts = Object.values(config.regions).map(({ shards }) => (Array.isArray(shards) ? shards.length : shards));

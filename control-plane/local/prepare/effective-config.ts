@@ -25,7 +25,6 @@ const EXAMPLE_ORIGINS = [portPlan(DEFAULT_FRONT_DOOR)].flatMap(({ exampleOrigin,
 /** Whether an origin of the configuration is the example origin or its copy. */
 export const isExampleOrigin = ({ url }: Origin): boolean => EXAMPLE_ORIGINS.includes(new URL(url).origin);
 
-/** The configuration for a run. */
 export function effectiveConfig(config: Config, settings: RunSettings): Config {
   return {
     ...config,
@@ -38,8 +37,8 @@ export function effectiveConfig(config: Config, settings: RunSettings): Config {
 }
 
 /**
- * What a file's routes and origins are in a run. With `addresses`, the file may have changed since the start: an origin
- * with an address that it did not have then keeps the new one, although `--origin` has replaced it.
+ * Adapts a file's routes and origins to a run's regions and addresses. `addresses` are the origins' URLs in the file
+ * when the run started. An origin whose URL has been edited since then keeps it, in spite of `--origin`.
  */
 export function effectiveSettings(file: Changeable, settings: RunSettings & Partial<StartedFrom>): Changeable {
   const takesPart = (region: RegionId): boolean => settings.regions.includes(region);
@@ -78,7 +77,7 @@ function originsFor(
   }
   const [url = "", ...others] = originUrls;
   const unused = (name: string): string => (Object.hasOwn(origins, name) ? unused(`${name}-2`) : name);
-  // Copies of a site know it by the same name.
+  // The backups serve the same site, so they get the first origin's `host` and `originHeader`.
   const { host, originHeader } = inRun[0]?.[1] ?? {};
   const names = { ...(host && { host }), ...(originHeader && { originHeader }) };
   const added = others.map(
@@ -87,7 +86,8 @@ function originsFor(
   const backups = added.map(([name]) => name);
   const replaced = inRun.map(([name, whole]): readonly [string, Origin] => {
     if (addresses !== undefined && addresses[name] !== whole.url) return [name, whole];
-    // Without `shadow`: that origin is replaced, too, and the site would get the copies of its own requests.
+    // `shadow` is dropped because the shadow origin gets the same URL, so the site would receive copies of its own
+    // requests.
     const {
       place: _place,
       balance: _balance,

@@ -8,7 +8,7 @@ import type { Config, Origin } from "../../../config/schema/schema.ts";
 
 export interface EmulatedOrigin {
   readonly place: Coordinates;
-  /** The region of that place, if the configuration gives none. */
+  /** The region in which the origin is assumed to be, if it has no `place`. */
   readonly assumedIn?: RegionId;
 }
 

@@ -3,14 +3,14 @@
 
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 
-/** The default port of the front door. */
 export const DEFAULT_FRONT_DOOR = 8787;
 /** The range of front door ports that leaves room for every other port. */
 export const FRONT_DOOR_RANGE = { min: 1025, max: 65_535 - 14 - REGION_IDS.length } as const;
 
 /**
- * A test's run takes one of these blocks of ports. They are as many as fit into the range of the ports between regions, in
- * which a run's offset follows from its front door. So runs in different blocks never want the same port.
+ * The blocks of ports for tests; each run takes one. The range for ports between regions (free-ports.node.ts) has room
+ * for equally many, and a run's offset in it follows from its front door. So runs in different blocks never want the
+ * same port.
  */
 export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
 
@@ -23,7 +23,7 @@ export interface PortPlan {
   readonly edges: Readonly<Record<RegionId, number>>;
 }
 
-/** The ports that belong to a front door. */
+/** Returns all of a run's fixed ports, given the front door's. */
 export const portPlan = (frontDoor: number): PortPlan => ({
   frontDoor,
   control: frontDoor - 1,

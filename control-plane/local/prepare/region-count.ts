@@ -6,13 +6,16 @@ import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type Bytes, MiB } from "../../../config/runtime/units.ts";
 
 /**
- * A region's process once its cache is full, with the default `memoryMiB`. The rest is the runtime's: isolates, SQLite's
- * pages and uncollected garbage.
+ * The memory of a region's process with a full cache of the default `memoryMiB`. It includes the runtime's isolates,
+ * SQLite's pages and uncollected garbage.
  */
 export const REGION_BYTES = 280 * MiB;
-/** Needed once: the launcher, the example origin, and the runtime's program, which the regions share. */
+/**
+ * The memory that a run needs once: for the launcher, the example origin, and the runtime's program, which the regions
+ * share.
+ */
 const LAUNCHER_BYTES = 450 * MiB;
-/** What is left for the user's other work. */
+/** The memory to leave for the user's other work. */
 const SPARE_BYTES = 256 * MiB;
 
 /** The order of preference: one region per continent first, then second regions of the same continent. */

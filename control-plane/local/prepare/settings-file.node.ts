@@ -14,12 +14,17 @@ import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "./
 import { effectiveSettings } from "./effective-config.ts";
 
 export type SettingsFile =
-  /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */
+  /**
+   * `fixed` has the file's settings that need a deployment to change. If the file has `regions`, it is a whole
+   * configuration, so the defaults are included too.
+   */
   | {
       readonly kind: "settings";
       readonly settings: WrittenSettings;
       readonly fixed: FixedSettings;
-      /** Whether it is a whole configuration or version. Any other file without `actions` leaves the site's alone. */
+      /**
+       * Whether the file is a whole configuration or version. If not, omitting `actions` keeps the site's current ones.
+       */
       readonly isWhole: boolean;
       readonly notices: readonly string[];
     }
@@ -27,7 +32,7 @@ export type SettingsFile =
 
 const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes: [{ name: "any", origin: "any" }] };
 
-/** What the control API says about a version besides its settings, so that a saved response can be applied. */
+/** The metadata of a version in the control API's response. It is ignored, so that a saved response can be applied. */
 const ABOUT_A_VERSION = ["id", "at", "by", "comment", "replaces"];
 
 /**
@@ -51,7 +56,7 @@ export async function readSettingsFile(
   const around = validate({ regions: ALL_REGIONS, ...Object.fromEntries(others), ...ANY_SETTINGS });
   if (around.kind === "invalid") return invalidFile(file, around.errors);
   const settings = { origins, routes, ...(actions !== undefined && { actions }) } as WrittenSettings;
-  // The control API of an earlier release would take these.
+  // Garbled characters are refused here, because the control API of an earlier release would accept them.
   const checked = checkSettings(settings);
   const lost = checked.kind === "valid" ? lostCharacters(settings) : [];
   if (lost.length > 0) return invalidFile(file, lost);
@@ -69,9 +74,9 @@ export async function readSettingsFile(
 
 /** A file's settings that no version can change, by name. Each list is absent if it is empty. */
 export interface Unapplied {
-  /** Those that differ from the running CDN's. */
+  /** The settings that differ from the running CDN's. */
   readonly needsDeployment?: readonly string[];
-  /** Those that the CDN's release does not report. */
+  /** The settings that the running CDN's release does not report. */
   readonly notCompared?: readonly string[];
 }
 

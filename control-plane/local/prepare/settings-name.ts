@@ -1,6 +1,7 @@
-// The name of a local run's routes and origins. An applied version counts for as long as this name stays the same, so
-// it must change with the user's file, and not with the release. Release 35d78f91 named the settings with its defaults
-// filled in. The same defaults are filled in here, so that a version survives an upgrade and the way back.
+// Computes the *name* of a local run's routes and origins, which is a hash of them. An applied version stays valid
+// while this name is the same, so the name must change with the user's file, and not with the release. Release 35d78f91
+// hashed the settings with its defaults filled in. The same defaults are filled in here, so that a version survives an
+// upgrade or a downgrade.
 
 import { EARLIER_DEFAULTS } from "../../../config/legacy/defaults.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
@@ -15,7 +16,7 @@ const filled = (written: object, defaults: object): object => ({
   ...Object.fromEntries(Object.entries(written).filter(([, value]) => value !== undefined)),
 });
 
-/** The name for a valid configuration, as it is written, in this run. */
+/** Returns the hash of a valid configuration's routes and origins in this run. `written` has no defaults filled in. */
 export function settingsName(written: ConfigInput, run: RunSettings): string {
   const earlier = validate({
     ...written,
@@ -24,7 +25,7 @@ export function settingsName(written: ConfigInput, run: RunSettings): string {
     ),
     routes: written.routes.map((route) => filled(route, EARLIER_DEFAULTS.route)),
   });
-  // What needs later defaults never had a name in that release.
+  // A configuration that is invalid with the old defaults never ran on that release, so there is no old name to match.
   if (earlier.kind === "invalid") return nameOfCompiled(written);
   const { origins, routes } = effectiveSettings(earlier.config, run);
   const backups = Object.entries(origins)
@@ -37,6 +38,9 @@ export function settingsName(written: ConfigInput, run: RunSettings): string {
   });
 }
 
-/** The default of a setting that the earlier release lacks must not change the name. */
+/**
+ * Removes the default of `edgeLeaseSeconds`. Release 35d78f91 lacks that setting, so its default must not change the
+ * hash.
+ */
 const withoutLaterDefaults = <Route extends { readonly edgeLeaseSeconds?: number | undefined }>(route: Route) =>
   route.edgeLeaseSeconds === 1 ? { ...route, edgeLeaseSeconds: undefined } : route;
