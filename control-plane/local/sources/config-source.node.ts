@@ -1,4 +1,4 @@
-// Loads a configuration, and notes the files that it is made from, including those that it imports and that are missing.
+// Loads a configuration, and notes the files that it is made from, including imports that do not exist.
 // **Decided: a reload runs it in a new process.** Node never forgets a module that it has imported, and a configuration
 // that hangs or exits must not take the front door with it.
 
@@ -14,9 +14,9 @@ import { type Stamps, stamp, WatchedFiles } from "./stamps.node.ts";
 
 /** How long a configuration may take to load on a busy machine. */
 export const LOAD_MILLIS = 120_000;
-/** How often a slow load checks for a further save, which may have mended an endless loop. */
+/** How often a slow load checks whether the file was saved again, perhaps to fix an endless loop. */
 const OUTDATED_MILLIS = 2_000;
-/** Begins the paths of what a configuration imports from Meridian. */
+/** The path prefix of Meridian's own modules that a configuration imports. They are not watched. */
 const SCHEMA = moduleFile("config/schema");
 /** The environment before any configuration has changed it, for example by loading `.env`. */
 export const ENVIRONMENT: NodeJS.ProcessEnv = { ...process.env };
@@ -61,8 +61,8 @@ function stamping(stamps: Stamps, entry: string): ResolveHookSync {
 }
 
 /**
- * Loads the file in a new process. If that gives no result, the files are taken to be those of `before`. Undefined if a
- * further save has ended the load. Never rejects.
+ * Loads the file in a new process. If that process fails, the result keeps the watched files of `before`. Undefined if
+ * another save has cancelled the load. Never rejects.
  */
 export function loadSourceAgain(file: string, before: Stamps): Promise<ConfigSource | undefined> {
   const child = fork(moduleFile("control-plane/local/sources/load-main.node.ts"), [file], {

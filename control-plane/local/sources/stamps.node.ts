@@ -4,19 +4,24 @@
 
 import { statSync } from "node:fs";
 
-/** The state of a file. All members are 0 if there is none. */
+/** The `stat` values by which a change of a file is detected. All are 0 if the file does not exist. */
 export interface Stamp {
   readonly ino: number;
   readonly size: number;
   readonly mtimeMs: number;
 }
 
-/** By absolute path. */
+/** Each watched file's `stat` values, by absolute path. */
 export type Stamps = Map<string, Stamp>;
 
-/** The pause between two looks. A file must be the same in two of them, because editors write in several steps. */
+/**
+ * The interval at which files are polled. A change counts once two polls agree, because editors write in several steps.
+ */
 export const LOOK_MILLIS = 100;
-/** Looks in which a file must stay empty or absent. Editors truncate a file, or move it away, before they write it. */
+/**
+ * For how many polls a file must stay empty or absent before that counts as a change. Editors truncate a file, or move
+ * it away, before they write it.
+ */
 export const LOOKS_AT_NOTHING = 10;
 
 const ABSENT: Stamp = { ino: 0, size: 0, mtimeMs: 0 };
@@ -31,7 +36,7 @@ function stampOf(file: string): Stamp {
   }
 }
 
-/** Adds a file, unless it has an earlier stamp. Returns whether it exists. */
+/** Records a file's `stat` values, unless `stamps` already has the file. Returns whether it exists. */
 export function stamp(stamps: Stamps, file: string): boolean {
   const found = stamps.get(file) ?? stampOf(file);
   stamps.set(file, found);
@@ -41,7 +46,7 @@ export function stamp(stamps: Stamps, file: string): boolean {
 /** When the latest of these files was saved, in milliseconds since 1970. */
 export const lastSaved = (stamps: Stamps): number => Math.max(0, ...[...stamps.values()].map(({ mtimeMs }) => mtimeMs));
 
-/** The files that something was made from. */
+/** Polls a set of files for changes. */
 export class WatchedFiles {
   stamps: Stamps;
   #changes = "";
@@ -51,7 +56,7 @@ export class WatchedFiles {
     this.stamps = stamps;
   }
 
-  /** Returns the files that have changed, once all of them are at rest. Each save is returned once. */
+  /** Returns the files that have changed, once all of them have stopped changing. Each save is returned once. */
   look(): readonly string[] {
     const changed = [...this.stamps].flatMap(([file, before]) => {
       const present = stampOf(file);
