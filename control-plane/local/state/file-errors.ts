@@ -1,6 +1,5 @@
-// Words file system errors for the user of a local run, with advice, from the system's code and the path.
+// Turns a file system error's code and path into a message with advice, for the user of a local run.
 
-/** An error as Node reports it. */
 export interface FileError {
   readonly code?: string;
   readonly path?: string;

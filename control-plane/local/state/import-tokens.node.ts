@@ -33,7 +33,8 @@ export async function importTokens(
     const refusal = await send({ v: 1, by: TOKEN_FILE, name, sha256, scopes, hosts, expiresAt: NO_EXPIRY });
     const token = `the token ${name} of ${file}`;
     if (refusal === undefined) notices.push(`imported ${token}. To revoke it: npx meridian token revoke ${name}`);
-    // If it stayed, it would become valid once its successor is revoked.
+    // The hub has another token of this name. If the old one stayed in the file, it would be imported once the other is
+    // revoked.
     else if (refusal.code === "token-exists") notices.push(`dropped ${token}: ${refusal.detail}`);
     else {
       notices.push(`${token} is left for the next start: ${refusal.detail}`);

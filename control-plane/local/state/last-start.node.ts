@@ -12,7 +12,7 @@ const schema = z.object({
   v: z.literal(1),
   /** In milliseconds since 1970. */
   startedAt: z.number(),
-  /** The file's path, and the options that change its routes and origins. */
+  /** The configuration file's path, and the options of `up` that change its routes and origins, as JSON. */
   startedWith: z.string(),
 });
 
@@ -24,6 +24,5 @@ const fileIn = (folder: string): string => join(folder, "last-start.json");
 export const readLastStart = (folder: string): LastStart | undefined =>
   existsSync(fileIn(folder)) ? schema.safeParse(parseJson(readTextLeniently(fileIn(folder)))).data : undefined;
 
-/** Replaces the record. */
 export const writeLastStart = (folder: string, start: LastStart): Promise<void> =>
   writeFile(fileIn(folder), `${JSON.stringify(start)}\n`, { mode: 0o600 });

@@ -22,7 +22,7 @@ export function openLog(path: string, written = 0): OpenLog | undefined {
   try {
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     const isFull = Math.max(size, written) >= LOG_BYTES;
-    // A log that grew without this limit is deleted.
+    // A log that is far beyond the size limit is deleted instead of rotated.
     if (size > 2 * LOG_BYTES) rmSync(path);
     else if (isFull) renameSync(path, path.replace(/(\.log)?$/, ".1$1"));
     return { descriptor: openSync(path, "a", 0o600), size: isFull ? 0 : size };
@@ -31,7 +31,6 @@ export function openLog(path: string, written = 0): OpenLog | undefined {
   }
 }
 
-/** Appends lines to a log. */
 export class LogFile {
   readonly #path: string;
   #stream: WriteStream | undefined;

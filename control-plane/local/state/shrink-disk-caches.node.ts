@@ -7,16 +7,25 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { MiB } from "../../../config/runtime/units.ts";
 
-/** A full disk cache exceeds its size by a part of its last batch, which is no reason to rewrite it at every start. */
+/**
+ * How far a database may exceed `shelfMiB` before it is shrunk. A full cache overshoots by a part of its last batch,
+ * and should not be rewritten at every start.
+ */
 const TOLERATED_BYTES = 2 * MiB;
-/** The part of a disk cache's size that is retained. Rows differ in how well they fill pages. */
+/**
+ * The share of `shelfMiB` to which a disk cache is shrunk. The margin is there because rows differ in how well they
+ * fill SQLite's pages.
+ */
 const RETAINED_SHARE = 0.9;
 
 const USED_BYTES = `
   SELECT (page_count - freelist_count) * page_size AS used
   FROM pragma_page_count, pragma_freelist_count, pragma_page_size`;
 
-/** Keeps the given part of the rows' bytes. A row with a damaged head counts as the oldest. */
+/**
+ * Deletes the oldest rows, and keeps the given share of all rows' bytes. A row with a damaged head counts as the
+ * oldest.
+ */
 const DELETE_OLDEST = `
   WITH sized AS MATERIALIZED (
     SELECT id, length(head) + ifnull(length(body), 0) AS size,

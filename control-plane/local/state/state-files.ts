@@ -8,7 +8,9 @@ import { planMigration, type StoredFormat } from "../../../config/runtime/stored
 /** How this run differs from the configuration file. */
 export interface RunSettings {
   readonly regions: readonly RegionId[];
-  /** The first replaces every origin, and the others are its backups; their places are unknown. */
+  /**
+   * The URLs of `--origin`, whose places are unknown. The first replaces every origin, and the others are its backups.
+   */
   readonly originUrls?: readonly string[];
   /** The front door's port in this run. */
   readonly frontDoor: number;
@@ -25,7 +27,7 @@ export interface StartedFrom extends RunSettings {
 
 /**
  * The format of `run.json`, the record of the current run: addresses and processes. It is written before the first
- * region is started, so that the next start knows the processes of a launcher that was killed during its own.
+ * region is started, so that the next start knows the processes of a launcher that was killed while starting.
  */
 export interface RunRecord {
   readonly v: 1;
@@ -39,7 +41,9 @@ export interface RunRecord {
   readonly distantOrigin?: { readonly hostname: string; readonly assumedIn?: RegionId };
   /** The launcher's own endpoint (admin.node.ts), which requires the admin token. Absent until the run is ready. */
   readonly admin?: string;
-  /** `meridian config` compares the configuration file with that. */
+  /**
+   * How the run was made from its configuration file. `meridian config` needs this to compare the file with the run.
+   */
   readonly startedFrom?: StartedFrom;
   readonly exampleOrigin?: { readonly url: string; readonly pid: number };
   /** The runtime with the data of a team's own bindings. */
@@ -56,7 +60,10 @@ export interface RegionRecord {
   readonly sign?: string;
 }
 
-/** An `empty` file has nothing to lose; a `damaged` one may. A newer release wrote a `refused` one. */
+/**
+ * The result of validating a state file. An `empty` file can be replaced without loss, but a `damaged` one may have
+ * held something. A `refused` one is from a newer release.
+ */
 export type CheckedFile<Value> =
   | { readonly kind: "good"; readonly value: Value }
   | { readonly kind: "empty" }
@@ -71,7 +78,7 @@ const damaged = (detail: string) => ({ kind: "damaged", detail }) as const;
  */
 const SECRET = /^[\w\-.~+/]{16,512}=*$/;
 
-/** The admin token or the cluster key. */
+/** Validates the file with the admin token or the cluster key. */
 export function checkSecret(text: string): CheckedFile<string> {
   const secret = text.trim();
   if (secret === "") return { kind: "empty" };
@@ -84,7 +91,7 @@ export function checkSecret(text: string): CheckedFile<string> {
 /** The record lasts for one run, so it is never migrated. */
 const RUN_FORMAT: StoredFormat<never> = { name: "the record of a run", migrations: [] };
 
-/** The record of a run. */
+/** Validates the content of `run.json`. */
 export function checkRun(json: string): CheckedFile<RunRecord> {
   if (json.replaceAll(/[\s\0]/g, "") === "") return { kind: "empty" };
   const run = parseJson(json);

@@ -14,7 +14,6 @@ import { describeFileError, type FileError } from "./file-errors.ts";
 import { checkFolderFormat, unknownFormat } from "./folder-format.node.ts";
 import { type CheckedFile, checkRun, checkSecret, type RunRecord } from "./state-files.ts";
 
-/** The default state folder of an installation. */
 export const DEFAULT_STATE_FOLDER: string = PROJECT.state;
 
 const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
@@ -118,7 +117,7 @@ export class StateFolder {
     return aside;
   }
 
-  /** Also moves a file that belongs to one that was moved aside, if it exists. */
+  /** Renames a companion of a file that was moved aside, such as SQLite's `-wal`. Does nothing if it is missing. */
   async moveAsideWith(path: string, aside: string): Promise<void> {
     try {
       await rename(path, aside);
