@@ -37,8 +37,8 @@ export async function listProcesses(): Promise<Process[]> {
 }
 
 /**
- * Lets a process write nothing more to any file, as on a full disk, or anything again. Needs `prlimit` of util-linux,
- * but no privileges. Writes of a process that does not ignore SIGXFSZ would end it.
+ * Makes all of a process's writes to files fail, as on a full disk, or allows them again. Needs `prlimit` of
+ * util-linux, but no privileges. The process must ignore SIGXFSZ, or a write kills it.
  */
 export async function limitWrites(pid: number, allowed: "none" | "any"): Promise<void> {
   // The hard limit stays, since only root could raise it again.
@@ -61,7 +61,7 @@ export function isAlive(pid: number): boolean {
   return !isZombie(pid);
 }
 
-/** In many containers, orphans are reaped late or never, so their pids remain in use after they exit. */
+/** Whether a process has exited but was not reaped. In many containers, orphans are reaped late or never. */
 function isZombie(pid: number): boolean {
   try {
     // The state follows the command's name, which stands in parentheses and may contain any character.
@@ -78,7 +78,7 @@ function isZombie(pid: number): boolean {
  */
 export async function isRunning(run: RunRecord, token: string | undefined): Promise<boolean> {
   const processes = await listProcesses();
-  // Without a list, the launcher's response decides alone.
+  // If `ps` lists no processes, only the launcher's response decides.
   if (processes.length > 0) {
     const launcher = processes.find((candidate) => candidate.pid === run.launcherPid);
     if (launcher === undefined || launcher.pid === process.pid || !/\bnode\b/.test(launcher.command)) return false;
@@ -95,7 +95,7 @@ export async function isRunning(run: RunRecord, token: string | undefined): Prom
   );
 }
 
-/** `ps` counts whole seconds from the boot, whose instant it only estimates. */
+/** The margin for a process's start time. `ps` counts whole seconds from the boot, whose instant it only estimates. */
 const START_TOLERANCE_MILLIS = 5_000;
 
 /** When a process started, by this machine's clock; undefined if unknown. */
@@ -118,7 +118,7 @@ export async function endLeftovers(run: RunRecord): Promise<number[]> {
   const running = new Map(processes.map((candidate) => [candidate.pid, candidate.command]));
   const recorded = [
     ...[...Object.values(run.regions), run.bindingServer ?? {}].map(({ pid, sign }) => {
-      // A region that was still starting has no recorded pid, only its sign.
+      // A region that was still starting has no recorded pid, so it is found by its command line.
       const isSigned = ({ command }: Process): boolean =>
         sign !== undefined && command.includes("workerd") && command.includes(sign);
       return { pid: pid ?? processes.find(isSigned)?.pid, sign: "workerd" };

@@ -5,7 +5,9 @@
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 
-/** The pause before a lost process is restarted; it doubles with each loss in a row, up to the second value. */
+/**
+ * The pause before a lost process is restarted. It doubles with each loss in a row, up to `RESTART_PAUSE_MAX_MILLIS`.
+ */
 export const RESTART_PAUSE_MILLIS = 500;
 const RESTART_PAUSE_MAX_MILLIS = 8_000;
 /** Restarts in a row before giving up, a quarter of a minute after the first loss: further ones would fail too. */
@@ -15,13 +17,13 @@ export const SETTLED_AFTER_MILLIS = 60_000;
 
 /** A process's state. `losses` counts how often in a row it exited by itself or did not start. */
 export type Supervision =
-  /** It should not run. */
+  /** The process should not run. */
   | { readonly kind: "stopped" }
   | { readonly kind: "starting"; readonly losses: number }
   | { readonly kind: "running"; readonly losses: number; readonly since: Millis }
-  /** It exited by itself and is restarted after `pause`. */
+  /** The process exited by itself, and is restarted after `pause`. */
   | { readonly kind: "waiting"; readonly losses: number; readonly pause: Millis }
-  /** It exited too often: only the user can start it again. */
+  /** The process exited too often, so only the user can start it again. */
   | { readonly kind: "failed"; readonly losses: number };
 
 /** An event of a process. `lost`: it exited by itself, or its start failed. `due`: the pause is over. */

@@ -1,17 +1,18 @@
-// Decides how the processes of a run wait for each other (config/runtime/time/waits.ts), and keeps its regions informed.
+// Decides whether a run's processes wait for each other endlessly, or time out as in a deployment
+// (config/runtime/time/waits.ts), and keeps its regions informed.
 // Invariant: the last message that a region gets has the latest decision.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Waits } from "../../../config/runtime/time/waits.ts";
 
 export interface WaitsPorts {
-  /** Set if the regions' script has these waits for good, as in tests. The regions then get no messages. */
+  /** The timeout mode, if the regions' script has a fixed one, as in tests. The regions then get no messages. */
   readonly fixed: Waits | undefined;
   /** Whether a region is down, or a fault has been caused in a region or a link. */
   readonly hasFault: () => boolean;
   /** The regions whose processes can respond. */
   readonly listening: () => readonly RegionId[];
-  /** Never rejects: a region that is lost meanwhile is informed after its restart. */
+  /** Sends a region its timeout mode. Never rejects: a region that is lost meanwhile is informed after its restart. */
   readonly send: (region: RegionId, waits: Waits) => Promise<void>;
 }
 
@@ -29,7 +30,10 @@ export class RunWaits {
     return this.#ports.fixed ?? (this.#experiments > 0 || this.#ports.hasFault() ? "as-deployed" : "endless");
   }
 
-  /** Must be called when a region has started, and when a fault has begun or ended. */
+  /**
+   * Sends the current timeout mode to the regions. Must be called when a region has started, and when a fault has begun
+   * or ended.
+   */
   async announce(): Promise<void> {
     if (this.#ports.fixed !== undefined) return;
     const sending = this.#ports.listening().map((region) => {
@@ -41,8 +45,8 @@ export class RunWaits {
   }
 
   /**
-   * Keeps the timeouts of a deployment until `ended` resolves, and resolves once the regions have them. Otherwise a request
-   * that is under way when a fault begins would wait for its end.
+   * Turns on the timeouts of a deployment until `ended` resolves. Resolves once the regions have them. They must be on
+   * before a fault begins, or a request in progress would wait until the fault ends.
    */
   duringExperiment(ended: Promise<unknown>): Promise<void> {
     this.#experiments += 1;

@@ -14,7 +14,6 @@ export interface Child {
   stop(): Promise<void>;
 }
 
-/** A supervised process. */
 export class Supervised {
   readonly #child: Child;
   readonly #hear: (event: SupervisionEvent) => void;
@@ -30,7 +29,7 @@ export class Supervised {
     return this.#state.kind;
   }
 
-  /** Starts the child for its user. Rejects on failure: a start with a waiting caller is not retried. */
+  /** Starts the process on request. A failure rejects, and is not retried, since the caller is waiting. */
   async start(): Promise<void> {
     this.#enter("start-wanted");
     try {
@@ -42,7 +41,7 @@ export class Supervised {
     this.#enter("started");
   }
 
-  /** Stops the child for its user: it is not started again. */
+  /** Stops the process on request, so it is not restarted. */
   async stop(): Promise<void> {
     this.#enter("stop-wanted");
     await this.#child.stop();
