@@ -15,11 +15,11 @@ import { takeOver } from "../reload.node.ts";
 import { type LastStart, readLastStart, writeLastStart } from "../state/last-start.node.ts";
 import { type AppliedVersion, appliedAfter, holdingAtStart } from "./newer-word.ts";
 
-/** How often a saved file is sent if `config apply` gets in between. */
+/** How many times a saved file is sent if it conflicts with a concurrent `config apply`. */
 const ATTEMPTS = 3;
-/** On a busy machine, a timeout would report a save as refused that then takes effect. */
+/** Calls have no timeout: on a busy machine, one would report a save as refused that later takes effect. */
 const NO_TIMEOUT = { timeoutMillis: ENDLESS_MILLIS };
-/** Settings that a line names. */
+/** How many changed settings a message lists by name. */
 const NAMED_CHANGES = 4;
 
 /** The routes and origins of a file, as the run has them. */
@@ -33,7 +33,7 @@ export type SaveOutcome =
   | { readonly kind: "applied"; readonly paths: readonly string[] }
   | { readonly kind: "outranked"; readonly text: string };
 
-/** Settings by their paths, for one line. */
+/** Lists the first few paths on one line, and counts the rest. */
 export function changesText(paths: readonly string[]): string {
   const more = paths.length - NAMED_CHANGES;
   return `${paths.slice(0, NAMED_CHANGES).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;

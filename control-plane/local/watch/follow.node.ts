@@ -1,6 +1,6 @@
-// Makes a local run follow its files, one change at a time. The configuration and the team's own Worker are independent,
-// so a mistake in one does not hold back the other. Invariant: a save ends with one event, `applied` or `refused`, and
-// after `refused` the last valid version stays live.
+// Watches a local run's files and reloads them, one change at a time. The configuration and the team's own Worker are
+// independent, so a mistake in one does not hold back the other. Invariant: a save ends with one event, `applied` or
+// `refused`, and after `refused` the last valid version stays live.
 
 import { statSync } from "node:fs";
 import { dirname, relative } from "node:path";
@@ -34,7 +34,7 @@ export interface Followed {
   readonly configFile: string;
   readonly config: Stamps;
   readonly worker: Stamps;
-  /** The options for a configuration that was saved. */
+  /** Returns the launch options for a newly saved configuration. */
   readonly optionsFor: (source: UsableSource, file: string, before: Plan) => LaunchOptions;
 }
 
@@ -46,7 +46,7 @@ export class Follower {
   readonly #optionsFor: Followed["optionsFor"];
   readonly #config: WatchedFiles;
   readonly #worker: WatchedFiles;
-  /** The files with the variables of that Worker. */
+  /** The files that declare the variables and bindings of the team's own Worker. */
   readonly #bindings: WatchedFiles;
   #file: string;
 
@@ -59,7 +59,7 @@ export class Follower {
     this.#bindings = new WatchedFiles(new Map(run.plan.declared.stamps));
   }
 
-  /** Follows the files until the run stops. Never rejects. */
+  /** Reloads changed files until the run stops. Never rejects. */
   async follow(): Promise<void> {
     while (!this.#run.cluster.isStopping) {
       await this.#reload(this.#config.look(), (files) => this.#reloadConfig(files));
@@ -68,7 +68,10 @@ export class Follower {
     }
   }
 
-  /** `change` returns what it has changed, or undefined if a further save has overtaken it. */
+  /**
+   * Applies saved files with `change`, and reports the outcome. `change` returns a summary, or undefined if another
+   * save has cancelled it.
+   */
   async #reload(
     files: readonly string[],
     change: (files: readonly string[]) => Promise<string | undefined>,
@@ -92,7 +95,7 @@ export class Follower {
 
   async #reloadConfig(files: readonly string[]): Promise<string | undefined> {
     const run = this.#run;
-    // A file that is moved into place keeps the time at which it was written, but not this one.
+    // The time of the save is `ctime`, because a file that is moved into place keeps its older `mtime`.
     const savedAt = Math.max(...files.map((file) => statSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now()));
     const before = run.plan;
     const source = await this.#load();
@@ -140,7 +143,7 @@ export class Follower {
     if (after.error !== undefined && before.error === undefined && before.stamps.size > 0) throw new Error(after.error);
     const isSameCode = next.script.code === run.script.code;
     if (isSameCode && isDeepStrictEqual({ ...before, stamps: after.stamps }, after)) {
-      // A new comment moves the lines.
+      // The source map is still replaced, because an edited comment can move lines.
       Object.assign(run, next).ownLines.use(next.script);
       return "the code has not changed";
     }

@@ -1,4 +1,4 @@
-// Decides whether a local run uses its configuration file or a version that somebody has applied: the newer one holds.
+// Decides whether a local run uses its configuration file or a version that somebody has applied: the newer one wins.
 // Pure. Times are milliseconds since 1970, all by this machine's clock.
 
 import { COMPILED, SAVED_COMMENT } from "../../../config/runtime/version.ts";
@@ -22,9 +22,9 @@ export const appliedAfter = (
   versions.find((one) => one.id === id && one.comment !== SAVED_COMMENT && Date.parse(one.at) > savedAt);
 
 /**
- * The version that holds at a start; undefined if the file does. Only a save since the `last` start counts, because
- * that start has dealt with earlier ones. So none counts after a release that wrote no record: it promised that a
- * version lasts until the file's routes or origins differ.
+ * Returns the applied version that wins over the file at a start; undefined if the file wins. Only a save since the
+ * `last` start counts, because that start has dealt with earlier ones. Without `last`, no save counts: releases that
+ * recorded no start promised that a version lasts until the file's routes or origins differ.
  */
 export function holdingAtStart(
   state: History,
@@ -34,7 +34,8 @@ export function holdingAtStart(
 ): AppliedVersion | undefined {
   const isSaved = last !== undefined && savedAt > last.startedAt;
   if (state.version !== COMPILED) return appliedAfter(state, state.version, isSaved ? savedAt : 0);
-  // The hubs void a version when a run starts with other routes, even if it was applied after those were saved.
+  // The hubs drop the applied version when a run starts with changed routes, even if it is newer than the file. So look
+  // for it in the history.
   if (!isSaved || last.startedWith !== start.startedWith) return undefined;
   const latest = state.changes.find(({ isTrial: isCanary, reason }) => !isCanary && reason !== REPLACED_REASON);
   return appliedAfter(state, latest?.version, savedAt);
