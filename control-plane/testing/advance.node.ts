@@ -17,7 +17,10 @@ import type { Cluster } from "../local/cluster.node.ts";
 /** How long an advance waits for a moment at which nothing is under way. */
 const QUIET_MILLIS = 10_000;
 const RETRY_MILLIS = 10;
-/** All advances of a run together: a hundred years. Milliseconds that are taken for seconds soon exceed that. */
+/**
+ * The limit of all advances of a run together: a hundred years. A test that passes milliseconds instead of seconds soon
+ * exceeds it.
+ */
 const MAX_SECONDS = 100 * 365 * 86_400;
 
 /**
@@ -42,7 +45,10 @@ export async function advance(cluster: Cluster, seconds: number): Promise<void> 
   }
 }
 
-/** Resolves once the region has the time, or is down. One that is starting may have read the earlier time. */
+/**
+ * Sends a region its clock's new offset, and retries until the region has it or is down. A restarting region is waited
+ * for, because it may have read the old offset.
+ */
 async function setClock(cluster: Cluster, region: RegionId, to: string, quietUntil: number): Promise<void> {
   const { ports, bindings } = cluster.region(region).options;
   const mac = createHmac("sha256", bindings.CLUSTER_KEY ?? "")

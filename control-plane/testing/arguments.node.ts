@@ -1,7 +1,7 @@
-// Checks what a test gives to the methods of `meridian/test`, but for a purge (test-purge.ts) and the values of options
-// that the launcher checks. Tests are often plain JavaScript, so no type is trusted. Each error names the method, the
-// value and a right one. An option that is unknown, and no misspelling, only warns: like `fetch`, the methods may be
-// given an object that has more members, such as a row of a table of cases.
+// Validates the arguments of the methods of `meridian/test`, except for a purge (test-purge.ts) and the values that the
+// launcher checks. Tests are often plain JavaScript, so no type is trusted. Each error names the method, the value and
+// a valid example. An unknown option only causes a warning, unless it looks misspelled: like `fetch`, the methods may
+// be given an object with more members, such as a row of a table of cases.
 
 import { inspect } from "node:util";
 import { isSlip } from "../../config/runtime/text/slip.ts";
@@ -12,7 +12,10 @@ const COMMON = ["from", "status", "method", "headers", "body", "since"];
 const OF_FETCH =
   "cache credentials integrity keepalive mode priority redirect referrer referrerPolicy signal window dispatcher duplex cf next";
 
-/** The options of a request. `fetch` ignores `status`, so that one object can serve it and `cached`. */
+/**
+ * The option names of `cdn.fetch` and `cdn.cached`. `fetch` accepts and ignores `status`, so that one object works for
+ * both.
+ */
 export const REQUEST_OPTIONS: readonly string[] = [
   "from",
   "status",
@@ -31,7 +34,6 @@ function shown(value: unknown): string {
   return isBuiltIn ? `an object of the class ${tagOf(value)}` : inspect(value, { depth: 1, breakLength: Infinity });
 }
 
-/** The error for a wrong argument. */
 export const wrongArgument = (method: string, right: string, given: unknown): TypeError =>
   new TypeError(`${method} takes ${right}, not ${shown(given)}.`);
 
@@ -51,13 +53,13 @@ export function urlOf(method: string, given: unknown, base: string): URL {
   throw wrongArgument(method, 'a path such as "/tea" or a URL such as "https://www.example.com/tea"', given);
 }
 
-/** Checks an object of options, whose first known one is the example. Throws a `TypeError` for a wrong one. */
+/** Validates an object of options against the `known` names. Throws a `TypeError` if it is invalid. */
 export function optionsOf<Options extends object>(
   method: string,
   given: Options | undefined,
   known: readonly string[],
 ): Partial<Options> {
-  // `isPost && { method: "POST" }` may be false.
+  // A falsy value means no options, so that a test can pass `isPost && { method: "POST" }`.
   if (!given) return {};
   if (!isOptions(given)) throw wrongArgument(method, `its options as an object such as { ${known[0]}: ... }`, given);
   const common = known.filter((name) => COMMON.includes(name));
@@ -70,7 +72,7 @@ export function optionsOf<Options extends object>(
   const { from, cf } = given;
   if (known.includes("cf") && cf && !isOptions(cf))
     throw wrongArgument(method, 'an object such as { city: "Kyoto" } in cf', cf);
-  // Coordinates in an array become the right text.
+  // An array of coordinates is allowed, because it converts to the text "latitude,longitude".
   if (known.includes("from") && from !== undefined && typeof from !== "string" && !Array.isArray(from))
     throw wrongArgument(method, 'a country such as "JP", an IP address or "latitude,longitude" in from', from);
   return given;

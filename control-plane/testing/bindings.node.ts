@@ -7,13 +7,16 @@ import { isOptions } from "./arguments.node.ts";
 
 type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
-/** Methods that return no promise, by the binding's type. The runtime calls them with the next method, or as an argument. */
+/**
+ * The synchronous methods of each type of binding, such as D1's `prepare`. Their calls are recorded, and sent to the
+ * runtime with the next asynchronous call.
+ */
 const BUILDERS: Readonly<Record<string, readonly string[]>> = {
   d1: ["prepare", "bind", "withSession"],
   durable_object_namespace: ["getByName", "idFromName", "idFromString", "get"],
 };
 
-/** `types`: those of the binding server's bindings, by name. */
+/** Returns `cdn.env`: a proxy for each of the binding server's bindings. `types` has their types by name. */
 export function bindingsOf(
   types: Readonly<Record<string, string>>,
   invoke: (chain: Chain) => Promise<Outcome>,
@@ -30,7 +33,7 @@ export function bindingsOf(
               ([{ binding, calls }, packed]): Chain => ({ binding, calls: [...calls, [method, packed]] }),
             );
             if (!builders.includes(method)) return longer.then(invoke).then(resultOf);
-            // An object's own methods may have any name.
+            // A Durable Object's own methods may have any name, such as `get`, so none of them counts as synchronous.
             return at(longer, builders.includes("getByName") ? [] : builders);
           };
         },
@@ -61,7 +64,7 @@ function methodsOf(object: object | null): string[] {
 /** The members of a test's `env` that have methods. A function stands for an object with `fetch`. */
 export class TestStubs {
   readonly #stubs = new Map<string, Methods>();
-  /** The other members, or all of `env` if that is no object. */
+  /** The members of `env` that are not stubs, or all of `env` if it is not an object. */
   readonly variables: unknown;
 
   constructor(env: unknown) {
@@ -78,7 +81,7 @@ export class TestStubs {
     return Object.fromEntries([...this.#stubs].map(([name, stub]) => [name, methodsOf(stub)]));
   }
 
-  /** Never rejects. */
+  /** Calls a stub's method, and returns its result or error. Never rejects. */
   readonly call = ({ binding, calls }: Chain): Promise<Outcome> =>
     outcomeOf(() => {
       const [stub, [method, args]] = [this.#stubs.get(binding), calls[0] ?? ["", null]];

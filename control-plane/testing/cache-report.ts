@@ -17,7 +17,10 @@ export interface CacheReport {
   /** For how long the cached response is still fresh. */
   readonly ttlSeconds: number | undefined;
   readonly region: string | undefined;
-  /** The origin that responded, if it is not the route's own or that has replicas. */
+  /**
+   * The name of the origin that responded. Only set if it is not the route's own origin, or if the route's origin has
+   * replicas.
+   */
   readonly origin?: string;
   /** Why the primary responded instead of a replica, such as `purged`. */
   readonly whyPrimary?: string;

@@ -29,9 +29,12 @@ import { requestOf, type TestPurge } from "./test-purge.ts";
 
 export type { CacheReport, CdnOptions, Control, OriginRequest, TestPurge };
 
-/** How long a request waits for what earlier ones have started. A test may hold its origin's response on purpose. */
+/**
+ * How long a request waits for the fills of earlier requests. The wait is short, because a test may hold its origin's
+ * response on purpose.
+ */
 const BEFORE_REQUEST_MILLIS = 2_000;
-/** How long `cached` and `originRequests` wait for that, before they throw. */
+/** How long `cached` and `originRequests` wait for fills in progress, before they throw. */
 const SETTLED_MILLIS = 30_000;
 /** Requests after which a cacheable page is a hit: a scout, a fill, three comparisons of a cookie, and the hit. */
 const REQUESTS_UNTIL_HIT = 6;
@@ -92,7 +95,7 @@ type AnyBindings = Readonly<Record<string, any>>;
 
 /** A running CDN. Its own requests keep no cookies. */
 export interface Cdn<Env = AnyBindings> extends Visitor, AsyncDisposable {
-  /** Its address, for a browser or another client. */
+  /** The CDN's address, for a browser or another client. */
   readonly url: string;
   /** The control API, as `MeridianClient` takes it. */
   readonly control: Control;
@@ -107,14 +110,20 @@ export interface Cdn<Env = AnyBindings> extends Visitor, AsyncDisposable {
    * has been requested. While a region is lost, it waits for the others, and the receipt is `partial`.
    */
   purge(request: TestPurge): Promise<Receipt>;
-  /** What the origins have received, oldest first, once none is under way. A path without a query matches any query. */
+  /**
+   * Waits for origin requests in progress, and returns all that the origins have received, oldest first. A `path`
+   * without a query matches any query.
+   */
   originRequests(path?: string | URL, options?: OriginRequestsOptions): Promise<OriginRequest[]>;
   originRequests(options: OriginRequestsOptions): Promise<OriginRequest[]>;
-  /** This point of the test, for `originRequests`. It first waits for the origins' requests that are under way. */
+  /** Marks this point of the test, for `originRequests({ since })`. It first waits for origin requests in progress. */
   mark(): Promise<Mark>;
   /** Lets time pass for the CDN and its visitors' cookies, without waiting. The clocks of the test and the site stay. */
   advance(seconds: number): Promise<void>;
-  /** Begins a fault of `meridian chaos`, such as "origin-down" or "kill:weur". Rejects one that only a timeout reveals. */
+  /**
+   * Begins a fault of `meridian chaos`, such as "origin-down" or "kill:weur". Rejects faults such as "freeze", which
+   * need timeouts: a CDN for tests has none.
+   */
   chaos(fault: string): Promise<Outage>;
   /** Stops all its processes, and deletes its state. */
   stop(): Promise<void>;
@@ -135,9 +144,10 @@ export async function startCdn<Env = AnyBindings>(options: CdnOptions = {}): Pro
   }
 }
 
-/** Lets a function in `origin` start the site, and puts the site's address in its place. */
+/** If `origin` is a function, calls it to start the site. Returns the options with the site's address in `origin`. */
 async function withSite(launcher: LauncherProcess, { origin: given, ...others }: CdnOptions): Promise<RunOptions> {
-  // A message would drop a function, and turn a promise into an empty object.
+  // `config` is checked here, because the message to the launcher would drop a function, and turn a promise into an
+  // empty object.
   const { config = "" } = others;
   if (config !== null && typeof config !== "string" && !isOptions(config))
     throw wrongArgument("startCdn", "a file's path or an object as defineConfig takes it in config", config);
@@ -154,7 +164,10 @@ async function withSite(launcher: LauncherProcess, { origin: given, ...others }:
   throw wrongArgument("startCdn", right, origin);
 }
 
-/** A cached error is mostly a misspelled path. Without `expected` it only warns, because a test may be about that error. */
+/**
+ * Returns the hit, or throws if its status is not `expected`. Without `expected`, a cached error only warns: it usually
+ * means a misspelled path, but a test may be about it.
+ */
 async function withStatus(url: string | URL, hit: CdnResponse, expected: number | undefined): Promise<CdnResponse> {
   const { status } = hit;
   if (expected === undefined && status >= 400) {
@@ -166,11 +179,14 @@ async function withStatus(url: string | URL, hit: CdnResponse, expected: number 
   throw new Error(`${url} is cached with status ${status}, not ${JSON.stringify(expected)}.`);
 }
 
-/** The options among the arguments after a URL. `paths.map(cdn.fetch)` passes an index and the array, which are none. */
+/**
+ * Returns the options from the arguments after a URL. It ignores the index and the array that `paths.map(cdn.fetch)`
+ * passes.
+ */
 const initIn = <Init>([init, ...others]: readonly [init?: Init, ...others: unknown[]]): Init | undefined =>
   typeof init === "number" && others.length > 0 ? undefined : init;
 
-/** A header's value has no other characters. */
+/** Returns JSON with all characters beyond printable ASCII escaped, for use as a header's value. */
 const asciiJson = (value: object): string =>
   JSON.stringify(value).replaceAll(
     /[^ -~]/g,
@@ -189,7 +205,7 @@ class RunningCdn<Env> implements Cdn<Env> {
   readonly control: Cdn["control"];
   readonly env: Env;
   readonly #launcher: LauncherProcess;
-  /** Requests that wait for their response's head. */
+  /** How many requests are waiting for their response's headers. */
   #open = 0;
   #advancedMillis = 0;
   /** Scheme and host of the CDN's address, and of each request so far. */
@@ -373,7 +389,10 @@ class RunningCdn<Env> implements Cdn<Env> {
     });
   }
 
-  /** Lets a request find what the one before has caused to be cached. Requests that a test sends together do not wait. */
+  /**
+   * Waits for fills in progress, so that a request finds what the previous one has cached. Requests that a test sends
+   * together do not wait.
+   */
   async #awaitEarlier(): Promise<void> {
     await this.#launcher.call({ kind: "settle", timeoutMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
   }

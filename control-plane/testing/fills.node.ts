@@ -8,7 +8,10 @@ import type { Results } from "./messages.ts";
 
 const POLL_MILLIS = 10;
 
-/** The regions must run edge/local/no-timeouts.worker.ts. One that is down has no fills. */
+/**
+ * Waits until no running region has a fill in progress, or returns "busy" after the timeout. The regions must run
+ * edge/local/no-timeouts.worker.ts.
+ */
 export async function settle(cluster: Cluster, timeoutMillis = Number.POSITIVE_INFINITY): Promise<Results["settle"]> {
   const deadline = performance.now() + timeoutMillis;
   const isFilling = async ({ region }: { readonly region: RegionId }): Promise<boolean> => {

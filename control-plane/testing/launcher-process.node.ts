@@ -1,6 +1,6 @@
 // The launcher of a CDN for tests (main.node.ts), as the test's process sees it. It is a child, because the test may
-// run on an older Node, with mocked timers or modules, and may be killed. It keeps that process alive only while a call
-// is pending, so a test that forgets to stop it still ends.
+// run on an older Node, with mocked timers or modules, and may be killed. It keeps the test's process alive only while
+// a call is pending, so a test that forgets to stop it still ends.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { pathToFileURL } from "node:url";

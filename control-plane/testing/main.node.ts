@@ -78,7 +78,7 @@ async function respond(question: Question): Promise<Results[Question["kind"]]> {
   }
 }
 
-/** A start is not awaited: this process's exit stops what it has started. */
+/** Stops the CDN and exits. A start in progress is not awaited: the exit stops what it has started. */
 async function end(): Promise<never> {
   await run?.cluster.stop();
   return process.exit();

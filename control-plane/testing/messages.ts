@@ -23,7 +23,7 @@ export interface CdnOptions {
   readonly config?: string | ConfigInput | undefined;
   /** Replaces the address (scheme, host and port) of every origin, or of each named one. A function runs before the CDN starts. */
   readonly origin?: string | URL | Readonly<Record<string, string | URL>> | StartSite | undefined;
-  /** By default all of the configuration. Each is a process, so fewer start faster. */
+  /** The regions to run; by default all that are configured. Each is a process, so fewer start faster. */
   readonly regions?: readonly RegionId[] | undefined;
   /**
    * Variables and secrets, as texts or JSON values. They replace those of wrangler's files and of the environment. An
@@ -72,7 +72,7 @@ export type Question =
   | { readonly kind: "advance"; readonly seconds: number }
   | { readonly kind: "begin-outage"; readonly fault: string }
   | { readonly kind: "end-outage"; readonly fault: string }
-  /** Purges only if a lost region calls for that (missed-purges.node.ts). */
+  /** Purges only if a region is lost (missed-purges.node.ts). Otherwise the test's process sends the purge itself. */
   | { readonly kind: "purge-in-outage"; readonly request: Omit<PurgeRequest, "dryRun"> };
 
 /** The result of each question. */

@@ -1,6 +1,7 @@
-// Purges while a test has taken a region away. Their receipts stay `partial` for over a minute, because no other region
-// knows whether the lost one still serves (control-plane/purge/README.md, rule 4). A test need not wait for that: it waits for the
-// remaining regions, and at the outage's end for the one that returns. No receipt is changed.
+// Handles purges while a test has taken a region down. Their receipts stay `partial` for over a minute, because no
+// other region knows whether the lost one still serves (control-plane/purge/README.md, rule 4). A test need not wait
+// for that: it waits for the remaining regions, and at the outage's end for the one that returns. No receipt is
+// changed.
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,7 +10,7 @@ import type { PurgeRequest, Receipt } from "../client/messages.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 
 const POLL_MILLIS = 100;
-/** As long as the API waits for a purge at most. */
+/** How long to wait for regions to apply a purge. It equals the API's longest wait. */
 const WAIT_SECONDS = 60;
 
 type RegionReceipt = Receipt["regions"][number];
@@ -38,7 +39,8 @@ export async function purgeWithout(
   const isDone = ({ region, state }: RegionReceipt): boolean =>
     lost.includes(region) || state === "applied" || state === "complete";
   await awaitRegions(cluster, id, isDone, purge.timeoutSeconds);
-  // The same key makes no second purge. The response has the present receipt, with its warnings and its refill.
+  // With the same idempotency key, this purges nothing again. It returns the current receipt, with its warnings and its
+  // refill.
   return clientOf(cluster).purge({ ...request, ...(refill !== undefined && { refill }), wait: "accepted" });
 }
 

@@ -8,7 +8,7 @@ import type { Cluster } from "../local/cluster.node.ts";
 import type { Tap } from "../local/link/link.node.ts";
 import type { OriginRequest } from "./messages.ts";
 
-/** Requests that a run records: about 100 MB. */
+/** The most requests that a run records: about 100 MB. */
 const RECORDED_REQUESTS = 100_000;
 
 /** Begins to record. The returned function lists all requests so far, and throws if there were too many. */

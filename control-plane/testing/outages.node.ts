@@ -7,7 +7,7 @@ import { callLauncher } from "../local/call-launcher.node.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import { catchUp } from "./missed-purges.node.ts";
 
-/** Each of these is silent. The others refuse, delay or mislead. */
+/** The faults that cause only silence, so that nothing but a timeout detects them. */
 const NEED_TIMEOUTS: readonly string[] = ["freeze", "isolate", "cut", "origin-silent"];
 /** The faults in which a region stores no purge. */
 const LOSE_PURGES: readonly string[] = ["kill", "disk-full"];
@@ -35,7 +35,7 @@ export class Outages {
     return [...this.#faults.keys()].flatMap(lostBy);
   }
 
-  /** Rejects with a message for the test's author, and then leaves nothing of the fault. */
+  /** Begins a fault. If that fails, it undoes the fault, and rejects with a message for the test's author. */
   async begin(name: string): Promise<void> {
     const fault = this.#faultNamed(name);
     this.#faults.set(name, fault);

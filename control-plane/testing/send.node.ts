@@ -1,5 +1,5 @@
-// Sends a test's request to the front door, as a browser would. Not with `fetch`, which sends no other `Host`, adds the
-// headers of a script, and is often mocked in tests. Like it, this decodes the body. It follows no redirect.
+// Sends a test's request to the front door, as a browser would. It avoids `fetch`, which cannot set `Host`, adds the
+// headers of a script, and is often mocked in tests. Like `fetch`, it decodes the body. It follows no redirect.
 
 import { once } from "node:events";
 import { type IncomingMessage, request as sendHttp } from "node:http";
@@ -9,7 +9,10 @@ import { SCHEME_HEADER } from "../../config/rpc/client-assertion.ts";
 import { BROWSER_LANGUAGE } from "../../config/runtime/http/browser-headers.ts";
 import { MiB } from "../../config/runtime/units.ts";
 
-/** Unless the test gives its own. Users' tests depend on them, so they do not follow Chrome. Node 20 cannot decode zstd. */
+/**
+ * The default headers of a test's request. Users' tests depend on them, so they are not updated with Chrome. They omit
+ * zstd, which Node 20 cannot decode.
+ */
 export const BROWSER_HEADERS: Readonly<Record<string, string>> = {
   accept:
     "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.7",
@@ -34,7 +37,8 @@ export async function send(door: string, request: Request): Promise<Response> {
     // Browsers request ranges without an encoding (Fetch Standard, "HTTP-network-or-cache fetch").
     ...(request.headers.has("range") && { "accept-encoding": "identity" }),
     ...(body !== undefined && { "content-length": body.byteLength }),
-    // The door's own address has no https, so a route must not redirect it there.
+    // A request for the door's own address claims no scheme: that address has no https, so a route must not redirect to
+    // it.
     ...(origin !== door && { [SCHEME_HEADER]: protocol.slice(0, -1) }),
     host,
     ...Object.fromEntries(request.headers),

@@ -28,7 +28,7 @@ export interface TestRun {
   readonly bindings: Started["bindings"];
 }
 
-/** The ports that a site has been told. */
+/** The ports that `reserveControl` has claimed, whose control address the test's site already knows. */
 let reserved: PortPlan | undefined;
 
 /** The control API's address and token in the run that this process starts later. Rejects like `startForTests`. */
@@ -39,7 +39,7 @@ export async function reserveControl(options: RunOptions, stateFolder: string): 
   return { api: `http://127.0.0.1:${reserved.control}`, token: await new StateFolder(stateFolder).token() };
 }
 
-/** Rejects with a message for the test's author. */
+/** Starts the run. Rejects with a message for the test's author. */
 export async function startForTests(options: RunOptions, stateFolder: string, stubs: Stubs): Promise<TestRun> {
   const problem = problemOf(options);
   if (problem !== undefined) throw new Error(problem);
@@ -127,7 +127,7 @@ const defaultsFor = (origin: string): ConfigInput => ({
   routes: [{ name: "all", origin: "site" }],
 });
 
-/** What `meridian up` would say besides its steps, such as that the origin does not respond. */
+/** Prints the launcher's events except its steps to standard error, such as that the origin does not respond. */
 function report(event: LaunchEvent): void {
   if (event.kind !== "step") process.stderr.write(`meridian: ${printable(event.text)}\n`);
 }

@@ -6,7 +6,10 @@ import type { PurgeRequest } from "../client/messages.ts";
 type Scopes = "urls" | "prefixes" | "tags" | "hosts";
 type OneOrMore<Item> = Item | readonly Item[] | undefined;
 
-/** What the client takes. A single value stands for a list, and `urls` and `prefixes` may be paths. */
+/**
+ * A purge request as `MeridianClient` takes it, except that a single value may replace a list, and `urls` and
+ * `prefixes` may be paths.
+ */
 export interface TestPurge extends Omit<PurgeRequest, "dryRun" | Scopes> {
   readonly urls?: OneOrMore<string | URL>;
   readonly prefixes?: OneOrMore<string | URL>;
