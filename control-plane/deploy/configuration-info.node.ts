@@ -9,7 +9,10 @@ import { shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
 import { processMachine } from "./deploy.node.ts";
 
-/** The environment that has this control host for itself, such as staging. Otherwise the one that wrangler selects. */
+/**
+ * The settings of the environment that sets this control host, such as staging. Otherwise those of the one that
+ * wrangler selects.
+ */
 function settingsFor(controlHost: string | undefined): PlatformSettings {
   const selected = processMachine.settings(undefined);
   if (controlHost === undefined) return selected;
@@ -17,7 +20,10 @@ function settingsFor(controlHost: string | undefined): PlatformSettings {
   return owner === undefined || owner === selected ? selected : processMachine.settings(owner.environment ?? "");
 }
 
-/** `file`: the project's own configuration by default. `controlHost`: that of the CDN which is checked. */
+/**
+ * Loads a configuration with its wrangler settings. `controlHost` selects the environment of the CDN that is being
+ * checked.
+ */
 export async function configurationInfo(
   file: string = ownOrExample(),
   controlHost?: string,

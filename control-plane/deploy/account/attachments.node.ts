@@ -1,5 +1,5 @@
-// Reads the routes, custom domains and DNS records that concern a Worker, and removes routes and domains.
-// wrangler removes them only with an upload or a list that has another one of the same kind.
+// Reads a Worker's routes, custom domains and DNS records, and removes routes and domains. wrangler cannot remove the
+// last route or the last domain: it only replaces a list with one that is not empty.
 
 import * as z from "zod";
 import { type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
@@ -46,7 +46,10 @@ async function zonesOf({ id, call }: Account, routes: readonly PublicRoute[]): P
   return [...zones.values()].filter((zone) => zone !== undefined);
 }
 
-/** What the account has for the hosts that the Worker has or wants, and the DNS records of `servers` in their zones. */
+/**
+ * Reads the zones, routes, domains and DNS records of the Worker's present and wanted hosts. `servers` are further
+ * hosts whose records are read.
+ */
 export async function accountHosts(
   account: Account,
   settings: PlatformSettings,

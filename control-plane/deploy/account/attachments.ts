@@ -1,7 +1,7 @@
 // Compares the routes of wrangler.toml with what the account has: hosts of other Workers, routes that are left over,
 // and hosts whose requests cannot arrive. Pure: attachments.node.ts reads the account. A login may not be allowed to
-// read everything (wrangler's own cannot read DNS records), so only what was found counts here.
-// side-effects.node.ts deals with the custom domains that this leaves open.
+// read everything (wrangler's own cannot read DNS records), so only what was found counts here. side-effects.node.ts
+// deals with the custom domains that could not be checked.
 
 import { type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
 import {
@@ -14,13 +14,13 @@ import {
 
 /** A route or a custom domain in the account. */
 export interface Attachment extends PublicRoute {
-  /** Absent for a route that turns Workers off. */
+  /** The Worker that gets the requests. Absent for a route that turns Workers off. */
   readonly worker: string | undefined;
-  /** Its path in the API, if that is known. */
+  /** The API path by which the route or domain is deleted, if known. */
   readonly resource: string | undefined;
 }
 
-/** What could be read of the zones that a Worker has or wants. */
+/** The routes, domains, zones and DNS records that could be read for a Worker's present and wanted hosts. */
 export interface AccountHosts {
   readonly attachments: readonly Attachment[];
   readonly zones: readonly { readonly name: string; readonly isActive: boolean; readonly isPartial?: boolean }[];
@@ -28,7 +28,10 @@ export interface AccountHosts {
   readonly records: readonly { readonly name: string; readonly isProxied: boolean }[];
   /** The hosts whose records could be read, whether they have any or not. */
   readonly lookedUp: readonly string[];
-  /** Why the Worker may have routes or domains that are not listed: `anywhere`, or only in unnamed zones. */
+  /**
+   * The lists of routes or domains that could not be read. With `other-zones`, only routes outside `zones` may be
+   * missing.
+   */
   readonly gaps: readonly {
     readonly kind: PublicRoute["kind"];
     readonly where: "anywhere" | "other-zones";
@@ -38,7 +41,7 @@ export interface AccountHosts {
   }[];
 }
 
-/** Whether two routes or domains are one to Cloudflare. */
+/** Whether Cloudflare treats two routes or domains as the same. */
 export const isSame = (one: PublicRoute, other: PublicRoute): boolean =>
   one.kind === other.kind &&
   hostPattern(one) === hostPattern(other) &&
@@ -54,7 +57,10 @@ export function describeRecord(host: string, { zones }: AccountHosts): string[] 
   ];
 }
 
-/** The custom domains of wrangler.toml that may replace something which could not be read. */
+/**
+ * The new custom domains of wrangler.toml that may replace a DNS record or another domain, because those could not be
+ * read.
+ */
 export const uncheckedDomains = (
   { attachments, lookedUp, gaps }: AccountHosts,
   settings: PlatformSettings,
@@ -76,7 +82,7 @@ export function conflictsIn(hosts: AccountHosts, settings: PlatformSettings): st
     }
     if (present.worker === settings.name) return [];
     const other = settings.others?.find(({ name }) => name === present.worker);
-    // The main environment takes back a domain that another one has inherited.
+    // The main environment may take back a domain that another environment has inherited from it.
     if (other !== undefined && settings.environment === undefined && route.kind === "domain") return [];
     const remedy =
       other?.environment === undefined

@@ -21,10 +21,9 @@ const bindingsShape = z.object({
   bindings: z.array(z.object({ name: z.string(), type: z.string(), text: z.string().nullish() })).nullish(),
 });
 
-/** The script of wrangler's `createDraftWorker`, alone or as the part of a form. */
+/** Matches the placeholder script that wrangler's `createDraftWorker` uploads, also inside a multipart body. */
 const EMPTY_SCRIPT = /^export default \{ fetch\(\) \{\} \}\r?$/m;
 
-/** The Worker with this name. */
 export async function liveWorker({ id, call }: Account, name: string): Promise<PlatformResult<LiveWorker>> {
   const [secrets, service, listed, settings] = await Promise.all([
     call(`/accounts/${id}/workers/scripts/${name}/secrets`, secretsShape),
@@ -64,7 +63,7 @@ export async function liveWorker({ id, call }: Account, name: string): Promise<P
     variables: Object.fromEntries(variables.map((binding) => [binding.name, binding.text ?? undefined])),
     secrets: secrets.value.map((secret) => secret.name),
     migration: service.value.default_environment.script.migration_tag ?? undefined,
-    // The first is the latest.
+    // Cloudflare lists the latest deployment first.
     versions: listed.value.deployments[0]?.versions.map((version) => version.version_id) ?? [],
   };
   return { kind: "value", value };

@@ -1,6 +1,7 @@
 // Decides whether the Worker that has a project's name is that project's own. Pure. Two projects can get one name, from
-// a file or from `WRANGLER_CI_OVERRIDE_NAME`, and a deployment would then replace the other's code and remove its hosts.
-// Only hosts identify a project, because a pipeline keeps no state. A Meridian without any is taken as the project's own.
+// a file or from `WRANGLER_CI_OVERRIDE_NAME`, and a deployment would then replace the other's code and remove its
+// hosts. Only hosts identify a project, because a pipeline keeps no state. A deployed Meridian without hosts counts as
+// the project's own.
 
 import { RECORDED_CONTROL_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { type PlatformSettings, publicRoutes, sectionOf } from "../../../config/deployment/platform-settings.ts";
@@ -19,7 +20,9 @@ import type { LiveWorker } from "./what-is-live.ts";
 export interface ProjectHosts {
   readonly settings: PlatformSettings;
   readonly controlHost: string | undefined;
-  /** The hosts that its configuration names, also as origins. They count only while it has no routes. */
+  /**
+   * The hosts in the project's configuration, including its origins. They count only while wrangler.toml has no routes.
+   */
   readonly named: readonly string[];
 }
 
@@ -33,7 +36,7 @@ function isOwn(live: LiveWorker, attached: readonly PublicRoute[], project: Proj
   const hasControl =
     controlHost !== undefined && (recorded === undefined ? has(controlHost) : recorded === controlHost);
   if (listed.length === 0) {
-    // Such a file keeps its routes in the dashboard, or is about to remove them.
+    // With either setting, a file without routes leaves them to Cloudflare's dashboard, or is about to remove them.
     const hasChosen = settings.routes !== undefined || settings.workers_dev !== undefined;
     return hasControl || named.some(has) || (hasChosen && recorded === undefined);
   }
@@ -53,7 +56,7 @@ export function whyForeign(live: LiveWorker, hosts: AccountHosts, project: Proje
   const rename = `change name ${sectionOf(settings)}${settings.nameVariable ? `, and unset ${settings.nameVariable}` : ""}`;
   if (live.code === "other")
     return [`The account has a Worker ${settings.name} which is not Meridian. To get one of its own, ${rename}.`];
-  // An environment may once have inherited the hosts of another.
+  // Ignores hosts that another environment lists: this one may have inherited them in an earlier deployment.
   const others = (settings.others ?? []).flatMap(publicRoutes);
   const attached = attachedTo(hosts, settings).filter((one) => !others.some((route) => isSame(route, one)));
   const [first] = [...siteRoutes(attached, live.variables[RECORDED_CONTROL_VARIABLE] ?? controlHost), ...attached];

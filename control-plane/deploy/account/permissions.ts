@@ -2,7 +2,10 @@
 // error". It says the same of a token that has expired, so no message claims more than what the call needs. The names
 // are those of docs/reference/deploying.md.
 
-/** The permissions, as messages name them. No role for single Workers may list custom domains. */
+/**
+ * The names of token permissions, for messages. They say "all Workers" because no role for single Workers may list
+ * custom domains.
+ */
 export const PERMISSIONS = {
   workers: '"Account, Workers, Editor" for all Workers',
   newWorker: '"Account, Workers, Admin" for all Workers',

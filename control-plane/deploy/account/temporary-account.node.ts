@@ -1,7 +1,6 @@
-// wrangler's temporary account, which needs no login and which Cloudflare deletes after an hour. Only wrangler creates
-// one, because that accepts Cloudflare's terms. It has no command that prints the account's token, so this reads the
-// file in which it stores the account. The account may have the user's other Workers, and a trial must look before it
-// uploads.
+// Opens wrangler's temporary account, which needs no login and which Cloudflare deletes after an hour. Creating one
+// accepts Cloudflare's terms, so that is left to wrangler. A trial needs the account's token, to check for the user's
+// other Workers before it uploads. No command prints the token, so it is read from wrangler's file.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

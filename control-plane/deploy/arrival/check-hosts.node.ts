@@ -6,7 +6,6 @@ import { type ArrivalPorts, type ExpectedDeployment, type HostTarget, verdictOn 
 /** A command's two streams. */
 export type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
 
-/** What the check of the hosts has found. */
 export interface Arrivals {
   readonly errors: readonly string[];
   /** What could not be checked, as clauses for the last line. */
@@ -17,7 +16,10 @@ export interface Arrivals {
 /** The error of a run that has received a signal. */
 export const INTERRUPTED = "The command was interrupted.";
 
-/** Checks these targets until `interrupt`. `portsFor` gives ports that end with a signal. */
+/**
+ * Checks the targets in parallel, until `interrupt` aborts. `portsFor` makes requests and pauses that a signal can
+ * abort.
+ */
 export async function checkHosts(
   targets: readonly HostTarget[],
   expected: ExpectedDeployment,

@@ -11,15 +11,14 @@ import { type NoResponse, redirectTarget, type SeenResponse } from "../../site/r
 
 /** Requests for one URL. The third is usually a hit: the first is a scout, and the second fills the cache. */
 const TRIES = 4;
-/** A new deployment's regions are cut off until they have heard of each other. This many pauses wait for that. */
+/** The most pauses while a new deployment's regions are cut off, which they are until they have heard of each other. */
 const WAITS = 20;
 const WAIT_MILLIS = 1_000 as Millis;
-/** Redirects of the first page that are followed, as to a language's page. */
+/** The most redirects to follow, such as from `/` to `/en/`. */
 const REDIRECTS = 3;
-/** Files that are tried if the page is no hit. */
+/** How many of the page's files are tried if the page is no hit. */
 const FILES = 3;
 
-/** Requests and time. */
 export interface HitPorts {
   /** Sends a GET with these headers. */
   readonly visit: (url: URL, headers: Readonly<Record<string, string>>) => Promise<SeenResponse | NoResponse>;
@@ -29,11 +28,11 @@ export interface HitPorts {
 const isHit = (response: SeenResponse | NoResponse): boolean =>
   "status" in response && response.status === 200 && cacheStatusOf(response).some((member) => /;hit\b/.test(member));
 
-/** The first hit, the first response that is no 200, or the last one. */
+/** Requests a URL until it is a hit, its status is not 200, or the tries run out. Returns the last response. */
 async function repeat(url: URL, destination: Destination, ports: HitPorts): Promise<SeenResponse | NoResponse> {
   for (let [tries, waits] = [0, 0]; ; ) {
     const response = await ports.visit(url, { accept: BROWSER_ACCEPT[destination][0] });
-    // A new isolate needs the most processor time.
+    // Retries, because a new isolate needs more processor time than a warm one.
     if ("status" in response && limitOfResponse(response) === "processor-time" && ++tries < TRIES) continue;
     if (!("status" in response) || response.status !== 200 || isHit(response)) return response;
     const isStarting = missCauseOf(response) === "cut-off";

@@ -7,7 +7,7 @@ import type { ConnectionError } from "../../site/connection-errors.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { resolved } from "../../site/response.ts";
 
-/** Redirects that are followed, as to a language's page. */
+/** The most redirects to follow, such as from `/` to `/en/`. */
 const REDIRECTS = 5;
 
 /** A response's head, with the body of some errors, or why there is none. `code` is the system's or TLS's. */
@@ -22,7 +22,7 @@ export type FetchHost = (url: string, headers: Readonly<Record<string, string>>)
 export interface FirstPage {
   readonly url: string;
   readonly response: HostResponse;
-  /** Whether they return to a URL without having set a cookie. */
+  /** Whether the redirects return to an earlier URL without having set a cookie. */
   readonly isLoop: boolean;
   /** Whether every response came through Meridian. */
   readonly isMeridians: boolean;
@@ -47,7 +47,7 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
   }
 }
 
-/** The status with which a page has ended, if it has. */
+/** A page's final status; undefined after a redirect loop or a connection error. */
 export const statusOf = (page: FirstPage | undefined): number | undefined =>
   page === undefined || page.isLoop || "error" in page.response ? undefined : page.response.status;
 
@@ -78,12 +78,12 @@ export function whyBroken({ response, isLoop }: FirstPage, earlier: FirstPage | 
   const ownError = headers["meridian-error"];
   if (ownError === "no-route" && before < 400) return "no route of the configuration matches its first page";
   const isOrigins = ownError === undefined && /\bmeridian-\w+;/.test(headers["cache-status"] ?? "");
-  // A waiting room or a page for maintenance says when to return.
+  // A 5xx with `Retry-After` is deliberate, as from a waiting room or a maintenance page.
   const isFailure = status >= 500 && before < 500 && headers["retry-after"] === undefined;
   return isFailure || (isOrigins && status >= 400 && before < 400) ? describeChange(before, status) : undefined;
 }
 
-/** Why a page that does not fail is no sign of a working site either. */
+/** Why a page does not prove that the site works, although `whyBroken` accepts it; undefined if it does. */
 export function whyDoubtful(page: FirstPage, earlier: FirstPage | undefined): string | undefined {
   const status = statusOf(page);
   if (status === undefined) return "its first page redirects to itself";

@@ -1,7 +1,6 @@
-// What `deploy` requests from the control API before it takes a site's traffic: a purge of what Meridian has cached for
-// those hosts earlier, and their first pages, fetched as for a visitor. The run has a token of its own for that, which
-// is never shown or stored, so any machine that may deploy can do it. The token can only purge and prefetch, for an
-// hour.
+// The rehearsal: two calls of the control API before `deploy` takes a site's traffic. One purges what Meridian cached
+// for the hosts earlier, and one prefetches their first pages. Each run makes its own token, so any machine that may
+// deploy can rehearse. The token can only purge and prefetch, lasts an hour, and is never shown or stored.
 
 import { RUN_TOKEN_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
@@ -25,16 +24,19 @@ export function makeRunToken(): { readonly token: string; readonly options: read
   return { token, options: ["--var", `${RUN_TOKEN_VARIABLE}:${record.sha256}:${Date.now() + RUN_TOKEN_MILLIS}`] };
 }
 
-/** What Meridian got for a first page. `skipped` says nothing about the origin. */
+/**
+ * The result of prefetching a first page. `no-origin`: the origin was unreachable. `skipped` says nothing about the
+ * origin.
+ */
 export type Rehearsed =
   | { readonly kind: "responded"; readonly status: number }
   | { readonly kind: "no-origin" | "skipped"; readonly cause: string };
 
-/** Calls of the control API. */
+/** The calls of the control API that `deploy` makes before it takes a site's traffic. */
 export interface Rehearsal {
-  /** Returns why it has failed, if it has. */
+  /** Purges the routes' hosts. Returns the reason if that fails. */
   purge(routes: readonly PublicRoute[]): Promise<string | undefined>;
-  /** Follows the origin's redirects, but runs none of the route's actions. */
+  /** Prefetches a URL in a region. That follows the origin's redirects, but runs none of the route's actions. */
   request(url: string, region: RegionId): Promise<Rehearsed>;
 }
 
@@ -66,7 +68,7 @@ const clauseOf = (failure: CommandFailure): string => (describeFailure(failure)[
 
 async function purge(client: ApiClient, routes: readonly PublicRoute[]): Promise<string | undefined> {
   const hosts = [...new Set(routes.map(hostPattern))];
-  // No scope is like `*example.com`.
+  // A purge by host cannot express a pattern such as `*example.com`.
   const scope = hosts.some((host) => /^\*(?!\.)/.test(host)) ? { everything: true } : { hosts };
   const { purgeWaitSeconds: timeoutSeconds, responseMillis } = OPERATION_LIMITS;
   const body = { ...scope, wait: "complete", timeoutSeconds, reason: "deploy takes these hosts" } as const;

@@ -1,6 +1,6 @@
-// After a deployment, has its control API time the origins from every region, and reports a shield that is too far
-// away. That needs an admin token. A token goes only to a control host that is known to reach this deployment. Nothing
-// here fails the deployment, and whatever was not measured is said.
+// After a deployment, lets the control API measure each origin's latency from every region, and reports a shield that
+// is too far away. That needs an admin token, which is sent only to a control host that is known to reach this
+// deployment. A failed measurement is reported, and never fails the deployment.
 
 import { shieldedOrigins } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -14,7 +14,7 @@ import { hostConnector } from "./arrival.node.ts";
 
 /** The deployment's control API, as far as `deploy` knows it. */
 export interface ReachedApi {
-  /** Its address, if that reaches the new version. */
+  /** The API's URL, if it was seen to reach the new version. */
   readonly api: string | undefined;
   /** The admin token that this run has created, if any. */
   readonly newToken: string | undefined;

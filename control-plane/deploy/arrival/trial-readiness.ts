@@ -23,7 +23,7 @@ const PROGRESS_MILLIS = 20_000;
 
 const SPREADING_ADVICE = "Cloudflare may need longer";
 const LOG_ADVICE = "The log of the site's Worker may say why. It is under Workers & Pages at dash.cloudflare.com";
-/** For Cloudflare's errors by their numbers. */
+/** Advice for each of Cloudflare's error numbers. */
 const ERROR_ADVICE: Readonly<Record<string, string>> = {
   // A host on workers.dev has this number until its Worker has arrived.
   1042: SPREADING_ADVICE,
@@ -41,14 +41,16 @@ export interface ExpectedTrial {
   readonly originOf?: (page: string) => string | undefined;
 }
 
-/** Requests, time, and the user's terminal. */
 export interface TrialPorts extends HitPorts {
   readonly fetchHost: FetchHost;
   readonly now: () => number;
   readonly progress: (line: string) => void;
 }
 
-/** `hit` has the lines that report a hit, or why there is none. A `cause` starts with its URL, and may end with advice. */
+/**
+ * The result of waiting for a trial. `hit` has the lines that report a cache hit, or why there is none. `cause` starts
+ * with a URL, and may end with advice.
+ */
 export type TrialReadiness =
   | { readonly kind: "ready"; readonly hit: readonly string[] }
   | { readonly kind: "broken" | "timeout"; readonly cause: string };
@@ -57,11 +59,14 @@ export type TrialReadiness =
 interface Finding {
   readonly kind: "pending" | "broken";
   readonly cause: string;
-  /** Absent if Cloudflare is probably still spreading the Worker. */
+  /** What the user can do. Absent if Cloudflare is probably still spreading the Worker. */
   readonly advice?: string | undefined;
 }
 
-/** Checks a trial in rounds. It starts no new attempt after `TIMEOUT_MILLIS`, but completes a steady one. */
+/**
+ * Checks a trial repeatedly, until it works or is known to be broken. After `TIMEOUT_MILLIS`, no new series of rounds
+ * begins.
+ */
 export async function awaitTrial(trial: ExpectedTrial, ports: TrialPorts): Promise<TrialReadiness> {
   const startedAt = ports.now();
   const reported = new Set<string>();
@@ -129,12 +134,13 @@ function findingInPage(site: string, page: FirstPage, origin: string | undefined
   };
 }
 
-/** Reports a hit, unless Cloudflare has responded to one of the requests in the trial's place. */
+/** Looks for a cache hit. If Cloudflare responds to any request instead of the trial, the trial is still pending. */
 async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (TrialReadiness & { kind: "ready" })> {
   let finding: Finding | undefined;
   const visit: HitPorts["visit"] = async (url, headers) => {
     const response = await ports.visit(url, headers);
-    // Cloudflare always serves this path itself, and the report explains a limit or a slow file.
+    // Cloudflare always serves `/cdn-cgi/` itself. Plan limits and slow files are left to `reportHit`, which explains
+    // them.
     if (url.pathname.startsWith("/cdn-cgi/")) return response;
     if (!("status" in response)) {
       if (response.sent === "nothing") finding = findingIn(site, { code: response.code, error: response });

@@ -31,7 +31,6 @@ import { describeOpenHosts } from "./open-hosts.ts";
 /** The size of a variable of a Worker, which the platform limits to 5 KB. */
 const VARIABLE_BYTES = 5_000;
 
-/** Errors and warnings about the hosts of this environment. */
 export function checkHosts(settings: PlatformSettings, config: Config): Finding[] {
   const shared = checkSeparation(settings, config);
   // Inherited hosts would cause findings that only distract.
@@ -45,14 +44,14 @@ export function checkHosts(settings: PlatformSettings, config: Config): Finding[
   ];
 }
 
-/** The value of `ROUTES_VARIABLE`; undefined if there are none, or more than a variable holds. */
+/** The routes as JSON, for `ROUTES_VARIABLE`; undefined if there are none, or more than a variable holds. */
 export function routesVariable(settings: PlatformSettings): string | undefined {
   const routes = publicRoutes(settings);
   const text = JSON.stringify(routes);
   return routes.length > 0 && new TextEncoder().encode(text).length <= VARIABLE_BYTES ? text : undefined;
 }
 
-/** The two lines of which a file without routes should have one. */
+/** Two alternative lines for a wrangler.toml without routes, which should have one of them. */
 export const WORKERS_DEV_CHOICE: readonly string[] = [
   "workers_dev = false  # only routes lead to Meridian",
   "workers_dev = true   # the site is public on workers.dev",
@@ -73,7 +72,10 @@ const placeOf = (settings: PlatformSettings, field: string): string =>
 
 const nameOf = ({ environment }: PlatformSettings): string => environment ?? "the main environment";
 
-/** The main environment has the first right to a host. A name of its own under another's wildcard takes nothing. */
+/**
+ * Refuses an environment that would take another's Worker name or hosts. The main environment is never refused. An
+ * unused host under another's wildcard is allowed.
+ */
 function checkSeparation(settings: PlatformSettings, config: Config): Finding[] {
   const { environment, others = [] } = settings;
   if (environment === undefined) return [];
@@ -113,7 +115,10 @@ function checkControlHost(settings: PlatformSettings, { routes, controlHost, wor
   return [(routes.length === 0 ? warning : error)(place, detail)];
 }
 
-/** A host without a route in the configuration would respond to every request with 404. */
+/**
+ * Checks that the configuration has a route for each site host. Otherwise the host would respond to every request with
+ * 404.
+ */
 function checkSites(settings: PlatformSettings, config: Config, { routes, controlHost }: Ingress): Finding[] {
   const sites = siteRoutes(routes, controlHost);
   const isServed = (site: PublicRoute): boolean => {
@@ -140,8 +145,8 @@ function checkSites(settings: PlatformSettings, config: Config, { routes, contro
 }
 
 /**
- * The origin whose pages a host gets only because a route is for all hosts. Undefined if the configuration names the
- * host, or the server is contacted under that name.
+ * The URL of the origin whose pages `host` gets only because a route matches all hosts. Undefined if the configuration
+ * names the host, or the origin is contacted under that name.
  */
 export function borrowedOrigin(host: string, { routes, origins, aliases }: Config): string | undefined {
   const general = routes.findLast(({ match }) => match.hosts === undefined);
@@ -156,8 +161,8 @@ export function borrowedOrigin(host: string, { routes, origins, aliases }: Confi
 }
 
 /**
- * The warnings for those of `taken` that get another host's pages. A single host may be the site of an origin with
- * another name, but each further one may have a site or a redirect of its own.
+ * Warns of hosts in `taken` that will show another host's pages. A deployment's only host is exempt, since its origin
+ * may just have another name. Among several, each may have had its own site or redirect.
  */
 export function describeFurtherHosts(
   taken: readonly PublicRoute[],
@@ -178,7 +183,10 @@ export function describeFurtherHosts(
   return [...replaced, ...describeOpenHosts(taken.map(hostPattern), hosts, settings, config)];
 }
 
-/** Only a request from the same zone passes a route. One from workers.dev reaches the route's Worker. */
+/**
+ * Reports origins whose host is routed to another environment's Worker. A fetch bypasses that route only from the same
+ * zone. From elsewhere, such as workers.dev, it reaches the Worker.
+ */
 function checkOriginsElsewhere(settings: PlatformSettings, config: Config, ingress: Ingress): Finding[] {
   const sites = siteRoutes(ingress.routes, ingress.controlHost);
   if (settings.environment === undefined || (sites.length === 0 && !ingress.workersDev)) return [];

@@ -13,7 +13,10 @@ export interface MissingPlace {
   readonly remedy: { readonly advice: string; readonly lines: readonly string[] };
 }
 
-/** One for each origin of a route that could have another shield. A Worker has no place: it runs where it is called. */
+/**
+ * Lists the origins that lack `place` and `shield`, if several regions could be their shield. A Worker needs neither:
+ * it runs where it is called.
+ */
 export const missingPlaces = (config: Config, settings: PlatformSettings = {}): MissingPlace[] =>
   shieldedOrigins(config).flatMap(({ name, origin, regions: [shield] }) => {
     if (origin.place !== undefined || origin.shield !== undefined || originKind(name, settings) === "worker") return [];

@@ -1,6 +1,7 @@
 // Warns of hosts that are a way around the zone's rules, and says how to close them. Pure. A Worker's fetch within its
-// zone passes no security setting (workerd, `global_fetch_strictly_public`). So a rule for one host does not protect
-// the same origin under another. The zone's rules are never read: a deployment's token has no permission for them.
+// zone skips all security settings (workerd, `global_fetch_strictly_public`). So a WAF rule for www.example.com does
+// not protect the same origin at staging.example.com. The zone's rules are never read: a deployment's token has no
+// permission for them.
 
 import { environmentOption, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { coversHost } from "../../../config/deployment/public-routes.ts";
@@ -26,7 +27,10 @@ function routesFor(host: string, { routes, aliases }: Config): Route[] {
     .filter(({ actions }) => !actions?.redirect?.hosts?.from.includes(host));
 }
 
-/** The warning for those of `taken` that are a further name for an origin. `all`: the hosts of this environment's sites. */
+/**
+ * Warns of hosts in `taken` that expose an origin under a further name, which the zone's rules may not cover. `all`:
+ * this environment's site hosts.
+ */
 export function describeOpenHosts(
   taken: readonly string[],
   all: readonly string[],
@@ -44,7 +48,7 @@ export function describeOpenHosts(
     const isClosed = [site, own].some(({ password }) => password && covers(password.hosts, host));
     if (origin === undefined || isClosed) return false;
     const sent = origin.host?.toLowerCase() ?? new URL(origin.url).hostname;
-    // A server that gets the visitor's host has a site for each of production's.
+    // In production, a server that gets the visitor's `Host` is assumed to have a separate site for each host.
     return sent !== host && (!isProduction || (sent !== "client" && isShared(route.origin, host)));
   };
   const open = all.filter((host) => taken.includes(host) && served.get(host)?.some((route) => opens(route, host)));

@@ -14,7 +14,10 @@ import { layersOf } from "../../../config/schema/site-actions.ts";
 import { error, type Finding, warning } from "./deploy-checks.ts";
 import { checkHosts } from "./host-checks.ts";
 
-/** What origin fetches need to bypass the platform's cache, and the dates from which it is the default. */
+/**
+ * The compatibility flags that origin fetches need to bypass the platform's cache, and the date from which each is the
+ * default.
+ */
 const CACHE_FLAGS = [
   { flag: "cache_option_enabled", since: "2024-11-11", severity: "error", without: "every origin fetch would fail" },
   {
@@ -120,7 +123,10 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
   return [...findings, ...[checkImages, checkRates, checkHosts].flatMap((check) => check(settings, config))];
 }
 
-/** Without its binding, a route with `images` would serve only originals. A Worker can have only one such binding. */
+/**
+ * Checks that a route with `images` has its binding, without which it would serve only originals. A Worker can have
+ * only one such binding.
+ */
 function checkImages(settings: PlatformSettings, { routes }: Config): Finding[] {
   const route = routes.find(({ images }) => images !== undefined);
   const present = settings.images?.binding;
@@ -136,7 +142,10 @@ function checkImages(settings: PlatformSettings, { routes }: Config): Finding[] 
   return [{ ...error(`route ${route.name}: images`, detail), remedy }];
 }
 
-/** A binding has numbers of its own, and `RateLimit` in responses names only the route's. */
+/**
+ * Warns if a rate limit and its binding have different numbers. Both apply, but the `RateLimit` header shows only the
+ * configuration's.
+ */
 const checkRates = ({ ratelimits = [] }: PlatformSettings, config: Config): Finding[] =>
   rateLimitsOf(config).flatMap(([place, rateLimit]) => {
     const bound = ratelimits.find((binding) => binding.name === rateLimit?.binding)?.simple;

@@ -4,12 +4,12 @@
 
 import { CONTROL_HOST_VARIABLE, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 
-/** What an environment of wrangler's file gets. */
+/** The settings to write into one environment of wrangler's file. */
 export interface HostSettings {
   readonly routes: readonly PublicRoute[];
-  /** Present if the login has several accounts. */
+  /** The `account_id`. Present only if the login has several accounts. */
   readonly accountId?: string | undefined;
-  /** Present unless the configuration names the control host. */
+  /** The control host, to be written as a variable. Absent if the configuration names it. */
   readonly controlVariable?: string | undefined;
 }
 
@@ -92,7 +92,10 @@ export function tomlWithHosts(whole: string, environment: string | undefined, ho
   return edited && mark + edited;
 }
 
-/** The text with members at the start of the object that `opening` ends with, in the indentation of its first line. */
+/**
+ * Inserts `lines` as the first members of the object whose `{` ends the match of `opening`, indented like its present
+ * first member.
+ */
 function withMembers(text: string, opening: RegExp, lines: readonly string[]): string | undefined {
   const found = opening.exec(text);
   if (found === null) return undefined;

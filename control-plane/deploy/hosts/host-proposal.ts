@@ -29,13 +29,12 @@ const CONTROL_NAMES = 5;
 /** How a host is served today. `unknown`: neither its records nor a request show that. */
 export type HostState = "proxied" | "direct" | "absent" | "unknown";
 
-/** A host of the site. */
 export interface SiteHost {
   readonly host: string;
   readonly state: HostState;
 }
 
-/** What a first deployment would take. */
+/** The routes and the control host that are proposed for a first deployment. */
 export interface HostProposal {
   readonly kind: "proposal";
   readonly routes: readonly PublicRoute[];
@@ -51,8 +50,9 @@ export interface NoProposal {
 }
 
 /**
- * Whether an environment's hosts are still to be chosen. Any route decides them, and `workers_dev = false` without a list
- * leaves them to the dashboard. `init` writes nothing for the main environment, so either setting there is the user's choice.
+ * Whether `deploy` should ask for an environment's hosts. It does not if there is a route, or if `workers_dev = false`
+ * without `routes` leaves them to Cloudflare's dashboard. In the main environment, either setting counts as the user's
+ * choice, because `init` writes neither there.
  */
 export function lacksHosts(settings: PlatformSettings): boolean {
   const { environment, routes, workers_dev } = settings;
@@ -96,7 +96,10 @@ export function controlNames(config: Config, settings: PlatformSettings, zone: s
   return Array.from({ length: CONTROL_NAMES }, (_, index) => `${label}${index === 0 ? "" : `-${index + 1}`}.${zone}`);
 }
 
-/** The state of a host as the account shows it; undefined if only a request can. A wildcard record may serve an origin. */
+/**
+ * How a host is served, according to the account; undefined if only a request can tell. An origin without its own DNS
+ * record may have a wildcard record.
+ */
 export function recordedState(hosts: AccountHosts, host: string, config: Config): HostState | undefined {
   if (hosts.attachments.some((one) => one.kind === "domain" && hostPattern(one) === host)) return "proxied";
   const own = hosts.records.filter(({ name }) => name === host);
@@ -105,8 +108,9 @@ export function recordedState(hosts: AccountHosts, host: string, config: Config)
 }
 
 /**
- * Whether a host whose records cannot be read counts as a new name, and is therefore not requested: resolvers would
- * remember it as missing for half an hour (RFC 2308). An environment gets an unused name, unless it gets the site's own.
+ * Whether a host whose DNS records cannot be read is assumed not to exist yet. Such a host is not requested: resolvers
+ * would remember it as missing for half an hour (RFC 2308). Only a named environment's hosts are assumed new, except
+ * origins, the zone's apex and its `www`.
  */
 export function isPresumedNew(
   hosts: AccountHosts,
@@ -154,7 +158,10 @@ function whyNoSite(
   return state === "absent" && isOrigin(host, config) ? `${host} is an origin, but has no DNS record.` : undefined;
 }
 
-/** A partial zone's DNS is at another provider (Cloudflare's documents, "CNAME setup"). */
+/**
+ * Says who creates a new host's DNS record. A partial zone's DNS is at another provider (Cloudflare's documents, "CNAME
+ * setup").
+ */
 const whoCreates = (hosts: AccountHosts, host: string): string =>
   zoneOf(hosts, host)?.isPartial
     ? `First create its record at your DNS provider: a CNAME to ${host}.cdn.cloudflare.net.`

@@ -7,13 +7,14 @@ import { hostsIn, type NoProposal } from "./host-proposal.ts";
 /** What the person has decided. `unnamed`: the person gave an empty line when asked for a host. */
 export type HostChoice<Proposal> = Proposal | { readonly kind: "declined" | "unnamed" };
 
-/** The proposals and the words around them. */
 export interface HostQuestion<Proposal> {
   /** The hosts to propose first. */
   readonly likely: readonly string[];
-  /** `routed` are those that the person wrote as a route, so they exist. */
+  /**
+   * Makes a proposal for `hosts`. `routed` are those that the person entered as `host/*`, which says that they exist.
+   */
   readonly propose: (hosts: readonly string[], routed: readonly string[]) => Promise<Proposal | NoProposal>;
-  /** Asks for a host while there is no proposal. */
+  /** The prompt for a host, shown while there is no proposal. */
   readonly prompt: string;
 }
 

@@ -29,7 +29,7 @@ import {
 } from "./host-edits.ts";
 import type { HostProposal } from "./host-proposal.ts";
 
-/** The files that were written with the configuration that they now give, or the lines that say what to write by hand. */
+/** The written files and the resulting configuration, or instructions for editing the files by hand. */
 export type WrittenHosts =
   | { readonly kind: "written"; readonly files: readonly string[]; readonly config: Config }
   | { readonly kind: "unwritten"; readonly lines: readonly string[] };

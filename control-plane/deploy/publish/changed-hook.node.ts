@@ -15,7 +15,10 @@ const versionShape = z.object({
   resources: z.object({ bindings: z.array(z.object({ name: z.string(), text: z.unknown().optional() })) }),
 });
 
-/** A deployment, with the digest of its hook and variables if it has a hook. */
+/**
+ * A deployment's configuration and settings. `hook` is the digest of its `fetchOrigin` and variables, if it has that
+ * hook.
+ */
 export interface Hooked {
   readonly config: Config;
   readonly settings: PlatformSettings;

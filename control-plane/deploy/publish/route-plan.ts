@@ -19,15 +19,17 @@ import type { LiveWorker } from "../account/what-is-live.ts";
 
 /** The routes of a deployment's two steps. */
 export interface RoutePlan {
-  /** The site's routes and domains that this run adds. Without any, the upload sets the file's routes. */
+  /**
+   * The site's new routes and domains, which are held back until after the upload. If there are none, the upload sets
+   * the file's routes.
+   */
   readonly held: readonly PublicRoute[];
-  /** Those that the upload sets. */
+  /** The routes that the upload sets. */
   readonly first: readonly WrittenRoute[];
-  /** Those and the held ones. */
+  /** The routes of the second step: `first` and `held`. */
   readonly all: readonly WrittenRoute[];
 }
 
-/** The plan for an account that has `hosts`. */
 export function planRoutes(
   hosts: AccountHosts,
   live: Pick<LiveWorker, "code">,

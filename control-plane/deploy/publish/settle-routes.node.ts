@@ -9,7 +9,10 @@ import type { Output } from "../arrival/check-hosts.node.ts";
 
 const listsRoutes = ({ routes, route }: PlatformSettings): boolean => routes !== undefined || route !== undefined;
 
-/** wrangler's way to keep the routes in the dashboard. */
+/**
+ * Whether the routes are managed in Cloudflare's dashboard. By wrangler's convention, the file then has `workers_dev =
+ * false` and no routes.
+ */
 export const isLeftToDashboard = (settings: PlatformSettings): boolean =>
   !listsRoutes(settings) && settings.workers_dev === false;
 
@@ -39,7 +42,8 @@ export async function settleRoutes(
     if (gap === undefined) output.out(`Removed ${pattern}, which ${fileOf(settings)} does not list.`);
     else errors.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
   }
-  // wrangler has replaced all of a kind that the file lists.
+  // An unread list matters only if the file has no entry of its kind (route or domain). Otherwise wrangler has replaced
+  // that whole list.
   const gap = hosts.gaps.find(({ kind }) => !publicRoutes(settings).some((route) => route.kind === kind));
   if (gap !== undefined && errors.length === 0 && listsRoutes(settings)) {
     const doubt = `A ${gap.kind} that ${fileOf(settings)} no longer lists may still lead to Meridian: Cloudflare did not list the ${gap.kind}s (${gap.detail}).`;

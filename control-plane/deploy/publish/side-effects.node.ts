@@ -1,5 +1,5 @@
-// Finds what `wrangler deploy` would change although nobody has requested it. Without a person to ask, it replaces the
-// DNS record or another Worker's domain for a custom domain (its `publishCustomDomains`). Without routes, it turns the
+// Finds what `wrangler deploy` would change although nobody has requested it. Without a terminal, it lets a custom
+// domain replace a DNS record or another Worker's domain (its `publishCustomDomains`). Without routes, it turns the
 // workers.dev name on (its `getSubdomainValues`). No option prevents either, so `deploy` stops before the upload.
 // Nothing here changes the account.
 
@@ -17,8 +17,8 @@ const changesShape = z.object({
 });
 
 /**
- * Why custom domains that `hosts` says too little about cannot be set unattended; no lines if they can. It requests the
- * preview that wrangler shows to a person, which may need a Worker that exists.
+ * Says why new custom domains are unsafe to set without a terminal; no lines if they are safe. For domains that could
+ * not be checked, it requests the preview that wrangler shows to a person. That may fail unless the Worker exists.
  */
 export async function whyDomainsAreUnsafe(
   { id, call }: Account,

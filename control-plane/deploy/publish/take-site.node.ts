@@ -1,7 +1,8 @@
 // The last step of a deployment: gives Meridian the traffic of hosts that it did not have. The new version is live, and
-// its control host is set up. Invariant: unless the check of these hosts passes, every route that this step has added is
-// removed before anything else is done or printed, or the user is told which one is left.
-// An unexpected status in the rehearsal is only a warning, because the rehearsal skips the zone's rules.
+// its control host is set up. Invariant: unless the check of these hosts passes, every route that this step has added
+// is removed before anything else is done or printed, or the user is told which one is left. First, a rehearsal
+// prefetches the hosts' first pages. An unexpected status there is only a warning, because a prefetch skips the zone's
+// rules.
 
 import {
   environmentOption,
@@ -41,17 +42,16 @@ export interface Taking {
   /** The Worker before this run. */
   readonly before: LiveWorker;
   readonly plan: RoutePlan;
-  /** Those of the held routes. */
+  /** The URLs to check for the held-back routes. */
   readonly targets: readonly HostTarget[];
   readonly expected: ExpectedDeployment;
-  /** Absent if there is no control API that this machine may call. */
+  /** Purges and prefetches through the control API. Absent if this machine cannot call one. */
   readonly rehearsal: Rehearsal | undefined;
   readonly interrupt: AbortSignal;
 }
 
-/** The effects of this step. */
 export interface TakingPorts {
-  /** Without a signal, nothing ends early. */
+  /** Makes requests and pauses, which `signal` can abort. */
   readonly portsFor: (signal?: AbortSignal) => ArrivalPorts;
   /** Makes these the Worker's routes. Some may be set although it fails. */
   readonly setRoutes: (
@@ -66,7 +66,7 @@ export interface Taken extends Arrivals {
   readonly state: readonly string[];
 }
 
-/** The line for held routes that are not set. */
+/** The line which says that the held-back routes are not set. */
 export const asBefore = ({ held }: RoutePlan): string[] =>
   held.length === 0 ? [] : [`Meridian has not taken ${patternsOf(held)}: the site is as before.`];
 
@@ -83,7 +83,8 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
   const obstacles = await obstaclesTo(taking, arrival, output);
   if (interrupt.aborted) return failed([INTERRUPTED], asBefore(plan));
   if (obstacles.length > 0) return failed(obstacles, asBefore(plan));
-  // The way back needs the login at once, and the control host's certificate may have taken minutes.
+  // Renews the login now, so that the routes can be removed without delay. The wait for the control host's certificate
+  // may have taken minutes.
   const [before] = await Promise.all([pagesBefore(targets, taking.expected, arrival), account.renew?.()]);
   const expected = { ...taking.expected, before };
   const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...taking, expected }, arrival)));
@@ -126,7 +127,10 @@ async function withRetries<Result>(
 const whyNoApi = (settings: PlatformSettings, config: Config): string =>
   ingressOf(settings, config).controlHost ? "no control API was reached" : "there is no controlHost";
 
-/** Why the routes must not be added, as far as the account and the purge show that. */
+/**
+ * Purges the new hosts' old pages. Returns the reasons not to add the routes: a host that cannot reach the Worker, or a
+ * failed purge.
+ */
 async function obstaclesTo(
   { config, settings, before, plan, targets, expected, rehearsal, interrupt }: Taking,
   ports: ArrivalPorts,
@@ -137,7 +141,7 @@ async function obstaclesTo(
     return cause ? [`${name}: ${cause}.`] : [];
   });
   if (certain.length > 0) return certain;
-  // Without a route, Meridian has seen none of the site's edits.
+  // Pages cached earlier may be outdated, because Meridian saw none of the site's edits while it had no route.
   if (before.code === "meridian") {
     const isPurged = (cause: string | undefined): boolean => cause === undefined;
     const error = rehearsal
@@ -160,7 +164,10 @@ async function obstaclesTo(
   return [];
 }
 
-/** Has Meridian fetch a host's first page. That does not pass the zone's rules, so a worse status is only a warning. */
+/**
+ * Prefetches a host's first page through Meridian. That skips the zone's rules, so a worse status than before is only a
+ * warning.
+ */
 async function rehearse(
   { name, url }: HostTarget,
   { config, settings, expected, rehearsal }: Taking,
@@ -171,7 +178,8 @@ async function rehearse(
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
   if (settings.hasOwnWorker) return { skipped: "your own code may answer without the origin" };
   const before = statusOf(expected.before?.get(url));
-  // A redirect of the zone or of the configuration may keep visitors from the origin's page. Then only the check compares.
+  // If visitors may be redirected, by the zone or the configuration, the origin's status cannot be compared with
+  // theirs. The later host check still compares.
   const mayRedirect = config.routes.some(({ actions }) => actions?.redirect?.hosts || actions?.redirect?.paths);
   const isComparable = before !== undefined && before < 300 && !mayRedirect;
   const result = await withRetries(
@@ -200,8 +208,8 @@ async function giveBack(
     return removeAttachments(account, settings, hosts, added(hosts));
   };
   await remove();
-  // Cloudflare may still be carrying out the call of an interrupted wrangler, a refusal may be brief, and the login
-  // may have ended during the check.
+  // Removes them a second time: an interrupted wrangler's call may take effect late, a refusal may be brief, and the
+  // login may have expired.
   await pause(PROPAGATION_PAUSE_MILLIS as Millis);
   await account.renew?.();
   const { hosts, refusals } = await remove();

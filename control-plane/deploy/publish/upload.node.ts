@@ -18,7 +18,7 @@ export type UploadResult =
 const deployedShape = z.object({ type: z.literal("deploy"), version_id: z.string(), targets: z.array(z.string()) });
 const failedShape = z.object({ type: z.literal("command-failed"), code: z.unknown().optional() });
 
-/** Deploys to this account. `words` are wrangler's options, and `file` replaces its own. */
+/** Deploys to this account. `words` are wrangler's options, and `file` is used instead of wrangler.toml. */
 export async function upload(
   accountId: string,
   words: readonly string[],
@@ -43,7 +43,7 @@ export async function upload(
   }
 }
 
-/** The user's CI may have requested these records from wrangler too. */
+/** Copies wrangler's output records to the file or folder in which the user's CI expects them, if it has named one. */
 function passOn(output: string): void {
   const { WRANGLER_OUTPUT_FILE_PATH: path, WRANGLER_OUTPUT_FILE_DIRECTORY: folder } = process.env;
   const file = path || (folder && join(folder, `wrangler-output-${Date.now()}.json`));

@@ -44,7 +44,10 @@ export async function watchSecrets(account: Account, settings: PlatformSettings)
   };
 }
 
-/** The same for the Worker that wrangler selects with this `--env`. Throws if wrangler's files cannot be read. */
+/**
+ * Like `watchSecrets`, for the Worker that wrangler selects with this `--env`. Throws if wrangler's files cannot be
+ * read.
+ */
 export async function watchSelected(option: string | undefined): Promise<ApplySecrets> {
   const settings = selectedSettings(option);
   const account = adoptSelection(option) === undefined ? await openAccount(settings) : [];

@@ -1,6 +1,6 @@
-// Finds the secrets that a team's own code reads and that only this machine has. No deployment uploads those files, so the
-// code would get `undefined`, and a comparison with a password would accept that word. The files of every environment
-// count, because all environments run the same code. Only names leave this file.
+// Finds the secrets that a team's own code reads from `.dev.vars` and `.env` files. No deployment uploads those files,
+// so the code would get `undefined`, and might accept "undefined" as a password. The files of every environment count,
+// because all environments run the same code. Only names are returned, never values.
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";

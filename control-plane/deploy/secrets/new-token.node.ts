@@ -3,7 +3,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { TokenRecord } from "../../access/access.ts";
 
-/** A new token and its record. */
 export function makeToken(record: Omit<TokenRecord, "sha256">): {
   readonly token: string;
   readonly record: TokenRecord;

@@ -1,16 +1,22 @@
 // The configuration that a trial runs: the project's own, small enough for the Free plan, and without what belongs to
-// production. Pure. It removes no guard: obstacles.ts refuses a trial that could not keep one.
+// production. Pure. It removes no protection, such as a password: obstacles.ts refuses such a trial instead.
 
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 
-/** Each shard's disk. The Free plan has 5 GB for all objects of the account. */
+/** The size limit of each shard's disk cache. The Free plan has 5 GB for all objects of the account. */
 const DISK_MIB = 128;
 
-/** An idle region costs requests to each of the others. Three still have a majority if one is lost. */
+/**
+ * The usual number of a trial's regions. An idle region costs requests to each of the others, and three still have a
+ * majority if one is lost.
+ */
 const REGION_COUNT = 3;
 const SPREAD: readonly string[] = ["enam", "weur", "apac"];
 
-/** The regions that a rule names. Further ones fill up to the count: those at an origin, and then one for each continent. */
+/**
+ * Chooses a trial's regions: all that `shield`, `residency` or `prefer` name. Up to `REGION_COUNT`, it adds those at an
+ * origin, and then one per continent.
+ */
 function trialRegions({ regions, origins, routes }: ConfigInput | Config): string[] {
   const named = new Set<unknown>([
     ...Object.values(origins).flatMap(({ shield }) => shield ?? []),

@@ -24,7 +24,6 @@ import { deployQuestion, describeNextSteps, describeSiblings, describeTrial, TEM
 import { type TrialUpload, uploadTrial } from "./upload-trial.node.ts";
 import { shopBindings, siblingBindings, trialNames } from "./workers.ts";
 
-/** The project whose trial is wanted. */
 export interface WantedTrial {
   readonly config: Config;
   readonly input: ConfigInput;
@@ -50,14 +49,13 @@ const NEEDS_NAME = "The account has no workers.dev name yet. wrangler asks for o
 const STAGING = "Staging has its own host, secrets and bindings:  npx meridian deploy --env staging";
 const WITHOUT_LOGIN = "Or without a login (experimental):  npx meridian deploy --temporary";
 
-/** Deploys a trial, or reports why not. */
 export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue): Promise<DeployOutcome> {
   const { config, settings, isTemporary } = wanted;
   const stop = (lines: readonly string[], outcome: DeployOutcome = "failed"): DeployOutcome => {
     for (const line of lines) dialogue.err(line);
     return outcome;
   };
-  // wrangler would upload both Workers under that name, which is production's.
+  // wrangler would upload both Workers under the name in that variable, which is production's.
   if (settings.nameVariable !== undefined)
     return stop(
       ["error: a trial needs names of its own. Remove this variable:", ...unsetVariables([settings.nameVariable])],

@@ -1,5 +1,5 @@
-// Finds a project's trial in an account, and deletes it. Invariant: a Worker is deleted only if the account shows the
-// trial's mark on it. One with another name than today's stays if another folder is known to have deployed it.
+// Finds a project's trial in an account, and deletes it. Invariant: only a Worker with `TRIAL_BINDING` is deleted. A
+// trial under the project's earlier name stays if another folder is known to have deployed it.
 
 import { rmSync } from "node:fs";
 import * as z from "zod";
@@ -16,18 +16,21 @@ import { trialNames } from "./workers.ts";
 export interface Inventory {
   /** The name from which a new trial's names are made. */
   readonly project: string;
-  /** The file that remembers the name. Each account and environment has its own. */
+  /** The file that records the trial's name. Each account and environment has its own. */
   readonly recordFile: string;
   readonly record: TrialRecord | undefined;
   /** The trial's Workers that a command may delete. A site comes before its control Worker. */
   readonly own: readonly string[];
   /** The Workers of a trial with another name, which belongs to the project that this one was copied from. */
   readonly spared: readonly string[];
-  /** Those that no trial has made. */
+  /** The Workers that have a trial's name, but are not trials. */
   readonly foreign: readonly string[];
 }
 
-/** The Workers with today's names and with the recorded ones, or the lines that say why they are unknown. */
+/**
+ * Looks up the trial's Workers under the project's present name and its recorded one. Returns error lines if the
+ * account cannot be read.
+ */
 export async function findTrial(
   account: Account,
   settings: PlatformSettings,
@@ -87,7 +90,7 @@ export async function deleteTrial(
   const remaining = new Map<string, string>();
   await account.renew?.();
   for (const name of own) {
-    // The two are bound to each other, which needs `force`.
+    // Deleting needs `force`, because the two Workers are bound to each other.
     const path = `/accounts/${account.id}/workers/services/${name}?force=true`;
     const result = await account.call(path, z.unknown(), "DELETE");
     if (result.kind === "failed") remaining.set(name, `Cloudflare did not delete ${name}: ${result.detail}.`);

@@ -1,6 +1,7 @@
-// Why a project can have no trial. Pure. Invariant: a trial opens nothing that the configuration guards. It has another
-// host than the site, and none of its secrets, private bindings or code. So whatever depends on those refuses the trial,
-// even where it might be harmless: any route for named hosts may keep visitors from a more lenient one.
+// Finds the reasons why a project cannot have a trial. Pure. Invariant: a trial exposes nothing that the configuration
+// protects. It has its own host, and none of the site's secrets, private bindings or code. So any setting that depends
+// on those prevents a trial, even if it might be harmless. For example, a route with `match.hosts` may keep visitors
+// from a more lenient route.
 
 import { originConfigErrors } from "../../../config/deployment/origin-reach.ts";
 import { originKind, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
@@ -15,7 +16,7 @@ const ON_WORKERS_DEV = { routes: [], controlHost: undefined, workersDev: true };
 
 const lacks = (place: string, what: string): string => `${place} needs ${what}, which a trial lacks`;
 
-/** The causes, each with its place; none if a trial is possible. */
+/** The reasons against a trial, each with the setting that causes it; none if a trial is possible. */
 export function obstacles(config: Config, settings: PlatformSettings): string[] {
   return [
     ...(settings.hasOwnWorker ? ["meridian.worker.ts may guard the site, and a trial runs no code of yours"] : []),
@@ -46,7 +47,9 @@ const ofActions = (config: Config): string[] =>
     return Object.entries(needs).flatMap(([action, what]) => (what ? lacks(formatPath([...place, action]), what) : []));
   });
 
-/** On the trial's host, a later route would take the requests of a route for other hosts. */
+/**
+ * Refuses routes with `match.hosts`. They would not match the trial's host, so a later route would take their requests.
+ */
 function ofHosts(routes: readonly Route[]): string[] {
   const limited = routes.filter(({ match }) => match.hosts !== undefined);
   if (limited.length === routes.length) return ["every route has match.hosts, so none would answer on a trial's host"];

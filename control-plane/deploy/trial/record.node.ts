@@ -32,7 +32,10 @@ const recordShape = z.object({
 export const recordFileOf = (state: string, accountId: string, environment = ""): string =>
   join(state, encodeURIComponent(`${PREFIX}${accountId}-${environment}`));
 
-/** A folder keeps its identity when it is moved, and its path when it is restored. A copy has neither. */
+/**
+ * A folder's path and identity (inode and creation time). A move keeps the identity, a restored backup keeps the path,
+ * and a copy has neither.
+ */
 function locate(folder: string): { path: string; identity: string } {
   const { ino, birthtimeNs } = statSync(folder, { bigint: true });
   return { path: realpathSync(folder), identity: `${ino}-${birthtimeNs}` };

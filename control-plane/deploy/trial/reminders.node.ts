@@ -1,5 +1,5 @@
-// Names a trial in the commands that are made for production: `config` and `undeploy`. Without that, `undeploy` would
-// seem to leave nothing public. It changes nothing, and does not load wrangler.
+// Reminds the user of a trial in the output of `config` and `undeploy`, which are made for production. Otherwise
+// `undeploy` would seem to leave nothing public. It changes nothing, and does not load wrangler.
 
 import { recordedTrials } from "./record.node.ts";
 import { trialNames } from "./workers.ts";

@@ -41,7 +41,7 @@ export function deployQuestion(earlier: readonly string[], names: TrialNames): s
   return `${["Deploy the trial", ...losses].join(", and ")}?`;
 }
 
-/** What it means to bind other Workers of the account. */
+/** The warning before a trial is bound to origins that are Workers of the same account. */
 export const describeSiblings = (siblings: readonly ServiceBinding[]): string[] => [
   "Your origin is a Worker of this account, so the trial needs a binding:",
   ...siblings.map(({ binding, service }) => `  services = [{ binding = "${binding}", service = "${service}" }]`),

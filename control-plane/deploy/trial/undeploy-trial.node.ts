@@ -9,7 +9,6 @@ import { deleteTrial, describeDoubt, describeSpared, findTrial } from "./invento
 import { listWorkers } from "./text.node.ts";
 import { trialNames } from "./workers.ts";
 
-/** The trial to delete. */
 export interface UnwantedTrial {
   readonly settings: PlatformSettings;
   readonly isTemporary: boolean;
@@ -33,7 +32,6 @@ const refused = (lines: readonly string[]): TrialRemoval => ({
   lines: [...lines.map((line) => (line === LOG_IN.at(-1) ? WITHOUT_LOGIN : line)), "Nothing was changed."],
 });
 
-/** Deletes the project's trial. */
 export async function undeployTrial({ settings, isTemporary, confirm }: UnwantedTrial): Promise<TrialRemoval> {
   const account = isTemporary ? (existingTemporaryAccount() ?? NO_TEMPORARY_ACCOUNT) : await openAccount(settings);
   if (!("call" in account)) return refused(account);

@@ -1,6 +1,6 @@
 // Builds a trial's two scripts, and uploads them with wrangler from a temporary folder. A binding needs a Worker that
 // exists, and the two are bound to each other. So the control Worker is uploaded first without its binding, and again
-// at the end. That first upload also lets wrangler register the account's workers.dev name, and tells it.
+// at the end. That first upload also lets wrangler register the account's workers.dev name, and reveals that name.
 
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -66,7 +66,7 @@ async function uploadWorker(
   script: string,
   secrets: Readonly<Record<string, string>> = {},
 ): Promise<UploadResult> {
-  // wrangler chooses the login by the folder of its file. A folder inherits the login of its parent.
+  // wrangler chooses the login by its file's folder, and a subfolder inherits its parent's login.
   const folder = mkdtempSync(join(dirname(fileForLogin()), ".meridian-trial-"));
   const file = join(folder, "wrangler.json");
   const common = {

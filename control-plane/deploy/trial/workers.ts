@@ -11,7 +11,7 @@ import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 /** The names of a trial's Workers, or their hosts. */
 export type TrialNames = Readonly<Record<"site" | "control", string>>;
 
-/** The characters of a DNS label. */
+/** The maximum length of a DNS label. */
 const MAX_NAME_LENGTH = 63;
 const CLASSES = { SHARD: "Shard", HUB: "Hub", METER: "Meter" };
 

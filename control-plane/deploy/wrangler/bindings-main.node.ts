@@ -1,6 +1,6 @@
 // The process in which wrangler reads a project's variables and bindings for the local run (local/own-code/).
-// **Decided: it is a process of its own.** wrangler takes over a second to load, and keeps about 200 MB.
-// If wrangler's file is invalid, it sends only the place: an error's text may quote a value.
+// **Decided: it is a process of its own.** wrangler takes over a second to load, and keeps about 200 MB. If wrangler's
+// file is invalid, it sends only the file and line: an error's text may quote a value.
 
 import { join } from "node:path";
 import { getRegistryPath } from "@cloudflare/workers-utils";
@@ -11,7 +11,10 @@ import { wrangler } from "./library.node.ts";
 import { InvalidSettings, readSettings } from "./read-settings.node.ts";
 import { dotenvFiles } from "./wrangler-variables.node.ts";
 
-/** `file` is empty if there is no wrangler file. `.dev.vars` and `.env` are in `folder`. */
+/**
+ * Reads the variables and bindings. `file` is empty if there is no wrangler file. `.dev.vars` and `.env` are in
+ * `folder`.
+ */
 function read(file = "", folder = ""): DeclaredBindings {
   const settings = readSettings(undefined, file);
   const { vars = {}, secrets, compatibility_flags: flags = [] } = settings;
@@ -40,7 +43,10 @@ function read(file = "", folder = ""): DeclaredBindings {
   };
 }
 
-/** The code still gets its variables, and the start names the bindings as missing. */
+/**
+ * Returns undefined if wrangler rejects the bindings. The user's code then still gets its variables, and the local run
+ * reports the bindings as missing.
+ */
 function unlessRefused(make: () => Emulated): Emulated | undefined {
   try {
     return make();
@@ -49,13 +55,16 @@ function unlessRefused(make: () => Emulated): Emulated | undefined {
   }
 }
 
-/** Miniflare's options for the bindings that need no account, no other program and no place before the Worker. */
+/**
+ * Miniflare's options for the bindings that the local run emulates: those that need no account or other program, and do
+ * not run in front of the Worker.
+ */
 const EMULATED = [
   ...["kvNamespaces", "r2Buckets", "d1Databases", "ratelimits", "analyticsEngineDatasets", "durableObjects"],
   ...["serviceBindings", "queueProducers", "queueConsumers", "secretsStoreSecrets"],
 ];
 
-/** As `wrangler dev` makes them, so that both find the same data. */
+/** Sets up the emulated bindings as `wrangler dev` does, so that both use the same data. */
 function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
   // A mistake in one of these would reject all bindings.
   const without = { hyperdrive: [], workflows: [], containers: undefined, assets: undefined, site: undefined };

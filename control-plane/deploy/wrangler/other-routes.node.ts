@@ -18,7 +18,8 @@ export async function withRoutes<Result>(
 ): Promise<Result> {
   const { environment, name } = settings;
   const { rawConfig: raw } = wrangler.experimental_readRawConfig({ config });
-  // Without routes, wrangler would turn workers.dev on. Only its `deploy` takes the name from a variable.
+  // Sets `workers_dev`, which wrangler would turn on without routes. Sets `name`, because only `wrangler deploy` reads
+  // it from a variable.
   const changes = { name, route: undefined, routes, workers_dev: ingressOf(settings, {}).workersDev };
   const changed =
     environment === undefined

@@ -13,8 +13,8 @@ import { selectionFor } from "./wrangler-variables.node.ts";
 
 /**
  * The settings that `wrangler deploy` would use, with `option` as its `--env` or without one. Throws if the file is
- * invalid, or lacks the environment of `option`. If it lacks that of `CLOUDFLARE_ENV`, which may be meant for the
- * site's own Worker, these are the main environment's: `deploy` refuses them, and `doctor` still runs.
+ * invalid, or lacks the environment of `option`. An unknown `CLOUDFLARE_ENV` may be meant for the site's own Worker, so
+ * it gives the main environment's settings. `deploy` then refuses, and `doctor` still runs.
  */
 export function selectedSettings(option: string | undefined): PlatformSettings {
   const { environment, named, variables } = selectionFor(option);
@@ -62,7 +62,7 @@ export function readSettings(environment: string | undefined, config: string = w
       try {
         return [read(name)];
       } catch {
-        // An invalid environment cannot be deployed, and must not keep another from it.
+        // An invalid environment must not prevent the deployment of another.
         return [];
       }
     });
@@ -90,7 +90,10 @@ export class InvalidSettings extends Error {
   }
 }
 
-/** wrangler keeps the line of a syntax error out of its message. For a wrong setting, it quotes only the name. */
+/**
+ * Calls `read`, and adds the file and line to its error. wrangler's message has no line, so a wrong setting is found by
+ * its name.
+ */
 function withPlaceOfError<Read>(file: string, read: () => Read): Read {
   try {
     return read();

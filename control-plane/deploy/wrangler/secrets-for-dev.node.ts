@@ -1,6 +1,6 @@
-// Gives `wrangler dev` Meridian's two secrets without writing a file of the user's, and leaves those that the user has
-// set. They go into wrangler's environment. It ignores that beside a `.dev.vars` or without `secrets.required`, and only
-// then they become options, which other users of the machine can see.
+// Gives `wrangler dev` Meridian's two secrets, unless the user has set them, without writing to the user's files. They
+// are passed as environment variables. wrangler ignores those if there is a `.dev.vars` or no `secrets.required`. Only
+// then are they passed as options, which other users of the machine can see.
 
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -11,7 +11,7 @@ import { wrangler } from "./library.node.ts";
 import { selectedSettings } from "./read-settings.node.ts";
 import { dotenvFiles, readDotenv } from "./wrangler-variables.node.ts";
 
-/** Adds them to this process's environment, and returns wrangler's further options. `option`: its `--env`. */
+/** Adds the secrets to this process's environment, and returns further options for wrangler. `option`: its `--env`. */
 export async function secretsForDev(option: string | undefined, say: (text: string) => void): Promise<string[]> {
   const file = wranglerFile();
   const folder = dirname(file);
@@ -27,7 +27,7 @@ export async function secretsForDev(option: string | undefined, say: (text: stri
   const list = secrets && { required: [...(secrets.required ?? [])] };
   const lacking = () =>
     own.filter(([name]) => !(name in wrangler.unstable_getVarsForDev(file, undefined, {}, environment, true, list)));
-  // This also tells the build that it need not write them.
+  // Tells the build that it need not write the secrets to a file.
   process.env.MERIDIAN_DEV_SECRETS = "given";
   for (const [name, value] of lacking()) process.env[name] ??= value;
   return lacking().flatMap(([name]) => ["--var", `${name}:${process.env[name]}`]);

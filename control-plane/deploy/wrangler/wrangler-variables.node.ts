@@ -28,11 +28,11 @@ type Variables = Readonly<Record<string, string>>;
 
 /** What wrangler would act on. */
 export interface Selection {
-  /** Absent for the main environment. */
+  /** The selected environment; undefined for the main one. */
   readonly environment: string | undefined;
   /** The environment that `CLOUDFLARE_ENV` names. `--env` overrules it. */
   readonly named: string | undefined;
-  /** The selecting variables, from the process and the files. */
+  /** The values of the `SELECTING` variables, from the process and the `.env` files. */
   readonly variables: Variables;
   /** The variables that would have other values with `--env`, if `CLOUDFLARE_ENV` has chosen the environment. */
   readonly ambiguous: readonly string[];
@@ -44,7 +44,8 @@ export const dotenvFiles = (environment?: string): string[] =>
 
 /** The variables of these files. With `names`, only those, and the process's own values come first. */
 export function readDotenv(folder: string, files: readonly string[], names?: readonly string[]): Variables {
-  // These two switches concern only `wrangler dev`, whose reader this is.
+  // The reader below is that of `wrangler dev`. The user's values of these two switches are meant only for that
+  // command.
   const own = process.env;
   process.env = { ...own, CLOUDFLARE_LOAD_DEV_VARS_FROM_DOT_ENV: "true", CLOUDFLARE_INCLUDE_PROCESS_ENV: "false" };
   try {
@@ -56,7 +57,7 @@ export function readDotenv(folder: string, files: readonly string[], names?: rea
   }
 }
 
-/** `option`: the value of `--env`, which is empty for the main environment. */
+/** Finds what wrangler would act on. `option`: the value of `--env`, which is empty for the main environment. */
 export function selectionFor(option: string | undefined, folder: string = PROJECT.folder): Selection {
   const named = readDotenv(folder, dotenvFiles(), ["CLOUDFLARE_ENV"]).CLOUDFLARE_ENV || undefined;
   const environment = (option ?? named) || undefined;
@@ -66,8 +67,9 @@ export function selectionFor(option: string | undefined, folder: string = PROJEC
 }
 
 /**
- * Gives this process the selecting variables, as wrangler does with its own. Returns the reason instead if the variable
- * and the option for one environment would select different things: the commands that `deploy` prints use the option.
+ * Copies the `SELECTING` variables from the `.env` files into this process, as wrangler does. Returns an error instead
+ * if `CLOUDFLARE_ENV=NAME` and `--env NAME` would give different values, because the commands that `deploy` prints use
+ * `--env`.
  */
 export function adoptSelection(
   option: string | undefined,
