@@ -9,12 +9,12 @@ import { adviceOn } from "./advice.ts";
 import { siteFetcherOf } from "./look.node.ts";
 import { survey } from "./survey.ts";
 
-/** How long the look of `up --origin` may delay the start. */
+/** How long `up --origin` may inspect the site before it starts. */
 const START_LOOK_MILLIS = 10_000;
 
 /** A configuration for one run, and what to tell the user about it. */
 export interface AdaptedExample {
-  /** Absent if the site could not be looked at. */
+  /** Absent if the site could not be inspected. */
   readonly config?: Config;
   readonly notices: readonly string[];
 }

@@ -1,5 +1,5 @@
 // Chooses the lifetime of the route for files. A path does not prove a file: `/chart.js` may be JSON, and `/code.png` a
-// captcha. So the route gets only settings that the cache applies by each response, and never `edgeSeconds`.
+// captcha. So the route gets only TTL settings that check each response first, and never `edgeSeconds`.
 
 import { isAsset } from "../../edge/http/freshness.ts";
 import { isFile } from "../site/page-links.ts";
@@ -7,7 +7,7 @@ import { headersOf } from "../site/response.ts";
 import { guessedSeconds, isPrivate, ownSeconds, saysHowLong } from "./lifetimes.ts";
 import type { Seen } from "./seen.ts";
 
-/** The comment on a route with each setting. */
+/** The comment that `init` writes above the route, for each TTL setting. */
 export const FILE_NOTES = {
   assetSeconds:
     "Static files without a TTL, or with max-age=0, are shared for five minutes. One that a program picks for each visitor needs Cache-Control: private. If you purge after each change, raise assetSeconds.",
@@ -16,8 +16,8 @@ export const FILE_NOTES = {
 } as const;
 
 /**
- * The setting, if files need one. `assetSeconds` overrules `max-age=0`, so it needs the owner's answer. It would give no
- * hits to a site whose files have no validators.
+ * The TTL setting for the route for files, if they need one. `assetSeconds` overrules `max-age=0`, so it needs the
+ * owner's consent. It is not used if the files have no validators, since it would give them no hits.
  */
 export function fileSettingFor(
   seen: readonly Seen[],
@@ -26,7 +26,8 @@ export function fileSettingFor(
   const assets = seen.filter((one) => one.status === 200 && isFile(one.path) && isAsset(headersOf(one)));
   const isRechecked = (one: Seen): boolean => ownSeconds(one) === 0 && !isPrivate(one);
   if (cachePages && assets.length > 0 && (hasSilentFiles || assets.some(isRechecked))) return "assetSeconds";
-  // Files with a date are cached without a setting. Beside them, one without validators is probably generated.
+  // Files with `Last-Modified` are cached without a setting. On a site that has those, a file without validators is
+  // probably generated.
   const isDated = (one: Seen): boolean => one.headers["last-modified"] !== undefined;
   const hasDates = assets.some(isDated) || seen.some((one) => one.status === 200 && guessedSeconds(one) !== undefined);
   const needsNone = hasDates && assets.every((one) => isDated(one) || saysHowLong(one));

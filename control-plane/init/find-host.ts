@@ -1,13 +1,13 @@
-// Finds the `Host` with which a server serves its site, by trying. Meridian rewrites headers but not bodies, so the
-// right one gives a page whose links do not lead past the CDN. The server's own name is preferred: it needs no setting,
-// and can always be deployed. Other names come from the server's redirects and from WordPress's link to its API.
+// Finds the `Host` with which a server serves its site, by trying. Meridian does not rewrite bodies, so with the wrong
+// `Host`, the page's links would bypass the CDN. The server's own name is preferred: it needs no setting, and can
+// always be deployed. Other names come from the server's redirects and from WordPress's link to its API.
 
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { resolved } from "../site/response.ts";
 import { type FetchSite, mentions, redirectOf, type Seen } from "./seen.ts";
 
-/** Files, redirects and hosts that `init` tries. */
+/** The most files, redirects or hosts that `init` tries in one step. */
 export const LOOKED_AT = 5;
 
 /** A first page, the redirects that led to it, and the `Host` with which they were requested. */
@@ -31,7 +31,8 @@ async function visit(fetchSite: FetchSite, start: URL, host: string): Promise<Fi
   while (redirects.length < LOOKED_AT) {
     const next = redirectOf(page, site.origin);
     if (next === undefined || !own.includes(next.host)) break;
-    // A site behind a proxy names its public scheme. It requires that scheme only if nothing else changes.
+    // A site behind a proxy redirects with its public scheme, which is ignored. But a redirect that changes only the
+    // scheme would loop.
     if (next.protocol !== site.protocol && next.pathname + next.search === page.path) break;
     redirects.push(page);
     page = await fetchSite(next.pathname + next.search, { host });
@@ -65,9 +66,9 @@ function suggestedHost({ host, page }: FirstPage, start: URL): string | undefine
 }
 
 /**
- * Whether the visit `next`, with a suggested host, is to the site of `last`. A redirect to another path at another host
- * may lead to another site, such as a login service, and a server may respond for any name. The same site repeats the
- * redirect under its own name, which is one of this machine or appears in its page.
+ * Whether `next`, a visit with a suggested host, reached the same site as `last`. A redirect to another host and path
+ * may lead elsewhere, such as to a login service, and a server may respond for any name. So the site must repeat that
+ * redirect under the new host, and the host must be local or appear in its page.
  */
 function isSameSite(last: FirstPage, next: FirstPage, { protocol }: URL): boolean {
   const site = `${protocol}//${last.host}`;

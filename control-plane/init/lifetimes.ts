@@ -1,4 +1,5 @@
-// What the cache's rules make of the lifetimes in a look, and the warning that follows if one is long and nothing purges.
+// Applies the cache's freshness rules to the responses that `init` has seen, and warns of long TTLs that nothing
+// purges.
 
 import { tagsIn } from "../../config/runtime/http/tag-headers.ts";
 import { configSchema, type Route, routeSchema } from "../../config/schema/schema.ts";
@@ -42,16 +43,18 @@ export function ownSeconds(one: Seen): number | undefined {
   return source === "origin" ? freshFor / 1000 : undefined;
 }
 
-/** The seconds that a file gets from its date, without any setting; undefined if it gets no such guess. */
+/**
+ * The heuristic TTL in seconds that a file gets from `Last-Modified`, without any setting; undefined if it gets none.
+ */
 export function guessedSeconds(one: Seen): number | undefined {
   const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);
   return source === "heuristic" ? freshFor / 1000 : undefined;
 }
 
-/** Whether a response has a lifetime, or refuses one. */
+/** Whether the origin gives a response a TTL, or forbids caching it. */
 export const saysHowLong = (one: Seen): boolean => ownSeconds(one) !== undefined;
 
-/** Tags show that the site was prepared for purges. */
+/** Whether a response has cache tags, which show that the site was prepared for purges. */
 const expectsPurges = (one: Seen): boolean => tagsIn(headersOf(one)).length > 0;
 
 /** Whether a site purges what it changes. Ghost does so with a header that Meridian obeys. */

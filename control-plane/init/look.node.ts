@@ -1,4 +1,4 @@
-// The requests of a look at a site: GETs, one after the other, with limits on time and size. All of
+// Sends the requests with which `init` inspects a site: GETs, one after the other, with limits on time and size. All of
 // them go to the address that the user gave, whichever `Host` they have and wherever the site redirects.
 
 import { fetchResponse } from "../site/fetch-response.node.ts";

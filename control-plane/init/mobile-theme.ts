@@ -8,10 +8,13 @@ import { departureFrom, patternOf, wordsOf } from "../site/stable-text.ts";
 import type { FetchSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
-/** A theme is on every page, so the first few are enough. Each costs three requests, and at most five. */
+/** How many pages are compared. A theme is on every page, so a few are enough. Each costs three to five requests. */
 const COMPARED_PAGES = 3;
 
-/** `by-device`: a fill for phones gets their page. `by-browser`: only a real browser's name does. */
+/**
+ * How a site recognizes phones. `by-device`: Meridian's generic `User-Agent` for phones gets the mobile page.
+ * `by-browser`: only a real browser's does.
+ */
 export type MobileTheme = "by-device" | "by-browser";
 
 /** How the site chooses its pages for phones; undefined if they get the same. */

@@ -1,6 +1,7 @@
-// Finds from what a site makes its own addresses, by repeating a request as Meridian would send it. Links decide, because
-// visitors follow them. If they are relative, any other mention of the server's address does: a canonical URL, a feed
-// or a script's setting. A site makes the links in its mails in the same way.
+// Finds out where a site gets the host name in its own URLs, by repeating a request as Meridian would send it. The
+// first page's links decide, because visitors follow them. If they are relative, any other mention of the server's
+// address decides: a canonical URL, a feed or a script's setting. Links in the site's mails get their host in the same
+// way.
 
 import { type FetchFromServer, loginHostOf } from "../site/login-library.ts";
 import { referencesIn, titleOf } from "../site/page-info.ts";
@@ -8,15 +9,14 @@ import { htmlOf, resolved } from "../site/response.ts";
 import { type FetchSite, mentions, type Seen } from "./seen.ts";
 
 /**
- * What the addresses of a site name: nothing (`relative`), the name in `X-Forwarded-Host` (`forwarded`) or in `Host`
- * (`host`), or always one name (`fixed`). `refused`: the site rejects an unknown `X-Forwarded-Host`.
+ * The source of the host in a site's own URLs: none (`relative`), `X-Forwarded-Host` (`forwarded`), `Host` (`host`), or
+ * a constant (`fixed`). `refused`: the site rejects an unknown `X-Forwarded-Host`.
  */
 type Naming = "relative" | "forwarded" | "host" | "fixed" | "refused";
 
-/** How a site names itself. */
 export interface SiteNaming {
   readonly naming: Naming;
-  /** Where that showed: in the first page's links, or elsewhere in a page or feed. */
+  /** Where the site's host name was found: in the first page's links, or elsewhere in a page or feed. */
   readonly namedIn: "links" | "text";
   /** Whether the server gives its first page for the front door's `Host` too. */
   readonly takesDoor: boolean;
@@ -50,7 +50,10 @@ export async function fixedLoginHost(fetchSite: FetchSite, host: string, door: s
   return found === host && host !== door && (await loginHostOf(fetchFromServer, door)) === door ? undefined : found;
 }
 
-/** The naming of the site at `origin`, which gave `seen` for `host`, when its clients request the host `door`. */
+/**
+ * Finds the source of the host in a site's URLs. `seen` are its responses for `host`, and `door` is the front door's
+ * host, which visitors use.
+ */
 export async function namingOf(
   fetchSite: FetchSite,
   { origin, host, door }: { readonly origin: string; readonly host: string; readonly door: string },

@@ -1,9 +1,8 @@
-// The settings of a site's origin: the name under which it is contacted. Meridian does not rewrite bodies, so the site
-// must make its own addresses with the visitor's name. Programs compare a form's `Origin` with `Host`, with
-// `X-Forwarded-Host` or with their base URL, and no GET shows which. So a local server gets the visitor's `Host` if it
-// can: then all of them agree, and nothing is rewritten. Otherwise a warning says what to change in the site, and
-// `init` has to succeed again after that change. Invariant: only evidence makes a setting replace the public name in
-// `Origin`.
+// Chooses the origin's `host` and `originHeader`. Meridian does not rewrite bodies, so the site must build its URLs
+// with the visitor's host. Programs compare a form's `Origin` with `Host`, `X-Forwarded-Host` or their base URL, and no
+// GET shows which. So a local server gets the visitor's `Host` if it accepts that, and then all of them agree.
+// Otherwise a warning says what to change in the site, and `init` must succeed again after that change. Invariant:
+// without evidence, no setting replaces the public name in `Origin`.
 
 import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
@@ -25,7 +24,6 @@ export interface OriginAdvice {
   readonly warnings: readonly string[];
 }
 
-/** The advice on a site's origin. */
 export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice {
   const { origin: url, naming, seen } = survey;
   const [host, originHeader] = [hostFor(survey, site), originHeaderFor(survey, site)];
@@ -76,7 +74,7 @@ const WAGTAIL =
 const VERCEL =
   'Vercel replaces X-Forwarded-Host, so originHeader: "host" sends forms under the site\'s name there, in deployments too. If you give a login the public name as its base URL, set "site", and add that name to serverActions.allowedOrigins.';
 
-/** Django's pages reveal nothing, but it makes the links of its mails from `Host`. */
+/** Whether a site builds its URLs from `Host`. Django does so in its mails, although its pages do not show it. */
 const makesAddressesFromHost = ({ naming, takesDoor }: SiteSurvey, { programs }: Recognized): boolean =>
   naming === "host" || (naming === "relative" && takesDoor && programs.has("Django"));
 
@@ -84,25 +82,29 @@ const makesAddressesFromHost = ({ naming, takesDoor }: SiteSurvey, { programs }:
 const isConfiguredAs = ({ loginHost, seen }: SiteSurvey, host: string): boolean =>
   loginHost === undefined ? seen.some((one) => mentions(one, host)) : loginHost === host;
 
-/** The front door's other name. The local run replaces it in `Origin`, so only a fixed `host` brings it to the site. */
+/**
+ * The front door as `localhost` instead of 127.0.0.1. The local run replaces that name in `Origin`, so the site gets it
+ * only with a fixed `host`.
+ */
 const aliasOf = (door: string): string => door.replace("127.0.0.1", "localhost");
 
-/** The origin's `host`. */
+/** Chooses the origin's `host` setting. */
 function hostFor(survey: SiteSurvey, site: Recognized): string | undefined {
   const { origin, host, door, naming, takesDoor, loginHost } = survey;
   const own = new URL(origin).host;
   if (host !== own) return host;
   if (takesDoor && isConfiguredAs(survey, door)) return "client";
   if (takesDoor && isConfiguredAs(survey, aliasOf(door))) return aliasOf(door);
-  // A site that is configured with its server's address accepts only that, and by default a local run sends it.
+  // A site whose login is configured with the server's own address accepts only that. A local run sends it by default.
   if (loginHost !== undefined && namesOf(origin).includes(loginHost)) return loginHost === own ? undefined : loginHost;
   if (makesAddressesFromHost(survey, site)) return "client";
-  // A deployment cannot send the visitor's Host to every public server, and refuses a local one anyway.
+  // Only a local server gets the visitor's Host without needing it. A deployment cannot send that to every public
+  // server, and refuses a local one anyway.
   const isFree = (naming === "relative" || naming === "forwarded") && isNoPublicName(origin);
   return isFree && takesDoor && !survey.hasOnlyFiles ? "client" : undefined;
 }
 
-/** The origin's `originHeader`. */
+/** Chooses the origin's `originHeader` setting. */
 function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" | "site" | undefined {
   const { host, door, naming, loginHost, seen } = survey;
   if (isConfiguredAs(survey, door)) return host === door ? undefined : "site";
@@ -119,7 +121,10 @@ function loginWarnings({ start, door, loginHost }: SiteSurvey): readonly string[
   ];
 }
 
-/** What only the owner knows about the site's name. It is urgent if the look has seen something that depends on it. */
+/**
+ * Advice on the site's base URL, which only the owner knows. It is urgent if `init` saw a login or form that depends on
+ * it.
+ */
 function openQuestion(
   survey: SiteSurvey,
   site: Recognized,
@@ -131,7 +136,7 @@ function openQuestion(
     return undefined;
   const hasAccounts = seen.some(hasLogin);
   if (origin.host === "client") {
-    // By default a local run names an HTTPS server's scheme in `Origin`.
+    // By default, a local run rewrites `Origin` to `https:` for an HTTPS server.
     const also = survey.origin.startsWith("https:") ? ', and set originHeader: "site"' : "";
     const text = `If the site has a base URL, set it to the public one (here http://${door})${also}. Until then it may refuse logins, and the links in its mails lead past the CDN.`;
     return { text, isUrgent: hasAccounts };
@@ -150,7 +155,7 @@ function openQuestion(
   };
 }
 
-/** What to do about addresses that no setting can lead to the CDN. */
+/** Warnings about the site's own URLs that bypass the CDN, if no setting of Meridian can mend that. */
 function addressWarnings(survey: SiteSurvey, site: Recognized): string[] {
   const { origin, start, host, door, naming, namedIn, seen } = survey;
   if (naming === "refused") {
@@ -162,7 +167,7 @@ function addressWarnings(survey: SiteSurvey, site: Recognized): string[] {
   const isFixed = naming === "fixed" || naming === "host";
   if (isFixed && namedIn === "links") {
     const [, port] = /^(?:localhost|127\.0\.0\.1):(\d+)$/.exec(host) ?? [];
-    // The origin's own port is taken.
+    // Meridian can run at the linked port, unless the origin itself listens there.
     if (port !== undefined && !namesOf(origin).includes(host)) {
       return door.endsWith(`:${port}`)
         ? []
@@ -188,12 +193,12 @@ function baseUrlSetting({ programs, names }: Recognized): string {
   return names.includes("MediaWiki") ? "$wgServer in LocalSettings.php" : "the site's base URL";
 }
 
-/** Whether visitors cannot know the site by its server's address. Any other name may be the public one. */
+/** Whether the origin is an IP address or a local name, and so cannot be the site's public name. */
 function isNoPublicName(origin: string): boolean {
   const { hostname } = new URL(origin);
   return !hostname.includes(".") || isLoopback(hostname) || parseIpAddress(hostname) !== undefined;
 }
 
-/** Cloudflare's own cache has another note. */
+/** Whether a response came from another cache. Cloudflare's own cache is reported separately. */
 const isFromCache = ({ headers }: Seen): boolean =>
   headers.age !== undefined || /^(?:hit|stale)/i.test(headers["x-cache"] ?? "");

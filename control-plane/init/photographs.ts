@@ -1,15 +1,18 @@
-// Mentions `images` in a comment, if the look at a site has met large photographs. It never writes the setting,
-// because Cloudflare bills transformations, and a deployment needs a binding for them.
+// Mentions `images` in a comment, if `init` has found large photographs. It never writes the setting, because
+// Cloudflare bills transformations, and a deployment needs a binding for them.
 
 import { KiB } from "../../config/runtime/units.ts";
 import { mediaTypeOf, pathOnly } from "../site/response.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { AdvisedRoute } from "./wordpress.ts";
 
-/** A photograph that already fits a page's width is usually smaller. */
+/** A photograph of this size counts as large. One that already fits a page's width is usually smaller. */
 const LARGE_BYTES = 300 * KiB;
 
-/** Without `Content-Length`, the digest of the body begins with the bytes that were read. */
+/**
+ * A response's size. Without `Content-Length`, it is parsed from `body`, which for an image is a digest that starts
+ * with the byte count.
+ */
 const bytesOf = ({ headers, body }: Seen): number => Number.parseInt(headers["content-length"] ?? body, 10);
 
 /** `images` goes by the path's ending, so it would not resize `/_next/image`. */

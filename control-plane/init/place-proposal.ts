@@ -10,7 +10,7 @@ import { signOfCache } from "../../config/runtime/http/sign-of-cache.ts";
 import { type OriginPlace, type PlaceChoice, regionNearest, regionText, shieldFor } from "./place.ts";
 import type { Seen } from "./seen.ts";
 
-/** What can be said about the place without a person. */
+/** A guess at the origin's place, or the reason why there is none. */
 export type PlaceProposal = Exclude<PlaceChoice, { readonly kind: "given" }>;
 
 /** An address of the origin, with the country in the address database. */
@@ -38,7 +38,7 @@ const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp
   ["Meridian", "meridian-request-id"],
   ["a CDN", "server", /cdn|akamai|ddos-guard|netlify|vercel|cloudfront/i],
   ["a CDN", "x-cdn"],
-  // These may run on the server's own machine, but nothing shows that.
+  // A proxy or cache may run on the server's own machine, but nothing shows that.
   ["a proxy", "via"],
   ["a cache", "x-cache"],
   ["a cache", "cache-status"],
@@ -47,7 +47,7 @@ const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp
 /** Countries with servers on two coasts. One point for the country would be wrong for half of them. */
 const TWO_REGIONS: Readonly<Record<string, readonly RegionId[]>> = { US: ["wnam", "enam"], CA: ["wnam", "enam"] };
 
-/** The regions of such a country, as the object of a sentence; undefined for any other. */
+/** The two regions of the US or Canada, as text; undefined for any other country. */
 export const twoRegionsOf = (country: string): string | undefined =>
   TWO_REGIONS[country]?.map(regionText).join(" and ");
 
@@ -84,7 +84,7 @@ function proxyIn(seen: readonly Pick<Seen, "headers">[]): string | undefined {
     : undefined;
 }
 
-/** A region's name only if it selects the same shield as the point. */
+/** The nearest region's name if it is close and selects the same shield as the point; otherwise the point itself. */
 function placeAt(point: Coordinates): OriginPlace {
   const region = regionNearest(point, REGION_IDS);
   const isNear = greatCircle(point, REGIONS[region].place) <= NAMED_KILOMETRES;

@@ -1,4 +1,4 @@
-// The responses of `init`'s look at a site, each with the path that it was requested for.
+// The responses that `init` saw when it inspected a site, each with its request's path.
 
 import { someOf } from "../../config/runtime/text/wording.ts";
 import { hostsIn, mediaTypeOf, redirectTarget, type SeenResponse } from "../site/response.ts";
@@ -7,9 +7,12 @@ import type { ZoneSign } from "../site/zone-signs.ts";
 /** One response of the site, to a guest without cookies. */
 export interface Seen extends SeenResponse {
   readonly path: string;
-  /** What Cloudflare has done to it. The age and the lifetime that Cloudflare's cache has added are not in `headers`. */
+  /**
+   * Signs that a Cloudflare zone has changed the response. `headers` omits the age and TTL that Cloudflare's cache has
+   * added.
+   */
   readonly zoneSigns?: readonly ZoneSign[];
-  /** If it sets cookies: the `Cookie` header with which that guest came back, and the response to it. */
+  /** If the response sets cookies: the `Cookie` header of a second request, and the response to that. */
   readonly returning?: { readonly cookie: string; readonly response: SeenResponse };
 }
 

@@ -8,12 +8,12 @@ import { headersOf } from "../site/response.ts";
 import type { Seen } from "./seen.ts";
 import type { AdvisedRoute } from "./wordpress.ts";
 
-/** Those of the programs in docs/reference/migration.md. */
+/** The tag headers of the programs in docs/reference/migration.md. */
 const TAG_HEADERS: readonly string[] = ["Purge-Cache-Tags", "Cache-Tags", "X-Cache-Tags", "X-Magento-Tags", "xkey"];
 
 const NOTE = `With tagHeader, a purge by tag finds the site's responses. One with more than ${MAX_TAGS.toLocaleString("en-US")} tags is not cached. The site can send its purges to npx meridian relay (docs/reference/migration.md#setting-up-the-site).`;
 
-/** The routes, with the header in which the site sends tags that would go unread. */
+/** Sets `tagHeader` on the cached routes, if the site sends its tags in one of `TAG_HEADERS`. */
 export function withTagHeader(routes: readonly AdvisedRoute[], seen: readonly Seen[]): readonly AdvisedRoute[] {
   const untagged = seen.filter((one) => tagsIn(headersOf(one)).length === 0);
   const tagHeader = TAG_HEADERS.find((name) => untagged.some(({ headers }) => headers[name.toLowerCase()]));

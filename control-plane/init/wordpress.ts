@@ -31,7 +31,7 @@ export function wordPressFolders({ seen: [page], host }: SiteSurvey): string[] {
     if (named !== host && named !== api?.host) return [];
     const isEntry = searchParams.has("rest_route") || pathname.endsWith("/xmlrpc.php");
     const folder = isEntry ? pathname.replace(/\/[^/]*$/, "") : wordPressFolderOf(pathname);
-    // The site's text must be a path like a person's.
+    // The folder comes from the site's page, so it is validated like a path that a person enters.
     const parsed = folder === undefined ? undefined : parseEditors(folder || "/");
     return parsed?.kind === "paths" ? parsed.paths.slice(0, 1).map((path) => path.replace(/\/$/, "")) : [];
   });
