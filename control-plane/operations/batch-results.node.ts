@@ -1,4 +1,4 @@
-// One result for the batches of a long list. It claims no more than the least advanced receipt.
+// Combines the results of a long purge list's batches. The combined state is that of the least advanced receipt.
 
 import { fieldsOf, type ScopeFields } from "../lists/batches.ts";
 import type { ApiDryRun, ApiReceipt } from "./send-purge.node.ts";

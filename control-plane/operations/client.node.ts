@@ -52,13 +52,16 @@ export interface CallOptions<Value> {
 const lookUp: LookupFunction = (hostname, options, callback) =>
   lookup(/\.localhost$/i.test(hostname) ? "localhost" : hostname, options, callback);
 
-/** The variables with a service token of Cloudflare Access. It has no options, which other users could read. */
+/**
+ * The environment variables for a service token of Cloudflare Access. There are no such command-line options, because
+ * other users could read those.
+ */
 export const ACCESS_VARIABLES: ServiceTokenNames = {
   clientId: "MERIDIAN_ACCESS_CLIENT_ID",
   clientSecret: "MERIDIAN_ACCESS_CLIENT_SECRET",
 };
 
-/** The transport has the timeouts for responses. */
+/** Turns undici's response timeouts off, because each call has its own. */
 const TIMEOUTS = { keepAliveTimeout: 1000, headersTimeout: 0, bodyTimeout: 0 };
 
 function agentFor(proxy: URL | undefined): Dispatcher {

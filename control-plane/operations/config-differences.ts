@@ -54,7 +54,9 @@ function* compare(path: string, from: unknown, to: unknown): Iterable<Difference
   }
 }
 
-/** Of a long list: the items that are gone or new, by their positions, and the first of the others that has moved. */
+/**
+ * Compares two long lists. Yields the removed and added items with their positions, and the first item that has moved.
+ */
 function* compareItems(path: string, from: readonly unknown[], to: readonly unknown[]): Iterable<Difference> {
   const [earlier, later] = [itemsOf(from), itemsOf(to)];
   for (const [key, position] of earlier)
@@ -67,7 +69,7 @@ function* compareItems(path: string, from: readonly unknown[], to: readonly unkn
   if (was !== undefined && is !== undefined) yield { path: `order of ${path}`, from: from[was[1]], to: to[is[1]] };
 }
 
-/** The position of each item, by its text and how often that came before. */
+/** Maps each item to its position. The key is the item's JSON with a count, so that duplicates differ. */
 function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   return new Map(
@@ -79,7 +81,7 @@ function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
   );
 }
 
-/** A whole route or origin that is new or gone: only the fields that say something about it. */
+/** Omits the fields with default values from an added or removed route or origin. */
 function withoutDefaults(path: string, value: unknown): unknown {
   const [kind, ...names] = path.split(".");
   if (!isJsonObject(value) || names.length !== 1 || kind === "actions") return value;

@@ -13,7 +13,7 @@ export interface CheckedVersion {
   readonly settings: readonly EarlierDefault[];
 }
 
-/** Routes that a line names. A site may have hundreds. */
+/** The most routes that a line names. A site may have hundreds. */
 const NAMED_ROUTES = 5;
 
 /** Checks the version in use. `known` spares reading it again, because a version never changes. */
@@ -27,7 +27,10 @@ export async function checkVersion(client: ApiClient, known?: CheckedVersion): P
   return content.kind === "failed" ? content : { version, settings: earlierDefaultsIn(content.value) };
 }
 
-/** The notice: what is unsafe, what else differs, and the step. No line if the version has no earlier default. */
+/**
+ * The notice about earlier defaults: the unsafe ones, the others, and the command that updates them. Empty if there are
+ * none.
+ */
 export function earlierDefaultsLines({ version, settings }: CheckedVersion): string[] {
   if (settings.length === 0) return [];
   const written = ({ setting, value }: EarlierDefault): string => `${setting}: ${JSON.stringify(value)}`;

@@ -66,7 +66,7 @@ export const isBadUsage = (failure: CommandFailure, options: object): boolean =>
   (failure.problem.code === "malformed-query" ||
     (failure.problem.code === "invalid-body" && errorsOfInput(failure.problem, options) !== undefined));
 
-/** Whether a failure leaves open that the request arrived. */
+/** Whether the request may have arrived despite this failure. */
 export const maybeSent = (failure: CommandFailure): boolean =>
   failure.kind === "unreachable" && connectionError(failure.code, failure.detail).sent === "perhaps";
 
@@ -121,8 +121,8 @@ function errorsOfInput(problem: z.output<typeof problemSchema>, options: object)
 }
 
 /**
- * The errors in a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
- * unless each error is in a member that has the name of a given option.
+ * Words the API's validation errors by option: `--comment`, not `/comment`. Undefined unless every error belongs to an
+ * option that the user gave.
  */
 function errorsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
   const [, parameter, error = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];

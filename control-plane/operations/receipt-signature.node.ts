@@ -6,12 +6,11 @@ import type { z } from "zod";
 import { canonicalJson } from "../api/purges/canonical-json.ts";
 import type { keySetSchema, receiptSchema } from "../api/schemas.ts";
 
-/** `kid` names the key with which it is signed. */
+/** The result of checking a receipt's signature. `kid` is the signing key's id. */
 export type SignatureCheck =
   | { readonly kind: "signed"; readonly kid: string }
   | { readonly kind: "not-signed"; readonly code: "unknown-key" | "forged"; readonly detail: string };
 
-/** Checks a receipt against these keys. */
 export function checkSignature(
   receipt: z.output<typeof receiptSchema>,
   { keys }: z.output<typeof keySetSchema>,

@@ -13,7 +13,7 @@ const versionSchema = z.object({
   origins: z.record(z.string(), z.object({ replicas: z.array(z.string()).optional() })),
 });
 
-/** Undefined if the version cannot be read. */
+/** Reads each primary origin's replicas from a version; undefined if the version cannot be read. */
 export async function readReplicas(client: ApiClient, id: VersionId): Promise<Replicas | undefined> {
   const result = await client.call(ROUTES.version, { parameters: { id } });
   const origins = result.kind === "response" ? versionSchema.safeParse(result.value).data?.origins : undefined;

@@ -8,9 +8,9 @@ import type { ApiClient, ApiResult, FailedCall } from "./client.node.ts";
 import { differences } from "./config-differences.ts";
 import type { WrittenSettings } from "./written-settings.ts";
 
-/** Longer than a local run's counts are behind. */
+/** The pause between two readings of a local run's request count. It exceeds the delay of that count. */
 const COUNT_MILLIS = 3_000;
-/** The pause between two looks at a change of the configuration. */
+/** The pause between two polls of a rollout's state. */
 const ROLLOUT_PAUSE_MILLIS = 1_000;
 
 /** Whether the version has these settings. Settings without `actions` keep those of the version. */

@@ -22,7 +22,10 @@ interface PrefetchOrder {
 /** What the command has learned from the API's lines. */
 export interface PrefetchReport {
   readonly result: PrefetchResult;
-  /** Hosts in sitemaps whose paths were requested at the sitemap's own host. */
+  /**
+   * Hosts that sitemaps name but this deployment does not serve. Their paths were requested at the sitemap's own host
+   * instead.
+   */
   readonly publicHosts: Set<string>;
   /** URLs that the first request leaves to later ones. */
   deferred: number;
@@ -43,7 +46,7 @@ export async function sendPrefetch(
   const run = new PrefetchRun(parts);
   const report: PrefetchReport = { result: run.result, publicHosts: new Set(), deferred: 0, unread: [] };
   let done = 0;
-  // A visit may be silent for as long as its earlier variants, one more request and its body may take.
+  // The longest silence between two lines: a URL may wait for its earlier variants, then for its own request and body.
   const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + OPERATION_LIMITS.responseMillis;
   for (let part = run.next(); part !== undefined; part = run.next()) {
     const { batch, isLeft } = part;

@@ -1,5 +1,6 @@
-// A run's routes and origins without the defaults that validation has filled in. A version stores these, so that it
-// gets the defaults of whichever release reads it. Pure. Invariant: validating the result gives the run's settings.
+// Strips the defaults that validation has filled in from a local run's routes and origins. A version stores this form,
+// so that it gets the defaults of whichever release reads it. Pure. Invariant: validating the result gives the run's
+// settings.
 
 import { REGION_IDS } from "../../config/runtime/geo/regions.ts";
 import type { JsonMembers } from "../../config/runtime/parse-json.ts";
@@ -13,7 +14,7 @@ import { type Validation, validateStored } from "../../config/schema/validate.ts
 export interface WrittenSettings {
   readonly origins: Readonly<Record<string, unknown>>;
   readonly routes: readonly unknown[];
-  /** Those of the whole site. */
+  /** The actions for the whole site. */
   readonly actions?: Readonly<Record<string, unknown>> | undefined;
 }
 
@@ -22,7 +23,10 @@ type Validated = Pick<Config, "origins" | "routes">;
 const ORIGIN_DEFAULTS = { ...originSchema.parse({ url: "https://any.example" }), url: undefined };
 const ROUTE_DEFAULTS = { ...routeSchema.parse({ name: "any", origin: "any" }), name: undefined, origin: undefined };
 
-/** The settings of `inRun` that the file has written, or that the run has changed. `validated` is the same file. */
+/**
+ * The local run's settings (`inRun`) without defaults: only those that `file` has, or that the run has changed.
+ * `validated` is `file` after validation.
+ */
 export function asWritten(inRun: Validated, file: WrittenSettings, validated: Validated): WrittenSettings {
   const written = upgradeSettings(file).upgraded as WrittenSettings;
   const origins = Object.entries(inRun.origins).map(
@@ -36,7 +40,10 @@ export function asWritten(inRun: Validated, file: WrittenSettings, validated: Va
   return { origins: Object.fromEntries(origins), routes, ...(file.actions && { actions: file.actions }) };
 }
 
-/** One origin or route. The file lacks those that the run has added. */
+/**
+ * Strips the filled-in defaults from one origin or route. `written` and `validated` are absent if the local run has
+ * added it.
+ */
 function withoutFilled(inRun: object, defaults: object, written: unknown = {}, validated: object = {}): JsonMembers {
   const members = Object.entries(inRun).map(([name, value]) => {
     const isIn = (other: object): boolean => JSON.stringify((other as JsonMembers)[name]) === JSON.stringify(value);
@@ -49,8 +56,8 @@ function withoutFilled(inRun: object, defaults: object, written: unknown = {}, v
 export const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
 
 /**
- * The settings with all defaults, and what is wrong with them. Whether they suit the deployment's regions and retention
- * is for the control API.
+ * Validates settings, and fills in their defaults. Only the control API checks them against the deployment's regions
+ * and retention.
  */
 export const checkSettings = ({ origins, routes, actions }: WrittenSettings): Validation =>
   validateStored({ origins, routes, actions, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });

@@ -1,8 +1,8 @@
-// Which purge is due after a version has corrected a route that may have cached personal pages. `config apply` hides
-// those pages by putting its version into the route's cache keys. A deployment takes the version out again, and the
-// rows on disk do not record these settings (edge/http/stored-response.ts). So only a purge keeps the pages away.
-// Invariant: the purge covers every URL of the route. It names no paths, because a prefix needs a host and a port, and
-// misses endings and other spellings.
+// Decides which purge is needed after a version has corrected a route that may have cached personal pages. `config
+// apply` hides those pages by adding its version to the route's cache keys. But a deployment restores the old keys, and
+// stored responses do not record these settings (edge/http/stored-response.ts), so the pages would return. Invariant:
+// the purge covers every URL of the route. It names no paths, because a prefix needs a host and a port, and misses
+// endings and other spellings.
 
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { parseHostScope } from "../../purge/scope.ts";
@@ -47,7 +47,7 @@ function isCorrected(before: Route, after: Route): boolean {
     (after.unknownCookies ?? "compare") !== (before.unknownCookies ?? "compare") ||
     (after.framework !== undefined && after.framework !== before.framework) ||
     hasMore(after.bypassCookies, before.bypassCookies) ||
-    // An ignored cookie makes no request personal, so either direction changes what is stored.
+    // Ignored cookies do not make a request personal, so both adding and removing one change what is stored.
     hasMore(after.ignoreCookies, before.ignoreCookies) ||
     hasMore(before.ignoreCookies, after.ignoreCookies)
   );

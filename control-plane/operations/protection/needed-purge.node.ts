@@ -17,7 +17,7 @@ export interface NeededPurge {
   readonly command: string;
 }
 
-/** Routes that the notice names. A site may have hundreds. */
+/** The most routes that the notice names. A site may have hundreds. */
 const NAMED_ROUTES = 10;
 
 /** Compares the version in use with the one that it has replaced. `api`: the value of `--api`, if the user gave one. */
@@ -27,7 +27,8 @@ export async function findNeededPurge(
   api: string | undefined,
 ): Promise<NeededPurge | undefined> {
   const replaces = state.versions.find(({ id }) => id === state.version)?.replaces ?? COMPILED;
-  // A local run applies a saved file without this notice, so that version may have the correction already.
+  // `up` applies a saved file without this notice. Its version may already have the correction, so the deployed
+  // configuration is compared instead.
   const earlier = isSaved({ ...state, version: replaces }) ? COMPILED : replaces;
   const [applied, replaced, deployed] = await Promise.all(
     [state.version, earlier, COMPILED].map(async (id) => {

@@ -15,7 +15,7 @@ interface Rule {
   readonly spared: readonly string[];
 }
 
-/** Whether `deployed` redirects all of its paths that `applied` redirects. */
+/** Whether `deployed` redirects every path that it serves and that `applied` redirects. */
 export function redirectsPathsOf(deployed: Route, applied: Route): boolean {
   const [own, site] = redirectListsOf(deployed);
   const served = (deployed.match.paths ?? ["*"]).map(normalizePart);

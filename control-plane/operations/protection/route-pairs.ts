@@ -1,7 +1,7 @@
-// Which route of a version and which deployed route can get the same request. Names and positions say nothing about
-// that, so requests are divided into classes that match the same routes, by the patterns of edge/route/match-route.ts.
-// Invariant: no pair that a request can have is left out. A pair that none can have may be included, if only the
-// meaning of two different conditions rules it out.
+// Pairs each deployed route with the routes of an applied version that can get the same request. Names and positions do
+// not show that, so requests are divided into classes that match the same routes (edge/route/match-route.ts).
+// Invariant: no possible pair is left out. An impossible pair may be included, if only the meaning of two different
+// `when` conditions rules it out.
 
 import { normalizePart } from "../../../config/runtime/url/normal-url.ts";
 import { unescapedOnce } from "../../../config/runtime/url/unescaping.ts";
@@ -16,13 +16,19 @@ export interface RoutePair {
 
 /** The routes that match a class of requests: a bit for each of the version's, and then for each deployed one. */
 type RouteSet = bigint;
-/** A list for each route. An absent one matches everything. */
+/** Each route's patterns for paths, hosts or methods. An absent list matches everything. */
 type Patterns = readonly (readonly string[] | undefined)[];
 
-/** Classes that one step may combine, so that a command never hangs. Beyond it, all pairs count as possible. */
+/**
+ * The most combinations of request classes in one step, so that a command never hangs. Beyond that, all pairs of routes
+ * count as possible.
+ */
 const COMBINED_CLASSES = 250_000;
 
-/** The pairs, each once. Requests without a deployed route have none. */
+/**
+ * The distinct pairs of an applied and a deployed route that can get the same request. Requests without a deployed
+ * route are ignored.
+ */
 export function routePairs(applied: readonly Route[], deployed: readonly Route[]): RoutePair[] {
   const selections = (routes: readonly Route[]): string => JSON.stringify(routes.map(({ match }) => match));
   if (selections(applied) === selections(deployed))
@@ -55,7 +61,10 @@ const before = (route: Candidate, all: readonly Candidate[]): Candidate[] => all
 const takesAllOf = (earlier: Candidate, pair: readonly Candidate[]): boolean =>
   pair.some((route) => implies(route?.match.when, earlier?.match.when));
 
-/** The routes of a set up to the first without conditions. If all have conditions, undefined follows them. */
+/**
+ * The routes in `set` that may get a request: all up to the first without `when`. If all have conditions, undefined (no
+ * route) comes last.
+ */
 function candidates(routes: readonly Route[], set: RouteSet): Candidate[] {
   const bits = set.toString(2);
   const matching = routes.filter((_, index) => bits[bits.length - 1 - index] === "1");
@@ -74,13 +83,13 @@ function implies(narrow: Conditions = {}, wide: Conditions = {}): boolean {
 
 type Values = readonly string[] | undefined;
 
-/** An absent list admits every value. */
+/** Whether `all` contains every value of `some`. An absent list stands for all values. */
 function isWithin(some: Values, all: Values): boolean {
   if (all === undefined) return true;
   return some?.every((one) => all.includes(one)) ?? false;
 }
 
-/** The same for each header or cookie that `wide` names. */
+/** Applies `isWithin` to each header or cookie that `wide` names. */
 const areWithin = (narrow: Conditions["fields"] = {}, wide: Conditions["fields"] = {}): boolean =>
   Object.entries(wide).every(([name, all]) => Object.hasOwn(narrow, name) && isWithin(narrow[name], all));
 
@@ -90,7 +99,7 @@ function isPartOf(part: Conditions["share"], whole: Conditions["share"]): boolea
   return whole.from <= part.from && part.to <= whole.to;
 }
 
-/** The classes by path, host and method; undefined if there are too many. */
+/** The sets of routes that one request can match by path, host and method; undefined if there are too many. */
 function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
   const paths = routes.map(({ match }) => match.paths?.map(normalizePart));
   const hosts = routes.map(({ match }) => match.hosts);
@@ -106,8 +115,8 @@ function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
 }
 
 /**
- * The classes of all texts that begin with `start`. Unless a pattern names a text exactly, its longest listed beginning
- * and its longest listed ending determine its routes.
+ * The sets of routes that a path, host or method can match, if it begins with `start`. Unless a pattern names it
+ * exactly, its longest matching prefix and suffix patterns determine its set.
  */
 function classesOf(patterns: Patterns, start: string): RouteSet[] | undefined {
   const sets = new Map<string, RouteSet>();

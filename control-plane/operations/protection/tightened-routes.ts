@@ -1,7 +1,7 @@
-// Whether the deployed configuration could let a request through that a version refuses, restricts or sends elsewhere.
-// A new isolate begins with the deployed one, and keeps it while it reaches no region (docs/reference/operating.md).
-// **Decided: in doubt, a change is a tightening.** Settings that only decide what is cached never are, because nothing
-// is stored under a replaced version.
+// Finds routes on which an applied version is stricter than the deployed configuration: it refuses, restricts or
+// diverts requests that the deployed one lets through. That matters because a new isolate starts with the deployed
+// configuration, and keeps it while it reaches no region (docs/reference/operating.md). **Decided: in doubt, a change
+// is a tightening.** Caching settings never are, because nothing is stored under a replaced version.
 
 import { networkSet } from "../../../config/runtime/geo/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
@@ -13,7 +13,10 @@ import { routePairs } from "./route-pairs.ts";
 /** A route that is stricter in the version. */
 export interface TightenedRoute {
   readonly name: string;
-  /** The stricter settings. `match`: the version has no route for some requests of this deployed one. */
+  /**
+   * The names of the stricter settings. `match` means that the version has no route for some requests that this
+   * deployed route serves.
+   */
   readonly settings: readonly string[];
 }
 
@@ -68,7 +71,10 @@ const stricterSettings = (applied: RouteRules, deployed: RouteRules): string[] =
     layers(applied).every((one) => layers(deployed).some((other) => isEnforced(one, other))) ? [] : setting,
   );
 
-/** The rules with the site's guards, and with the route's own: a request must pass both. */
+/**
+ * A route's rules twice: with the site's `access`, `rateLimit` and `waitingRoom`, and with the route's own. A request
+ * must pass both.
+ */
 const layers = (rules: RouteRules): RouteRules[] =>
   rules.actionsFrom === undefined
     ? [rules]
@@ -87,7 +93,7 @@ type Guard = keyof Actions | ServerList | "origin" | "residency" | "whenCutOff" 
 
 const STRICTNESS: Readonly<Record<Route["whenCutOff"], number>> = { serve: 0, revalidate: 1, refuse: 2 };
 
-/** Whether the deployed route is at least as strict. The compiler demands a decision about each new action. */
+/** For each setting, whether the deployed route is at least as strict. The type forces an entry for each new action. */
 const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteRules) => boolean>> = {
   access: ({ access: { allow, deny } = {} }, { access: deployed = {} }) =>
     areAmong(deny, deployed.deny) && (!allow || (deployed.allow !== undefined && areAmong(deployed.allow, allow))),
@@ -149,7 +155,7 @@ const areAmong = (some: ClientList, all: ClientList): boolean =>
   isSubset(some?.countries, all?.countries) &&
   (some?.addresses === undefined || networkSet(all?.addresses ?? []).covers(networkSet(some.addresses)));
 
-/** Neither the burst nor the lasting rate may be higher. */
+/** Whether the deployed rate limit is at least as strict, both in its burst and in its sustained rate. */
 function enforcesRate({ rateLimit: limit }: RouteRules, { rateLimit: deployed }: RouteRules): boolean {
   if (!limit || !deployed) return !limit;
   return (
@@ -159,7 +165,10 @@ function enforcesRate({ rateLimit: limit }: RouteRules, { rateLimit: deployed }:
   );
 }
 
-/** A signature allows only GET and HEAD, unless its route lists other methods. */
+/**
+ * Whether the deployed route demands signatures at least as strictly. A signature allows only GET and HEAD, unless its
+ * route lists other methods.
+ */
 function enforcesSignature({ signed, match }: RouteRules, deployed: RouteRules): boolean {
   if (!signed || !deployed.signed) return !signed;
   return (
@@ -178,7 +187,10 @@ function enforcesToken({ jwt }: RouteRules, { jwt: deployed }: RouteRules): bool
   );
 }
 
-/** Without `cors`, the origin's own headers apply, which may allow more or less. */
+/**
+ * Whether the deployed `cors` is at least as strict. Without `cors`, the origin's own headers apply, which may allow
+ * more or less.
+ */
 function enforcesCors({ cors }: RouteRules, { cors: deployed }: RouteRules): boolean {
   if (!cors || !deployed) return cors === deployed;
   return (
@@ -190,7 +202,10 @@ function enforcesCors({ cors }: RouteRules, { cors: deployed }: RouteRules): boo
   );
 }
 
-/** A redirect keeps a request from the origin, wherever it leads. */
+/**
+ * Whether the deployed route redirects every request that the applied one does. Targets do not matter: any redirect
+ * keeps a request from the origin.
+ */
 function enforcesRedirects(applied: RouteRules, deployed: RouteRules): boolean {
   const { https, hosts } = applied.redirect ?? {};
   if (https && !deployed.redirect?.https) return false;

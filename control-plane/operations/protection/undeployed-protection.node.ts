@@ -1,6 +1,6 @@
-// Compares a version with the deployed configuration, and words the notice of `config`, `status` and `doctor`. It reads
-// both from the control API, because the file on this machine may be neither. A deployment of other routes ends the
-// version, and so the notice. The notice never changes an exit code.
+// Words the notice of `config`, `status` and `doctor` that an applied version is stricter than the deployed
+// configuration. Both are read from the control API, because the local file may match neither. Deploying other routes
+// ends the version, and so the notice. The notice never changes an exit code.
 
 import { someOf } from "../../../config/runtime/text/wording.ts";
 import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/runtime/version.ts";
@@ -16,7 +16,7 @@ export type UndeployedProtection =
 
 export type CdnKind = "local-run" | "deployment";
 
-/** Routes that the notice names. A site may have hundreds. */
+/** The most routes that the notice names. A site may have hundreds. */
 const NAMED_ROUTES = 10;
 
 /** Compares a version; undefined if the deployed configuration is at least as strict. */
@@ -25,7 +25,7 @@ export async function findUndeployed(client: ApiClient, version: VersionId): Pro
   const results = await Promise.all(
     [version, COMPILED].map((id) => client.call(ROUTES.version, { parameters: { id } })),
   );
-  // The file of a local run is what a deployment would have.
+  // A version that `up` made from the saved file needs no notice: a deployment would use that same file.
   if (results[0]?.kind === "response" && results[0].value.comment === SAVED_COMMENT) return undefined;
   const [applied, deployed] = results.map((result) =>
     result.kind === "response" ? checkSettings(result.value) : result,
@@ -35,7 +35,7 @@ export async function findUndeployed(client: ApiClient, version: VersionId): Pro
   return routes.length === 0 ? undefined : { kind: "stricter", version, routes };
 }
 
-/** The notice: what was found, why it matters, and the step. */
+/** The notice: what was found, why it matters, and what to do. */
 export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): string[] {
   const base = cdn === "deployment" ? "the deployed configuration" : "the configuration that this run started with";
   const settings = found.kind === "stricter" ? found.routes.flatMap((route) => route.settings) : [];
