@@ -13,15 +13,15 @@ import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 
-/** Enough for 60 MB at one megabit a second. */
+/** Timeout for a download: enough for 60 MB at one megabit a second. */
 const DOWNLOAD_MILLIS = 600_000;
-/** micromamba usually takes seconds. npm follows it, so a slow network still gets a Node. */
+/** Timeout for micromamba, which usually takes seconds. npm is tried next, so a slow network still gets a Node. */
 const MICROMAMBA_MILLIS = 180_000;
-/** The start of micromamba's error names the cause. General advice follows it. */
+/** How many characters of micromamba's error are shown. The cause comes first, and the rest is general advice. */
 const CAUSE_LENGTH = 200;
 /** Node's own builds look here for the system's certificates. */
 const SYSTEM_CERTIFICATES = "/etc/ssl/certs";
-/** The lock's holder touches it every second. After this silence, the holder has been killed. */
+/** A lock that is untouched for this long has lost its holder, which touches it every second. */
 const ABANDONED_MILLIS = 15_000;
 /** A tar archive consists of blocks of this size. */
 const BLOCK_BYTES = 512;
@@ -33,7 +33,10 @@ const remove = (path) => fs.rmSync(path, { recursive: true, force: true, maxRetr
 const runs = (program) => spawnSync(program, ["--version"]).status === 0;
 const ageOf = (path) => Math.abs(Date.now() - (fs.statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Date.now()));
 
-/** Package managers need a shell on Windows. Paths and addresses therefore go into `variables`, never into `line`. */
+/**
+ * Runs a command line in a shell, which package managers need on Windows. So pass paths and addresses in `variables`,
+ * never in `line`.
+ */
 async function run(line, variables = {}) {
   const { stdout } = await promisify(exec)(line, { env: { ...process.env, ...variables }, timeout: DOWNLOAD_MILLIS });
   return stdout.trim();
@@ -147,8 +150,9 @@ async function runMicromamba(prefix) {
 }
 
 /**
- * The installation stays where it was made, because its OpenSSL contains the path of its certificates. So each attempt has
- * its own folder, and only the link marks one as finished. The link also hides the npm and openssl beside the program.
+ * Installs Node with micromamba. The installation cannot be moved, because its OpenSSL contains the path of its
+ * certificates. So each attempt has its own folder, and the link marks the finished one. The link also hides the npm
+ * and openssl beside the program.
  */
 async function fetchFromCondaForge() {
   const parent = dirname(link);
@@ -160,7 +164,8 @@ async function fetchFromCondaForge() {
   process.on("exit", discard);
   await runMicromamba(prefix);
   if (!runs(join(prefix, "bin/node"))) throw new Error("that Node does not run here");
-  // Otherwise `--use-system-ca` and `--use-openssl-ca` would miss a company's own roots.
+  // Links the system's certificates. Otherwise `--use-system-ca` and `--use-openssl-ca` would miss a company's own
+  // roots.
   remove(join(prefix, "ssl/certs"));
   fs.mkdirSync(join(prefix, "ssl"), { recursive: true });
   fs.symlinkSync(SYSTEM_CERTIFICATES, join(prefix, "ssl/certs"));

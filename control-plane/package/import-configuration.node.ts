@@ -34,7 +34,7 @@ const isJson = (file: string): boolean => /\.json$/i.test(file);
 export const isOwnSource = (file: string): boolean =>
   /\.(?:[cm]?[jt]sx?|json)$/i.test(file) && !/[\\/]node_modules[\\/]/.test(file);
 
-/** The text of such a file. Throws `UnreadableSource`. */
+/** Reads one of the user's source or JSON files. Throws `UnreadableSource`. */
 export function sourceOf(file: string): string {
   const read = readText(file);
   if (read.kind === "unreadable") throw new UnreadableSource(read.detail);

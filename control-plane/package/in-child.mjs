@@ -7,13 +7,13 @@ import { pathToFileURL } from "node:url";
 const FORWARD_MILLIS = 1000;
 
 // The parent forwards every signal, because `kill PID` reaches only the parent. Ctrl-C reaches both processes, and so
-// arrives here twice. `up` would take the copy for a second Ctrl-C, and exit without its cleanup.
+// arrives here twice. `up` would take the duplicate for a second Ctrl-C, and exit without its cleanup.
 const ignore = () => undefined;
 const [emit, kill, listeners] = [process.emit, process.kill, process.listeners].map((method) => method.bind(process));
 process.emit = (event, ...details) => {
   if (["SIGINT", "SIGTERM", "SIGHUP"].includes(event)) {
     if (listeners(event).includes(ignore)) return true;
-    // Without a listener, the copy would end a module that listens only once.
+    // Without a listener, the duplicate signal would end a module that listens only once.
     process.on(event, ignore);
     setTimeout(() => process.off(event, ignore), FORWARD_MILLIS).unref();
   }

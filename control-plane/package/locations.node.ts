@@ -67,7 +67,7 @@ export const PROJECT = {
   folder,
   configuration: configurationIn(configurationFolder) ?? join(configurationFolder, CONFIGURATION),
   state: join(folder, ".meridian"),
-  /** For what is built. A site's own `dist` is not ours to write to. */
+  /** The folder for build output. A site's own `dist` is never written to. */
   output: join(folder, IS_CLONE ? "dist" : ".meridian"),
 } as const;
 
@@ -80,7 +80,10 @@ export const CONFIG_NAME: string = shown(PROJECT.configuration);
 /** Like `packageFile`, by a path that stays valid after an upgrade. */
 export const installedFile = (path: string): string => join(installedAt ?? PACKAGE, path);
 
-/** A message in which the paths of Meridian's documents lead to them from the project's folder. Other paths stay. */
+/**
+ * Rewrites the paths of Meridian's documents in a message, such as `docs/guide/faq.md`, so that they work from the
+ * project's folder.
+ */
 export const withDocumentPaths = (text: string): string =>
   text.replaceAll(/(?<=[\s(])(?:config|control-plane|docs|edge|origin)\/[\w/-]+\.(?:md|json)\b/g, (path) =>
     existsSync(packageFile(path)) ? shown(installedFile(path)) : path,
