@@ -1,7 +1,7 @@
-// The tokens that were created at run time, as the nearest hub lists them. A list is used for a second, counted from
-// before it was requested: so a revocation holds in every isolate a second after the hubs know it, and an attacker who
-// guesses tokens costs a hub one request a second. Without a response from a hub that may know every revocation, no
-// such token is accepted; the deployment's own are.
+// Caches the nearest hub's list of the tokens that were created at run time. The list is used for a second from when it
+// was requested. So a revocation takes effect in every isolate a second after the hubs know it, and an attacker who
+// guesses tokens costs a hub one request a second. If no hub is up to date with revocations, only the tokens in
+// API_TOKENS are accepted.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";
@@ -31,14 +31,14 @@ export class CreatedTokens {
     return response;
   }
 
-  /** Whether a token that was admitted earlier still is: a response that takes minutes ends with its token. */
+  /** Whether an admitted token is still valid. A streamed response must end when its token expires or is revoked. */
   async isValid(ports: ControlPorts, { id }: TokenRecord): Promise<boolean> {
     if (id === undefined) return true;
     const listed = await this.read(ports);
     return listed.kind === "tokens" && listed.tokens.some((one) => one.id === id && ports.now() < one.expiresAt);
   }
 
-  /** A token was created or revoked through this isolate. */
+  /** Drops the cached list, so that the next `read` queries a hub. */
   forget(): void {
     this.#last = undefined;
   }

@@ -1,5 +1,5 @@
-// Finds the tokens that purge and will soon expire. A CMS or plugin rarely reports that its token is refused, so edited
-// pages would stay old unnoticed. A limited token learns only of tokens within its own limits.
+// Finds the tokens that may purge and will soon expire. A CMS or plugin rarely reports that its token is refused, so
+// edited pages would stay old unnoticed. A limited token learns only of tokens within its own limits.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { instant, millis } from "../../../config/runtime/units.ts";
@@ -17,11 +17,14 @@ const WARNING_MILLIS = 30 * DAY_MILLIS;
 /** A token with at most this lifetime was made for one job, and is meant to expire. The minute allows for clock skew. */
 const MAX_TEMPORARY_MILLIS = DAY_MILLIS + 60_000;
 
-/** The members of `GET /v1/regions` about expiry. Each is undefined if it is empty, or if no hub responds in time. */
+/**
+ * Lists expiring webhooks and tokens for `GET /v1/regions`. A list is undefined if it is empty, or if no hub responds
+ * in time.
+ */
 export async function expiringFor(ports: ControlPorts, reader: TokenRecord) {
   const timeout = ports.deadline(millis(LIMITS.gatherTimeoutMillis));
   const late = new Promise<undefined>((resolve) => timeout.addEventListener("abort", () => resolve(undefined)));
-  // Not through `CreatedTokens`: it would keep this list, and refuse a token that is created in the next second.
+  // `CreatedTokens` is bypassed: it would cache this list, and so refuse a token that is created in the next second.
   const listed = await Promise.race([callHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" }), late]);
   const expiring = (listed?.kind === "response" ? listed.body.tokens : [])
     .filter((token) => purges(token) && !token.replaced && !isTemporary(token))

@@ -1,8 +1,9 @@
-// Limits the scopes that each token may purge, in addition to its request rate: one request may contain thousands, and
-// every hub and shard stores each. A token has three buckets: for purged scopes, for concurrently open settle windows,
-// and for the scopes of dry runs. Those are apart, so that a preview never blocks its purge.
-// **Decided**: the buckets are in one isolate's memory, like the request rate (admission.worker.ts). They guard against a
-// runaway script, without a query to all hubs per purge. What exceeds them is folded (../../purge/fold.ts).
+// Limits the scopes (URLs, tags and so on) that each token may purge: one request may contain thousands, and every hub
+// and shard stores each. A token has three rate-limit buckets: for purged scopes, for scopes with `settleSeconds`, and
+// for dry runs, so that a preview never blocks its purge.
+// **Decided**: the buckets are in one isolate's memory, like the request rate (admission.worker.ts). They stop a
+// runaway script without querying all hubs for each purge. Any excess that gets through is folded
+// (../../purge/fold.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -11,14 +12,16 @@ import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import type { AppliedLimit } from "./rate-limit-headers.ts";
 
-/** Rate limits that an isolate remembers, by the names of tokens. */
+/** The most API tokens whose rate-limit buckets an isolate remembers. */
 const API_BUCKETS = 1_024;
 /**
- * Scopes that a token may purge in a burst, and per second on average: a burst is less than a purge set keeps apart.
+ * Scopes that a token may purge in a burst, and per second on average. One burst fits into a purge set without folding.
  */
 export const API_SCOPE_BURST = 20_000;
 export const API_SCOPES_PER_SECOND = 500;
-/** A token's scopes that may settle at once: a quarter of the windows that a shard keeps apart. */
+/**
+ * The most scopes of one token whose `settleSeconds` may run at once: a quarter of what a shard tracks individually.
+ */
 export const API_SETTLE_WINDOWS = 8_192;
 
 const SCOPES = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
@@ -28,7 +31,7 @@ const SETTLES = {
   perSecond: API_SETTLE_WINDOWS / LIMITS.purgeSettleSeconds,
 };
 
-/** Taken, or refused with a reason and the 429's `Retry-After`. `limits` are those that applied. */
+/** The result of charging a quota: success, or a 429 with `Retry-After`. `limits` are the rate limits that applied. */
 export type QuotaTaken = { readonly limits: readonly AppliedLimit[] } & (
   | { readonly kind: "taken" }
   | { readonly kind: "refused"; readonly problem: ApiProblem; readonly headers: { readonly "retry-after": string } }
@@ -79,7 +82,7 @@ export class PurgeQuota {
   }
 }
 
-/** Keeps the buckets of the tokens that were used last. A forgotten one is full again. */
+/** Stores a token's rate-limit bucket, evicting the least recently used. An evicted bucket starts full again. */
 export const keepBucket = (buckets: Map<string, Bucket>, name: string, bucket: Bucket): void =>
   setLatest(buckets, name, bucket, API_BUCKETS);
 

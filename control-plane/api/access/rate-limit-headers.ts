@@ -10,11 +10,11 @@ export interface AppliedLimit {
   readonly name: "requests" | "purges" | "scopes" | "settling";
   readonly rate: Rate;
   readonly bucket: Bucket;
-  /** What one unit takes from the bucket; 1 by default. */
+  /** How much one request or scope takes from the bucket; 1 by default. */
   readonly cost?: number;
 }
 
-/** Both headers for these limits; none without limits. */
+/** Returns `RateLimit-Policy` and `RateLimit`, or no headers if `limits` is empty. */
 export function rateLimitHeaders(limits: readonly AppliedLimit[]): Readonly<Record<string, string>> {
   if (limits.length === 0) return {};
   const policies = limits.map(({ name, rate, cost = 1 }) => {
@@ -22,7 +22,7 @@ export function rateLimitHeaders(limits: readonly AppliedLimit[]): Readonly<Reco
     return `"${name}";q=${quota};w=${Math.ceil(rate.burst / rate.perSecond)}`;
   });
   const states = limits.map(({ name, rate, bucket, cost = 1 }) => {
-    // As the bucket rounds: what it would grant counts.
+    // Tolerates rounding errors as the bucket does, so that the header reports all that it would grant.
     const left = Math.floor(bucket.left / cost + 1e-6);
     return `"${name}";r=${left};t=${Math.ceil((rate.burst - bucket.left) / rate.perSecond)}`;
   });

@@ -13,7 +13,7 @@ export function addLimit(context: Context, ...limits: readonly AppliedLimit[]): 
   context.set("limits", [...limitsApplied(context), ...limits]);
 }
 
-/** The requester's name and address. Nobody has a name without a valid token. */
+/** The requester's token name and IP address. The name is empty without a valid token. */
 export function requesterOf({ localMode }: Pick<ControlPorts, "localMode">, context: Context): Requested {
   const by = (context.get("token") as TokenRecord | undefined)?.name ?? "";
   // Only Cloudflare's edge sets this header. A local client could send anything.

@@ -16,7 +16,10 @@ export type TeamMember =
 /** Checks a signed token: `TokenChecker.check`. */
 export type CheckToken = (token: string, issuer: TokenIssuer) => Promise<CheckedToken>;
 
-/** The requester according to Access; undefined if the request has no token of it, or Access is not configured. */
+/**
+ * The requester whom Cloudflare Access has authenticated; undefined without an Access token, or if Access is not
+ * configured.
+ */
 export async function teamMember(
   { controlAccess }: Pick<Config, "controlAccess">,
   check: CheckToken,
@@ -36,7 +39,7 @@ export async function teamMember(
     return refused(problem("tokens-unverifiable", "the keys of Cloudflare Access cannot be fetched"));
   }
   if (checked.kind === "invalid") return refused(problem("token-unknown", `Cloudflare Access: ${checked.detail}`));
-  // People have an address, and service tokens a client id. The audit log shows it.
+  // The audit log names a person by email address, and a service token by its client id.
   const { email, common_name: clientId } = checked.claims;
   const who = [email, clientId].find((claim): claim is string => typeof claim === "string" && claim !== "");
   if (who === undefined || !isPlain(who)) return refused(problem("token-unknown", "Cloudflare Access names nobody"));
@@ -51,8 +54,8 @@ const names = (who: string, name: string): boolean =>
   who.startsWith("*@") ? name.endsWith(who.slice(1)) : name === who;
 
 /**
- * Whether a browser sent a change for a page of another site. It adds the person's cookie to such requests too, and
- * Access then signs them. A bearer token is never added by itself, so requests with one need no such check.
+ * Detects cross-site request forgery. A browser adds the person's cookie to another site's POST too, and Cloudflare
+ * Access then signs it. Browsers never add a bearer token, so requests with one need no check.
  */
 function isFromAnotherSite({ method, headers, url }: Request): boolean {
   if (method === "GET" || method === "HEAD") return false;
