@@ -1,5 +1,5 @@
-// A response of JSON lines (`application/jsonl`), which is written while the client reads it. It ends with the token
-// that requested it.
+// A response of JSON lines (`application/jsonl`), which is written while the client reads it. The stream ends if the
+// requester's token expires or is revoked.
 
 import type { Call, Mount } from "./route.worker.ts";
 
@@ -7,8 +7,8 @@ import type { Call, Mount } from "./route.worker.ts";
 export type SendLine<Line> = (line: Line) => Promise<"sent" | "disconnected">;
 
 /**
- * Responds with the lines that `work` sends. It may continue after the client has disconnected. `failure`: a message
- * for the log.
+ * Streams the lines that `work` sends. `work` may continue after the client has disconnected. If it throws, `failure`
+ * is logged.
  */
 export function respondWithLines<Line>(
   { ports, created }: Mount,

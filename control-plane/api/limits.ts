@@ -1,17 +1,16 @@
 // Limits of the control API.
 
 export const API_LIMITS = {
-  // --- the control API
   /** How long the API waits for a hub, beyond the command's own wait, before it tries another region's. */
   hubResponseMillis: 5_000,
   /**
-   * How long after its start a purge by tag waits for meters, while none of them knows of tags: a round trip to the
-   * farthest region. Only the response waits.
+   * How long the response to a purge by tag may wait for the meters, to warn if no response ever had a tag: a round
+   * trip to the farthest region. The purge itself does not wait.
    */
   tagWarningMillis: 400,
   /**
-   * How long an isolate uses the list of tokens that were created at run time: a revocation holds this much after the
-   * hubs know it.
+   * How long an isolate caches the list of tokens that were created at run time. A revocation takes effect this long
+   * after the hubs know it.
    */
   tokenListMillis: 1_000,
   /** How long a token that is created at run time is valid by default. */

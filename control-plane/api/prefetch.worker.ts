@@ -1,6 +1,6 @@
-// POST /v1/prefetch: warms URLs in regions and streams progress, one JSON object per line. There is no stored job: the
-// response is all of it. After a disconnect the work continues for some seconds. A client that was cut off repeats the
-// request for the rest, and warm URLs then cost the origin nothing.
+// POST /v1/prefetch: warms URLs in regions and streams progress, one JSON object per line. No job is stored, so the
+// response is the only record. After a disconnect the work continues for some seconds. A client that was cut off
+// repeats the request for the rest, and warm URLs then cost the origin nothing.
 
 import { withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import type { TokenRecord } from "../access/access.ts";
@@ -19,11 +19,11 @@ import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts
 import { ROUTES } from "./routes.ts";
 
 /**
- * Concurrent visits, if the origin allows as many: an invocation waits for six responses, and clients have priority.
+ * The most URLs that a prefetch fetches at once. A Worker can await only six responses at a time, and clients have
+ * priority.
  */
 export const PREFETCH_CONCURRENCY = 4;
 
-/** Mounts /v1/prefetch. */
 export function mountPrefetch(on: Mount): void {
   mount(on, ROUTES.prefetch, (call) => respond(on, call));
 }
@@ -55,7 +55,7 @@ async function respond(on: Mount, call: Call<unknown>): Promise<Response> {
   );
 }
 
-/** As many concurrent visits as the strictest origin allows requests, with room left for clients. */
+/** `PREFETCH_CONCURRENCY`, or the lowest `maxConcurrent` of any origin if that is less. */
 const concurrencyFor = ({ config }: ControlPorts): number =>
   Math.min(PREFETCH_CONCURRENCY, ...Object.values(config.origins).map(({ maxConcurrent }) => maxConcurrent));
 

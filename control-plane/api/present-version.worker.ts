@@ -8,10 +8,9 @@ import { callHubs, problemOf } from "./nodes.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { type Result, refusedFor } from "./problems.ts";
 
-/** A version with its settings. The compiled one has no author. */
+/** A version of the configuration with its settings. Version 0, which is compiled into the Worker, has no author. */
 export type VersionText = VersionContent & Pick<KnownVersion, "id"> & Partial<KnownVersion>;
 
-/** A version by its id. */
 export async function contentOf(ports: ControlPorts, id: VersionId): Promise<Result<VersionText>> {
   if (id === COMPILED)
     return { kind: "value", value: { id, settings: settingsText(ports.writtenConfig), kept: {}, neverCached: [] } };
@@ -19,13 +18,13 @@ export async function contentOf(ports: ControlPorts, id: VersionId): Promise<Res
   return result.kind === "response" ? { kind: "value", value: result.body } : refusedFor(problemOf(result));
 }
 
-/** The version that all regions use, except one that tries another. */
+/** Reads the stable version of the configuration, which all regions use except a canary. */
 export async function presentVersion(ports: ControlPorts): Promise<Result<VersionText>> {
   const state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
   return state.kind === "response" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
 }
 
-/** The configuration of that version; undefined if no hub responds, or if it is invalid for this deployment. */
+/** The stable version's configuration; undefined if no hub responds, or if it is invalid for this deployment. */
 export async function presentConfig(ports: ControlPorts): Promise<Config | undefined> {
   const present = await presentVersion(ports);
   if (present.kind === "problem") return undefined;

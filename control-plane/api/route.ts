@@ -1,6 +1,6 @@
 // Routes as data: method, path, access, inputs and responses. The API mounts its routes from these declarations and the
-// CLI calls them, so an incompatible change is a compile error in the CLI. **Decided: no `hc` client.** It would need
-// workerd's types in Node's files, and cannot read a response line by line.
+// CLI calls them, so an incompatible change is a compile error in the CLI. **Decided: no `hc` (Hono's typed client).**
+// It would need workerd's types in Node's files, and cannot read a response line by line.
 
 import type { z } from "zod";
 import type { AccessScope } from "../../config/schema/control-access.ts";
@@ -22,24 +22,25 @@ export interface ApiRoute {
   readonly description?: string;
   /** The scopes of which a token needs one. `public` routes need no token. */
   readonly access: readonly AccessScope[] | "public";
-  /** It shows or changes all sites at once, so a token that is limited to hosts, prefixes or tags is refused. */
+  /**
+   * Set if the route shows or changes all sites at once. A token that is limited to hosts, prefixes or tags is then
+   * refused.
+   */
   readonly isForAllHosts?: true;
   readonly query?: z.ZodObject;
-  /** The path's parameters, by name. */
   readonly parameters?: z.ZodObject;
   /** A JSON body. The schema has an `id`, its name among the document's components. */
   readonly body?: z.ZodType;
   /** Successful responses, by status. */
   readonly responses: Readonly<Record<number, RouteResponse>>;
-  /** For a response of JSON lines: a line's schema, with an `id` like that of a body. */
+  /** The schema of one line, if the response is JSON lines. It needs an `id`, its name among the OpenAPI components. */
   readonly line?: z.ZodType;
-  /** Its problems, in addition to those of every route with a token or a query. */
+  /** The route's problem codes, beyond those that all routes with a token or a query have. */
   readonly problems: readonly ProblemCode[];
 }
 
 const JSON_TYPE = "application/json";
 
-/** A JSON response. */
 export const json = <Schema extends z.ZodType>(schema: Schema, description: string) => ({
   description,
   content: { [JSON_TYPE]: { schema } } as { readonly [JSON_TYPE]: { readonly schema: Schema } },
@@ -60,7 +61,6 @@ type JsonOf<Declared> = Declared extends {
 export type QueryOf<R extends ApiRoute> = OutputOf<R["query"]>;
 /** A route's JSON response, over all success statuses. */
 export type ResponseOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;
-/** A line of a route's response. */
 export type LineOf<R extends ApiRoute> = OutputOf<R["line"]>;
 
 /** A schema's input type for clients, accepting readonly values. */

@@ -28,7 +28,6 @@ export interface ControlEnv {
   };
 }
 
-/** The application. */
 export type ControlApp = Hono<ControlEnv>;
 
 /** A handler's input. `token` is the requester's; public routes have none. */
@@ -38,10 +37,10 @@ export interface Call<Query> {
   readonly query: Query;
 }
 
-/** A place to mount routes on: the application, its ports and the buckets of its tokens. */
+/** The state that all routes share: the application, its ports and the tokens' rate limits. */
 export interface Mount extends Admitting {
   readonly app: ControlApp;
-  /** Those that are mounted, for their description. */
+  /** The routes mounted so far, for the OpenAPI document. */
   readonly routes: ApiRoute[];
   readonly quota: PurgeQuota;
   readonly tagWarning: TagWarning;
@@ -66,7 +65,7 @@ export function mount<R extends ApiRoute>(
     }
     const query = readShape(route.query ?? z.unknown(), queryOf(context));
     if (!query.success) return invalidQuery(context, query.error);
-    // Only regions have a closed list of path parameters.
+    // Only a region's id can fail this check: other path parameters accept any string.
     const isKnown = route.parameters === undefined || readShape(route.parameters, context.req.param()).success;
     if (!isKnown) return noSuchRegion(regionsOf(on.ports.config));
     return handler({ context, token, query: query.data as QueryOf<R> });
@@ -97,7 +96,6 @@ function invalidQuery({ req }: Context, { issues: [issue] }: z.ZodError): Respon
   );
 }
 
-/** The response for an unknown region. */
 export const noSuchRegion = (regions: readonly string[]): Response =>
   problemResponse(problem("no-such-region", `the regions are ${regions.join(", ")}`));
 

@@ -5,7 +5,7 @@
 /** A JSON schema (draft 2020-12), as zod and the OpenAPI document have it. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
-/** Keywords that a type does not need: comments contain the most useful ones. */
+/** JSON Schema keywords that do not affect the TypeScript type. The most useful ones are printed as comments. */
 const NOT_IN_TYPES = new Set(
   "$schema $defs id title description example examples default pattern format minimum maximum exclusiveMinimum minLength maxLength minItems maxItems propertyNames discriminator".split(
     " ",
