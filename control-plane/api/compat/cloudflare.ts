@@ -1,7 +1,7 @@
-// Translates Cloudflare's purge call to ours, and our problems to its envelope. Its body becomes a body of ours, so
-// that scopes, limits and normalization are in one place. It decides nothing about tokens. Where its meaning is wider
-// than ours it is preserved (a prefix covers both schemes); where it is narrower ours applies: headers that select one
-// variant of a file are ignored, since a purge here covers all variants.
+// Translates Cloudflare's purge call to ours, and our problems to Cloudflare's response envelope. The body is converted
+// to ours, so that scopes, limits and normalization are in one place. Tokens are checked elsewhere. The wider meaning
+// always wins: a prefix covers both schemes, as at Cloudflare, and headers that select one variant of a file are
+// ignored, because our purges cover all variants.
 
 import * as z from "zod";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -51,7 +51,6 @@ export function readCloudflarePurge(text: string, severity: "soft" | "hard", ali
 const withoutScheme = (prefix: string): string =>
   /^(?:[a-z][a-z0-9+.-]*:)?\/\//i.test(prefix) ? prefix : `//${prefix}`;
 
-/** One error in Cloudflare's envelope. */
 interface CloudflareError {
   readonly code: number;
   readonly message: string;
@@ -82,8 +81,8 @@ export const cloudflareReceipt = (
 });
 
 /**
- * The list of zones: one, with the requested name. Later pages are empty, because Cloudflare's SDK reads on until one
- * is.
+ * Cloudflare's list of zones, with one zone of the requested name. Later pages are empty, because Cloudflare's SDK
+ * reads until it gets an empty page.
  */
 export function cloudflareZones(name = "meridian", page = "1"): object {
   const result = page === "1" ? [{ id: "0".repeat(32), name, status: "active" }] : [];
@@ -126,6 +125,6 @@ const ERROR_CODES: Partial<Record<ProblemCode, { readonly status: number; readon
 const statusAndCodeOf = ({ code, status }: ApiProblem): { readonly status: number; readonly code: number } =>
   ERROR_CODES[code] ?? { status, code: status };
 
-/** The location of an error in Cloudflare's body. */
+/** Translates a JSON pointer into our purge body to Cloudflare's member names. */
 const cloudflarePointer = (pointer: string): string =>
   pointer.replace(/^\/urls\b/, "/files").replace(/^\/everything\b/, "/purge_everything");

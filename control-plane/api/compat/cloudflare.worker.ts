@@ -57,7 +57,9 @@ async function purge(on: Mount, context: Context, severity: "soft" | "hard"): Pr
   return Response.json(cloudflareReceipt(receipt, note, warnings), { status, headers });
 }
 
-/** A global key belongs to an account. There are no accounts here, only tokens with scopes. */
+/**
+ * The error for Cloudflare's global API key. That key belongs to an account, and Meridian has only tokens with scopes.
+ */
 const GLOBAL_KEY = problem(
   "token-missing",
   "X-Auth-Key is not supported: send Authorization: Bearer with a token of this deployment (apiToken in the client)",

@@ -16,7 +16,7 @@ export type FastlyPurge =
   | { readonly kind: "url"; readonly target: string }
   | { readonly kind: "everything" };
 
-/** `POST /purge` is a likely guess at our own call. */
+/** The error for `POST /purge` without a URL, whose sender probably meant our own purge route. */
 const NO_URL = "send JSON to POST /v1/purges; this path is Fastly's, and needs a URL after /purge/";
 
 const keysSchema = z.strictObject({ surrogate_keys: z.array(z.string()).optional() });
@@ -42,7 +42,7 @@ export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Confi
   }
 }
 
-/** `https://host/path`, `//host/path` and `host/path` alike. */
+/** Turns `https://host/path`, `//host/path` or `host/path` into `//host/path`. */
 const withoutScheme = (target: string): string => `//${target.replace(/^(?:https?:)?\/*/i, "")}`;
 
 /** The keys of the body and of the header `Surrogate-Key`, each once. */
@@ -77,6 +77,6 @@ export function fastlyProblem(what: ApiProblem): {
   return { status, response: { msg: what.title, detail, code: what.code } };
 }
 
-/** The location of an error, for a call with several keys; other calls have only one target. */
+/** Turns an error's pointer `/tags/3` into `surrogate key 3: `. Other calls have only one target, and get no prefix. */
 const errorPrefix = (pointer: string): string =>
   pointer.replace(/^\/tags\/(\d+)$/, "surrogate key $1: ").replace(/^\/.*$/, "");

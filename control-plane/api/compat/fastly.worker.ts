@@ -58,11 +58,11 @@ async function purge(on: Mount, context: Context, call: FastlyPurge | "keys"): P
   const { receipt, status, headers } = purged.value;
   const { id, state, scopes } = receipt;
   if (call !== "keys") return Response.json({ status: status === 200 ? "ok" : state, id }, { status, headers });
-  // The response has an id for each key: here the id of their one receipt.
+  // Fastly returns a purge id for each key. Here all keys share one receipt's id.
   return Response.json(Object.fromEntries(groupScopes(scopes).tags.map((key) => [key, id])), { status, headers });
 }
 
-/** Fastly's clients send their token in a separate header. */
+/** Rewords `token-missing` to name `Fastly-Key`, the header in which Fastly's clients send their token. */
 const withFastlyKey = (what: ApiProblem): ApiProblem =>
   what.code === "token-missing"
     ? problem("token-missing", "send a token of this deployment in the field Fastly-Key")

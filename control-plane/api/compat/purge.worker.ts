@@ -1,5 +1,5 @@
-// Purges for a call in another CDN's format. Tokens, scopes, limits and receipts are those of POST /v1/purges, so only
-// the formats can differ. Those are the caller's.
+// Runs a purge that arrived in another CDN's format. Tokens, scopes, limits and receipts are those of POST /v1/purges.
+// The caller parses the request and formats the response.
 
 import type { Context } from "hono";
 import type { TokenRecord } from "../../access/access.ts";
@@ -13,18 +13,18 @@ import { type SubmittedPurge, submitPurge } from "../purges/submit-purge.worker.
 import type { Mount } from "../route.worker.ts";
 import { readWait, type Wait } from "./wait.ts";
 
-/** An accepted purge, and what its response has in every format. */
+/** An accepted purge, with the status and headers that Cloudflare's and Fastly's formats share. */
 export interface CompatiblePurge extends SubmittedPurge {
   /** The state that the client has waited for. */
   readonly wait: Wait;
-  /** 200 if that state is reached, else 202. */
+  /** 200 if the purge has reached the state `wait`, else 202. */
   readonly status: 200 | 202;
   readonly headers: { readonly location: string };
 }
 
 /**
- * Purges what `read` returns, if the token `presented` may. `read` is called once the token is admitted. Problems:
- * those of `admit`, `readWait`, `read` and `submitPurge`.
+ * Admits the token `presented`, calls `read` to parse the purge, and submits it. Problems: those of `admit`,
+ * `readWait`, `read` and `submitPurge`.
  */
 export async function purgeCompatibly(
   on: Mount,
@@ -51,8 +51,8 @@ export async function purgeCompatibly(
 }
 
 /**
- * Other CDNs' URLs and prefixes have no scheme, and mean both. A token that is limited to `https://host/news` may purge
- * only one, so such a scope is reduced to that one. A scope only ever becomes narrower, and the receipt shows it.
+ * Narrows a URL or prefix without a scheme to the scheme that the token may purge. Other CDNs mean both schemes, but a
+ * token limited to `https://host/news` may purge only one. The receipt shows the narrowed scope.
  */
 const withAllowedSchemes = (request: PurgeRequest, token: TokenRecord): PurgeRequest => ({
   ...request,

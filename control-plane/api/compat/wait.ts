@@ -1,14 +1,13 @@
-// `Meridian-Wait`: the state that a call in another CDN's format waits for. Those CDNs respond once a purge is
-// accepted, and without the header so do we. Their clients have no parameter for more, but all can send a header.
+// The header `Meridian-Wait` names the purge state that a call in another CDN's format waits for. The default is
+// `accepted`, as at those CDNs. Their clients have no parameter for waiting longer, but all can send a header.
 
 import { problem, type Result, refusedFor } from "../problems.ts";
 
 const STATES = ["accepted", "applied", "complete"] as const;
 
-/** The state to wait for. */
 export type Wait = (typeof STATES)[number];
 
-/** Reads the header; absent is `accepted`. Problem: malformed-field. */
+/** Parses `Meridian-Wait`, which defaults to `accepted`. Problem: malformed-field. */
 export function readWait(header: string | undefined): Result<Wait> {
   const wait = STATES.find((state) => state === (header ?? "accepted").trim().toLowerCase());
   if (wait !== undefined) return { kind: "value", value: wait };
