@@ -1,5 +1,5 @@
-// Advice for more hits in the control API's responses. config/runtime/explain/advice.ts has the same as a type, and as
-// text.
+// Schemas of the advice on how to get more cache hits. config/runtime/explain/advice.ts has the matching type and
+// texts.
 
 import * as z from "zod";
 
@@ -31,7 +31,6 @@ const adviceSchema = z.strictObject({
   withheld: texts.optional().meta({ description: "The headers that visitors sent, and refused fills did not" }),
 });
 
-/** The member `withheldAdvice` of a response. */
 export const withheldListSchema = z
   .array(
     z.strictObject({
@@ -47,7 +46,6 @@ export const withheldListSchema = z
     description: "Frequent misses that get no advice, because a TTL might do harm. Absent if there are none",
   });
 
-/** The member `advice` of a response. */
 export const adviceListSchema = z.array(adviceSchema).optional().meta({
   description:
     "Changes that would give hits, tried on the misses of the last ten to twenty minutes. Absent if there are none, and for a token that is limited to hosts",

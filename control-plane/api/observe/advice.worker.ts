@@ -14,12 +14,12 @@ import { presentConfig } from "../present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
 import { trafficEvidence } from "./traffic-evidence.ts";
 
-/** The latest purges that are searched for one by a program. */
+/** How many recent purges are examined to find out whether a program, such as a CMS, purges the site. */
 const TELLING_PURGES = 10;
 
 type CountedTops = Pick<AdvisedTops, "tops" | "missing"> & { readonly results: readonly NodeResult<Tops>[] };
 
-/** What the meters of all regions have counted. */
+/** Fetches the tops from all regions' meters, and merges them. */
 export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
   const results = await callAll<Tops>(ports, ports.meter, { path: "/tops" });
   const { bodies, missing } = splitResults(results);
@@ -28,10 +28,10 @@ export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
   return { tops, missing, results };
 }
 
-/** What the meters have counted, and the advice on it. With `about`, only the advice that concerns this URL's path. */
+/** Returns all regions' tops, and the advice based on them. With the URL `about`, only advice on its path. */
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
   const { tops, missing, results } = await countedTops(ports);
-  // Advice on one URL only adds to another response.
+  // Advice on one URL is an optional part of another response, so a daily limit must not fail that call.
   if (about === undefined) throwIfAllStopped(results);
   const [path = ""] = about?.split("?") ?? [];
   const isMissed = (start: string): boolean =>
@@ -45,7 +45,7 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
     callHubs<ReceiptPage>(ports, ports.ownRegion, { path: `/purges?limit=${TELLING_PURGES}&scopes=none` }),
   ]);
   const routes = config?.routes ?? [];
-  // The reader's own purges are by hand, and those of routes are for single writes or for edits.
+  // Purges by the requester's token count as manual, and those by a route follow single writes or edits.
   const isOfProgram = ({ by }: { readonly by: string }): boolean => by !== token.name && !by.startsWith("route:");
   const isPurged = purges.kind === "response" && purges.body.purges.some(isOfProgram);
   const evidence = trafficEvidence(tops, { routes, isPurged, now: ports.now() });

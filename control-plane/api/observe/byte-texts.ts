@@ -3,12 +3,15 @@
 
 import { formatPlural } from "../../../config/runtime/text/wording.ts";
 
-/** Releases up to 0.20.0 do not say how many responses their sums leave out. */
+/** Bytes sent and fetched, and the numbers of responses of unknown size. Releases up to 0.20.0 omit the latter. */
 type ByteCounts = {
   readonly [Name in "clientBytes" | "originBytes" | "clientUnsized" | "originUnsized"]?: number | undefined;
 };
 
-/** A sentence with both sums, and one with the responses that they leave out, if any. None without the sums. */
+/**
+ * Returns a sentence on the bytes sent and fetched, and another on any responses of unknown size. Empty if a sum is
+ * missing.
+ */
 export function byteTexts(counts: ByteCounts, format: (bytes: number) => string): readonly string[] {
   const { clientBytes, originBytes, clientUnsized, originUnsized } = counts;
   if (clientBytes === undefined || originBytes === undefined) return [];

@@ -1,19 +1,22 @@
 // Decides whether caches are large enough, in the same words for `status` and the dashboard. A cache that loses fresh
 // responses is too small. One that loses only expired responses would gain nothing from more room, but may from longer
-// TTLs. Shards may share their memory, so a region's fill is that of its fullest shard, and never a sum.
+// TTLs. Shards may share their memory, so a region's usage is that of its fullest shard, never a sum.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { sharesOf } from "../../../config/runtime/platform/memory-budget.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import type { Evictions, RegionCaches, ShardCache } from "./caches-schema.ts";
 
-/** No policy prefers expired victims, so a few fresh ones among them do not show a lack of room. */
+/**
+ * A cache is too small if at least this share of what it evicted or rejected was fresh. A few fresh victims are normal,
+ * because no eviction policy prefers expired ones.
+ */
 const MIN_FRESH_SHARE = 0.1;
-/** From this fill on, screens list a cache even if it has evicted nothing. */
+/** A cache that is this full is listed even if it has evicted nothing. */
 const NEARLY_FULL = 0.9;
 /**
- * The least room that the largest `memoryMiB` must add to be advised. The default is 2.5 MiB short of it, and lends up
- * to 9 MiB of its capacity to other uses, which a larger setting would lend too.
+ * Raising `memoryMiB` to its maximum is advised only if that adds this much capacity. The default is only 2.5 MiB
+ * smaller, and up to 9 MiB go to other uses at either setting.
  */
 const MIN_MEMORY_GAIN = 12 * MiB;
 
@@ -21,12 +24,14 @@ const MIN_MEMORY_GAIN = 12 * MiB;
 export interface CacheRow extends Evictions {
   readonly region: string;
   readonly cache: "memory" | "disk" | "edge";
-  /** Of the fullest shard. Absent for edges, and if no shard has reported it. */
+  /** How full the fullest shard is. Absent for edges, and if no shard has reported it. */
   readonly fill: { readonly usedBytes: number; readonly capacityBytes: number; readonly ratio: number } | undefined;
   readonly verdict: "too small" | "TTLs end first" | "large enough";
 }
 
-/** A row for each cache of a region. `shards` is their number in the ring, if known: the others serve nothing. */
+/**
+ * A row for each cache of a region. `shards` is the current number of shards, if known; removed shards are left out.
+ */
 export function cacheRowsOf(region: string, caches: RegionCaches | undefined, shards = Infinity): readonly CacheRow[] {
   if (caches === undefined) return [];
   const serving = caches.shards.filter(({ shard }) => shard < shards);
@@ -48,7 +53,7 @@ export function cacheRowsOf(region: string, caches: RegionCaches | undefined, sh
   });
 }
 
-/** Undefined if the shard has not reported its size. */
+/** How full a shard's cache is; undefined if the shard has not reported its size. */
 export function fillOf({ usedBytes, capacityBytes }: ShardCache): CacheRow["fill"] {
   if (usedBytes === undefined || capacityBytes === undefined) return undefined;
   return { usedBytes, capacityBytes, ratio: capacityBytes > 0 ? Math.min(1, usedBytes / capacityBytes) : 1 };
@@ -60,17 +65,19 @@ function verdictOf({ evictedFresh, evictedExpired, refused }: Evictions): CacheR
   return lost >= MIN_FRESH_SHARE * (lost + evictedExpired) ? "too small" : "TTLs end first";
 }
 
-/** Whether a cache is too small and no other in its region is behind it, so that responses are fetched again. */
+/**
+ * Whether a cache's lack of room causes extra fetches: true for a disk cache that is too small, or for memory that is
+ * too small and has no disk cache behind it.
+ */
 export function costsFetches({ region, cache, verdict }: CacheRow, rows: readonly CacheRow[]): boolean {
   if (verdict !== "too small" || cache === "edge") return false;
   return cache === "disk" || !rows.some((row) => row.region === region && row.cache === "disk");
 }
 
-/** The caches that a screen lists. */
 export interface NotableCaches {
-  /** Those that evict or are nearly full. Those that are too small come first. */
+  /** The caches that evict or are nearly full, the undersized ones first. */
   readonly rows: readonly CacheRow[];
-  /** A sentence about the rest, if there are any. */
+  /** A sentence about the unlisted caches, if there are any. */
   readonly rest: string | undefined;
 }
 
@@ -84,13 +91,16 @@ export function notableCaches(all: readonly CacheRow[]): NotableCaches {
   return { rows, rest: `The ${rows.length > 0 ? "other " : ""}${subject} large enough.` };
 }
 
-/** Whether a larger `memoryMiB` is worth it. All regions have one setting, and the largest capacity has lent least. */
+/**
+ * Whether raising `memoryMiB` is worthwhile. All regions share the setting, so the largest capacity is compared: it has
+ * lost least to other uses.
+ */
 function canMemoryGrow(rows: readonly CacheRow[]): boolean {
   const capacities = rows.flatMap(({ cache, fill }) => (cache === "memory" && fill ? fill.capacityBytes : []));
   return capacities.length > 0 && sharesOf(LIMITS.memoryMiB.max).entries - Math.max(...capacities) >= MIN_MEMORY_GAIN;
 }
 
-/** What to change. Settings stand in backticks. */
+/** Advice on cache sizes, with the names of settings in backticks. */
 export interface CacheAdvice {
   readonly text: string;
   readonly isWarning: boolean;

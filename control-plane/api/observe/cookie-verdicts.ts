@@ -1,5 +1,5 @@
-// What the comparisons of a cookie have shown, as `meridian top` and the dashboard say it. The control API decides it
-// (control-plane/api/observe/costly-cookies.ts), and the advisor offers to ignore only a cookie that is harmless.
+// The verdicts on whether a cookie changes pages, as `meridian top` and the dashboard word them.
+// control-plane/api/observe/costly-cookies.ts decides the verdict. The advisor offers to ignore only a harmless cookie.
 
 export const COOKIE_VERDICTS = ["harmless", "differs", "mixed", "not-compared", "login", "undecided"] as const;
 

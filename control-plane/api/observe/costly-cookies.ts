@@ -1,6 +1,6 @@
-// Which cookies cost hits, and what their comparisons have shown: for `meridian top`, the dashboard and the advisor.
-// Ignoring a cookie that matters gives its owner the guests' pages, so a cookie is harmless only if all comparisons agreed.
-// One difference, one request that could not be compared because of cookies, or the name of a login rules that out.
+// Finds the cookies that cost hits, and whether they change pages, for `meridian top`, the dashboard and the advisor.
+// Wrongly ignoring a cookie would give its owner the guests' pages. So a cookie is harmless only if no comparison
+// differed, cookies prevented no comparison, and its name does not look like a login's.
 
 import * as z from "zod";
 import {
@@ -12,14 +12,14 @@ import {
 import type { Route } from "../../../config/schema/schema.ts";
 import { COOKIE_VERDICTS } from "./cookie-verdicts.ts";
 
-/** Comparisons that must have shown the same page, or another one, for a verdict. */
+/** How many comparisons are needed to conclude whether a cookie changes pages. */
 export const ENOUGH_COMPARISONS = 10;
-/** Names that differ only in an id, from which on they are one pattern. */
+/** This many cookie names that differ only in an id are merged into one pattern, such as `seen_*`. */
 export const NAMES_OF_A_PATTERN = 3;
 
 const count = (description: string) => z.number().min(0).meta({ description });
 
-/** A cookie of a route that has sent requests to the origin. */
+/** A cookie that has caused misses on a route. */
 export const costlyCookieSchema = z.strictObject({
   route: z.string(),
   name: z.string().meta({
@@ -39,8 +39,8 @@ export type CostlyCookie = z.output<typeof costlyCookieSchema>;
 type CookieCounts = Omit<CostlyCookie, "route" | "name" | "isSetByOrigin" | "verdict">;
 
 /**
- * The cookies with the most misses first. `routes`: those in use, or none if they are unknown. Cookies about which their
- * route has decided are left out.
+ * Lists the cookies that cause misses, the costliest first, except those that their route's settings already name.
+ * `routes` is empty if the routes in use are unknown.
  */
 export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCookie[] {
   const routeOf = (name: string): Route | undefined => routes.find((route) => route.name === name);
@@ -69,8 +69,9 @@ export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCooki
 }
 
 /**
- * The cookies that were seen to change a page, and that their route does not list yet. A difference counts for all of a
- * visitor's cookies. So one that has also agreed is left out if another, which never has, differed at least as often.
+ * Lists the cookies that were seen to change a page, and that their route's settings do not name. A differing page is
+ * blamed on all of the visitor's cookies. So a cookie that has also got the shared page is left out if another, which
+ * never has, differed at least as often.
  */
 export function changingCookies(tops: Tops, routes: readonly Route[]): CostlyCookie[] {
   const always = costlyCookies(tops, []).filter(({ same }) => same === 0);
@@ -91,18 +92,24 @@ const isDecided = (name: string, route: Route | undefined): boolean =>
   (route.key.cookies.includes(name) ||
     [...route.bypassCookies, ...(route.ignoreCookies ?? [])].some((pattern) => matches(pattern, name)));
 
-/** A route that ignores unknown cookies has comparisons only from before that setting. */
+/**
+ * Whether a cookie still causes misses. If its route ignores unknown cookies, any comparisons predate that setting and
+ * do not count.
+ */
 const stillCosts = ({ misses, notCompared, asLogin }: CostlyCookie, route: Route | undefined): boolean =>
   route?.sameForAll || route?.unknownCookies === "ignore" ? notCompared + asLogin > 0 : misses > 0;
 
-/** Counts fade. What speaks against ignoring a cookie is rounded up, so that it outlasts the agreements of its time. */
+/**
+ * Rounds a cookie's decaying counts. Evidence against ignoring the cookie is rounded up to 1, so that it outlasts
+ * equally old evidence in favour.
+ */
 function countsOf(sum: (what: CookieCount) => number): CookieCounts {
   const lasting = (faded: number): number => (faded < FADED_COOKIE_COUNT ? 0 : Math.max(1, Math.round(faded)));
   const counts = {
     same: Math.round(sum("same")),
     different: lasting(sum("different")),
     unknown: Math.round(sum("unknown")),
-    // A value that is known to differ misses with the cause `cookie`, and is compared all the same.
+    // A cookie value that is known to change the page counts under both `cookie` and `different`.
     notCompared: lasting(sum("cookie") - sum("different")),
     asLogin: lasting(sum("bypass-cookie")),
   };
@@ -112,13 +119,16 @@ function countsOf(sum: (what: CookieCount) => number): CookieCounts {
 /** The text before a number or a hash: `seen_` of `seen_123` and of `seen_9f86d081`, `poll` of `poll4711`. */
 const BEFORE_ID = /^(.{2,}?[_.-])(?:\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[_.-]|$)|^(\D{3,})\d{3,}$/i;
 
-/** The pattern of each name that has one. A pattern that would also cover a name without such an id is not used. */
+/**
+ * Maps cookie names such as `seen_123` to patterns such as `seen_*`. A pattern is not used if it would also match a
+ * name without an id.
+ */
 function patternsOf(names: readonly string[]): ReadonlyMap<string, string> {
   const prefixOf = (name: string): string => BEFORE_ID.exec(name)?.slice(1).join("") ?? "";
   const families = groupBy(names, prefixOf).filter(
     ([prefix, members]) =>
       members.length >= NAMES_OF_A_PATTERN &&
-      // These two prefixes are instructions for browsers, and logins have them too.
+      // `__Host-` or `__Secure-` alone is no pattern: these instruct browsers, and login cookies have them too.
       /[a-z]/i.test(prefix.replace(/^__(?:host|secure)-/i, "")) &&
       names.filter((name) => name.startsWith(prefix)).length === members.length,
   );

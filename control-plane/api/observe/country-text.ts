@@ -3,14 +3,16 @@
 import type { CountryTraffic } from "./traffic.ts";
 
 const NAMES = new Intl.DisplayNames(["en"], { type: "region" });
-/** Regions that fit into a cell. */
+/** How many regions fit into a table cell. */
 const SHOWN_REGIONS = 2;
 
-/** The country's English name. */
 export const countryName = ({ country }: CountryTraffic): string =>
   country === "XX" ? "Unknown" : (NAMES.of(country) ?? country);
 
-/** `weur`, or `weur 80 %, eeur 20 %`. It is `the edge` if no region had a request, as for a blocked country. */
+/**
+ * Names the regions that served a country: `weur`, or `weur 80 %, eeur 20 %`. Returns `the edge` if none did, as for a
+ * blocked country.
+ */
 export function servedBy({ regions }: CountryTraffic): string {
   if (regions.length <= 1) return regions[0]?.region ?? "the edge";
   const all = regions.reduce((sum, { requests }) => sum + requests, 0);

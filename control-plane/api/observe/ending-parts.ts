@@ -1,8 +1,9 @@
-// What `status` and the dashboard say of where requests ended. Both show the same parts under the same names.
+// Breaks requests down by their "ending": the tier that served them, or the reason why none did. `meridian status` and
+// the dashboard show the same breakdown.
 
 import { ENDINGS, type Ending, type Endings } from "../../../config/runtime/metrics/endings.ts";
 
-/** What each ending means. */
+/** Describes each way in which a request can end, for users. */
 export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
   edge: "cached in the visitor's data centre",
   region: "cached in the visitor's region",
@@ -15,28 +16,34 @@ export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
   unknown: "not told apart by an earlier release",
 };
 
-/** The endings on the way to the origin. Screens show them even if no request has ended there. */
+/** The places where a request can be served, from the edge to the origin. They are displayed even with a count of 0. */
 export const WAY_TO_ORIGIN: ReadonlySet<Ending> = new Set(["edge", "region", "shield", "coalesced", "origin"]);
 
-/** How many requests were spared the origin, and yet are no hits. */
+/**
+ * Counts the requests that never reached the origin, but that the hit ratio treats as misses, such as hits at the
+ * shield.
+ */
 export const cachedMisses = ({ edge, region, shield, coalesced }: Endings, hits: number): number =>
   Math.max(0, edge + region + shield + coalesced - hits);
 
-/** Why the parts before `origin` add up to more than the hit ratio. A count of 0 is left out. */
+/**
+ * Explains why more requests were served without the origin than the hit ratio suggests. The sentence has no number if
+ * `count` is 0.
+ */
 export function cachedMissesText(count: number, format: (count: number) => string): string {
   const source = "from the shield, another shard or a partly cached file";
   if (count === 1) return `The hit ratio counts 1 response ${source} as a miss.`;
   return `The hit ratio counts ${count > 0 ? `${format(count)} ` : ""}responses ${source} as misses.`;
 }
 
-/** The requests with one ending, and their share of all requests, from 0 to 1. */
+/** The requests that ended in one way, such as at the edge, and their share of all requests, from 0 to 1. */
 export interface EndingPart {
   readonly ending: Ending;
   readonly requests: number;
   readonly share: number;
 }
 
-/** The parts to show. An ending that `endings` lacks is left out. */
+/** Turns the counts of where requests ended into rows for display. Absent counts get no row. */
 export function partsOf(endings: Partial<Endings>): readonly EndingPart[] {
   const all = ENDINGS.reduce((sum, ending) => sum + (endings[ending] ?? 0), 0);
   return ENDINGS.flatMap((ending) => {

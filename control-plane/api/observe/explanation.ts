@@ -213,5 +213,4 @@ export const explanationSchema = z
   })
   .meta({ id: "Explanation", example: EXAMPLES.explanation });
 
-/** The response of `GET /v1/explain`. */
 export type ApiExplanation = z.output<typeof explanationSchema>;

@@ -8,10 +8,13 @@ import type { Config } from "../../../config/schema/schema.ts";
 import { shieldsBefore } from "../../../config/schema/shields.ts";
 import type { MissPath, MissPaths } from "./miss-paths-schema.ts";
 
-/** Every route may have its own residency, and the dashboard reads all paths with each refresh. */
+/**
+ * The most distinct ways to an origin that are listed. Every route may add one by its residency, and the dashboard
+ * reads all with each refresh.
+ */
 export const MAX_MISS_PATHS = 100;
 
-/** The paths in the order of their routes, and the places of all origins. */
+/** Lists the shields and servers that misses go to, in the order of the routes, and all origins' locations. */
 export function missPathsOf(config: Config): MissPaths {
   const distinct = new Map(
     config.routes

@@ -1,5 +1,5 @@
-// The paths of misses under a version of the configuration. A version never changes, so an isolate reads an applied one
-// from a hub once, and the deployed one not at all.
+// Finds the shields and origins that misses go to under a version of the configuration. A version never changes, so an
+// isolate fetches it from a hub only once. The deployed version needs no fetch.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
@@ -11,12 +11,12 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { missPathsOf } from "./miss-paths.ts";
 import type { MissPaths } from "./miss-paths-schema.ts";
 
-/** The version that was last requested, by the deployment's configuration. */
+/** Caches the miss paths of the last requested version, keyed by the deployed configuration. */
 const latest = new WeakMap<Config, { readonly id: VersionId; readonly paths: MissPaths | undefined }>();
 
 /**
- * Queries only the hub of `region`, which has just reported the version, so that no caller waits for a silent hub
- * again. Undefined if that hub fails, or if the version is invalid for this deployment.
+ * Returns where misses go under version `id`; undefined if the hub fails or the version is invalid here. Only the hub
+ * of `region` is queried: it has just responded, so nobody waits for a silent hub again.
  */
 export async function missPathsIn(
   ports: ControlPorts,

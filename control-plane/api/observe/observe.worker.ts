@@ -31,12 +31,10 @@ const HEALTH_MILLIS = 1_000;
 
 type Health = z.output<typeof healthSchema>;
 
-/** Mounts /v1/health, /v1/stats, /v1/traffic, /v1/top, /v1/explain and /metrics. */
 export function mountObservation(on: Mount): void {
   const { ports } = on;
   let lastHealth: { readonly at: EpochMillis; readonly health: Health } | undefined;
   mount(on, ROUTES.health, async () => {
-    // Public and unlimited, so the hub is not queried each time.
     if (lastHealth === undefined || ports.now() - lastHealth.at >= HEALTH_MILLIS) {
       lastHealth = { at: ports.now(), health: await healthOf(ports) };
     }
@@ -73,7 +71,7 @@ export function mountObservation(on: Mount): void {
       content: query.content,
       headers: query.fields === undefined ? undefined : headersIn(query.fields),
     });
-    // The edge has resolved aliases, so its URL says whose site this is.
+    // The token's limits are checked again, because the edge has replaced any alias by its site's host.
     if (isOutside(explained.kind === "invalid" ? query.url : explained.explanation.url))
       return problemResponse(outside);
     if (explained.kind === "invalid") {
@@ -100,7 +98,6 @@ export function mountObservation(on: Mount): void {
   );
 }
 
-/** The lines `Name: value` as pairs. */
 const headersIn = (text: string): (readonly [string, string])[] =>
   text
     .split(/\r?\n/)

@@ -6,7 +6,7 @@ import type { receiptSchema } from "../schemas.ts";
 
 type Purged = Pick<z.output<typeof receiptSchema>, "regions" | "scopes" | "warnings">;
 
-/** The responses that a purge has matched in the memory of all regions; undefined unless each has counted. */
+/** How many responses in memory a purge has matched; undefined unless every region has counted them. */
 export const purgedCountOf = ({ regions }: Pick<Purged, "regions">): number | undefined =>
   regions.some(({ entries }) => entries === undefined)
     ? undefined

@@ -12,7 +12,6 @@ import type { regionSchema } from "../schemas.ts";
 
 export type RegionView = z.output<typeof regionSchema>;
 
-/** A hub's state, or why there is none. */
 export type HubReport = { readonly state: HubState } | { readonly reason: string };
 
 /** The region `id` of the configuration. `drained` lists the regions that serve no clients. */

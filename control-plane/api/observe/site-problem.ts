@@ -1,7 +1,7 @@
-// Decides for each host whether it fails for its visitors now, although every region is well: its first page fails, or
-// most requests do. A URL weighs as much as its requests of the last minutes, and its latest responses say on which
-// side. So a good morning hides no failure, and a repair ends one with the next visits. A scanner's 404s alone are not
-// a failure, however many they are, and neither are one client's refusals.
+// Detects a host that fails for its visitors although all regions are healthy: its home page fails, or most requests
+// do. Each URL is weighted by its requests of the last minutes, and its latest responses decide whether it works. So
+// earlier successes hide no failure, and a repair shows with the next visits. Neither a scanner's 404s nor refusals
+// (such as 403) of a single client count as a failure.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { addressesIn, type ClientSet, hasOneAddress } from "../../../config/runtime/metrics/client-set.ts";
@@ -12,25 +12,31 @@ import { pathStart } from "../../../config/runtime/url/normal-url.ts";
 
 /** Errors in a row after which a URL is broken. Visitors return to a URL, and a scanner tries each once or twice. */
 const REPEATED = 3;
-/** Fewer errors say nothing about a host. */
+/** The fewest errors for reporting that most of a host's requests fail. */
 const MIN_ERRORS = 5;
-/** A URL without requests for this long is not evaluated, unless it is a first page. */
+/** A URL without requests for this long is not evaluated, unless it is a home page. */
 const WINDOW_MILLIS = 900_000;
-/** Scanners that return look for files, such as `/.env` and `/wp-login.php`. */
+/**
+ * Matches paths with a file extension other than HTML's. Scanners keep requesting files such as `/.env` and
+ * `/wp-login.php`.
+ */
 const PROBE = /\.(?!html?\??$)/;
-/** They also make up names, which all share one masked row. Within a folder, such a row is rather of products. */
+/**
+ * Matches top-level paths that were masked for looking random, as scanners' invented names do. Masked paths in a folder
+ * are more likely products.
+ */
 const MADE_UP = new RegExp(`^/${MASK}[^/]*$`);
 
-/** What was counted in the last hour or day. */
+/** The request counts by URL of the last hour or day. */
 export interface SitePaths {
   readonly paths: readonly (readonly [url: string, counts: TopCounts])[];
   /** The sites that the configuration names. */
   readonly configured: readonly string[];
-  /** All successful requests for each of those in `paths`, which lacks the rare URLs of a large site. At least 1. */
+  /** The ratio of all successful requests to those in `paths`, which omits a large site's rare URLs. At least 1. */
   readonly servedPerListed: number;
 }
 
-/** What is wrong, as a title without a full stop and as sentences. */
+/** A host's failure: a title without a full stop, and details in whole sentences. */
 export interface SiteProblem {
   /** Scheme and host. */
   readonly site: string;
@@ -38,14 +44,14 @@ export interface SiteProblem {
   readonly detail: string;
 }
 
-/** The responses with 4xx or 5xx. */
+/** Counts the responses with 4xx or 5xx. */
 export const failuresOf = (counted: { readonly errors: number; readonly clientErrors?: number | undefined }): number =>
   counted.errors + (counted.clientErrors ?? 0);
 
 interface Row extends NonNullable<TopCounts["latest"]> {
   readonly site: string;
   readonly path: string;
-  /** Its requests in the minutes before the latest one, and what these weigh now. */
+  /** The URL's recent requests as of its latest response. `weight` is that count, decayed until now. */
   readonly recent: number;
   readonly weight: number;
   readonly failedInRow: number;
@@ -68,12 +74,18 @@ const sumOf = (rows: readonly Row[], amountOf: (row: Row) => number): number =>
 const errorsOf = ({ failedInRow, recent }: Row): number => Math.min(failedInRow, Math.ceil(recent));
 const isWorkingPage = ({ hasWorked, content }: Row): boolean => hasWorked && content === "page";
 const failsForAll = ({ status }: Row): boolean => !isRefusal(status);
-/** The weight of a URL's errors. A broken URL would fail its earlier visitors too, but a refusal counts only once. */
+/**
+ * The part of a URL's weight that counts as failed. A broken URL counts in full, but a refusal such as 403 counts only
+ * for its own request.
+ */
 const failedOf = (row: Row): number =>
   row.weight * (failsForAll(row) && row.failedInRow >= REPEATED ? 1 : Math.min(1, errorsOf(row) / row.recent));
 const servedOf = (row: Row): number => (row.failedInRow > 0 && failsForAll(row) ? 0 : row.weight - failedOf(row));
 
-/** A host's URLs without the refusals of its most refused client, unless the origin has refused its only visitor. */
+/**
+ * Discounts the refusals (such as 403) of a host's most refused client, unless the origin has refused the host's only
+ * visitor.
+ */
 function withoutOneClient(rows: readonly Row[]): readonly Row[] {
   const lone = rows.filter(({ status, refused }) => isRefusal(status) && hasOneAddress(refused));
   const clients = [...Map.groupBy(lone, ({ refused }) => addressesIn(refused)).values()];
@@ -85,16 +97,22 @@ function withoutOneClient(rows: readonly Row[]): readonly Row[] {
   return rows.map((row) => (excused.has(row) ? { ...row, weight: servedOf(row), failedInRow: 0 } : row));
 }
 
-/** Meridian's own reason is worth naming. Why an origin's error was not cached is not. */
+/**
+ * Describes a URL's latest response. Only the cause `no-route` is named: the others merely say why an error was not
+ * cached.
+ */
 const describeResponse = ({ site, path, status, cause }: Row): string =>
   `${site}${path} answers ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
 
-/** The failing URLs of a host without those of scanners, and without a site's refusals of logins and scripts. */
+/**
+ * Returns a host's failing URLs, except those of scanners. If the host has pages, refusals such as 401 count only for
+ * pages, not for scripts' calls.
+ */
 function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
   const failing = rows.filter(
     (row) => row.failedInRow > 0 && (failsForAll(row) || !hasPages || row.content === "page"),
   );
-  // A scanner that repeats its list requests `/admin` about as often as `/.env`.
+  // Estimates how often a scanner has repeated its list: it requests `/admin` about as often as `/.env`.
   const probes = failing.filter(({ path, hasWorked, content }) => !hasWorked && content !== "file" && PROBE.test(path));
   const rounds = probes.map(errorsOf).sort((a, b) => a - b)[Math.floor(probes.length / 2) - 1] ?? 0;
   const isVisited = (row: Row): boolean => !PROBE.test(row.path) && errorsOf(row) >= Math.max(REPEATED, 2 * rounds);
@@ -104,7 +122,7 @@ function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
 /** The URLs that fail, the worst first, if they outweigh those that work. */
 function failingMajority(rows: readonly Row[], servedPerListed: number, now: EpochMillis): Row[] {
   const hasPages = rows.some(isWorkingPage);
-  // An error page still loads its files, and those would outweigh it.
+  // Files are ignored: an error page still loads its files, whose successes would outweigh it.
   const recent = rows.filter(({ at, content }) => now - at < WINDOW_MILLIS && !(hasPages && content === "file"));
   const failing = failingForVisitors(recent, hasPages);
   const served = servedPerListed * sumOf(recent, servedOf);
@@ -115,11 +133,11 @@ function failingMajority(rows: readonly Row[], servedPerListed: number, now: Epo
 function failingFirstPage(rows: readonly Row[]): Row | undefined {
   const first = rows.find(({ path, failedInRow }) => path === "/" && failedInRow > 0);
   if (first?.hasWorked) return first.failedInRow >= REPEATED && failsForAll(first) ? first : undefined;
-  // An API or a host for files need not have a first page.
+  // An API or a host for files need not have a home page.
   return rows.some(isWorkingPage) || !rows.some(({ hasWorked }) => hasWorked) ? first : undefined;
 }
 
-/** The failure of the first host in `paths` that has one. */
+/** Returns the problem of the first failing host in `paths`, if any. */
 export function siteProblemOf(
   { paths, configured, servedPerListed }: SitePaths,
   now: EpochMillis,
@@ -130,13 +148,13 @@ export function siteProblemOf(
     const rows = withoutOneClient(ofSite);
     const isOwn = working.size === 0 || working.has(site) || configured.includes(site.replace(/:\d+$/, ""));
     const [worst, ...others] = failingMajority(rows, servedPerListed, now);
-    // A client can send any host. So an unknown one needs a route, and visitors at several URLs.
+    // A client can send any `Host`. So an unknown host is reported only if it has a route and fails at several URLs.
     if (worst !== undefined && (isOwn || (others.length > 0 && worst.cause !== "no-route"))) {
       const more = others.length > 0 ? ` In the last minutes, ${others.length + 1} URLs of this host have failed.` : "";
       return { site, title: "Most requests fail", detail: describeResponse(worst) + more };
     }
     const first = isOwn ? failingFirstPage(rows) : undefined;
-    // One request proves nothing about a host that has never worked, beside others that do.
+    // If other hosts work and this one never has, its home page must fail repeatedly to be reported.
     if (first !== undefined && (working.size === 0 || working.has(site) || errorsOf(first) >= REPEATED))
       return { site, title: "The first page fails", detail: describeResponse(first) };
   }

@@ -19,14 +19,12 @@ import { hostAllowed, isLimited } from "../../access/token-limits.ts";
 const TAIL_PAUSE_MILLIS = 1_000;
 /** After so long without a line a stream sends one anyway, which shows whether its client is still there. */
 const TAIL_QUIET_MILLIS = 5_000;
-/**
- * How long a stream lasts: nine regions then take half of the requests that the platform allows one request to make.
- */
+/** How long a stream lasts. Polling nine regions for this long uses half of the platform's subrequest limit. */
 export const TAIL_MILLIS = 540_000;
 
 const outcomes: readonly string[] = LABEL_VALUES.outcome;
 
-/** A list whose items all match; `expected` completes "must be". */
+/** The schema of a comma-separated list. `expected` describes valid items, for the error "must be ...". */
 const listOf = (isItem: (item: string) => boolean, expected: string) =>
   z
     .string()
@@ -61,19 +59,18 @@ export const tailQuerySchema = z.object({
     .meta({ description: "`after` of an earlier answer's last line, to continue there" }),
 });
 
-/** What a listener wants. */
 interface TailWish {
   readonly filter: TailFilter;
   readonly regions: readonly RegionId[];
   readonly after: Positions;
 }
 
-/** Where to continue, by region. */
+/** The listener's position in each region's stream of requests. */
 type Positions = Partial<Record<RegionId, TailPosition>>;
 
 /**
- * Reads a valid query. Undefined if it names a host that the token may not see; a token limited to hosts sees only
- * theirs.
+ * Converts a validated query to a filter. Returns undefined if the query names a host that the token may not see. By
+ * default, a limited token gets its own hosts.
  */
 export function readTailQuery(
   query: z.output<typeof tailQuerySchema>,
@@ -118,7 +115,6 @@ const positionsSchema = z.partialRecord(
   z.object({ meter: z.string().max(64), lines: z.int().min(0), omitted: z.int().min(0) }),
 );
 
-/** Positions as a text for a URL. */
 const writePositions = (positions: Positions): string => JSON.stringify(positions);
 
 function readPositions(text: string): Positions | undefined {
@@ -129,10 +125,9 @@ function readPositions(text: string): Positions | undefined {
 const region = z.enum(REGION_IDS);
 const count = z.int().min(0);
 
-/** The lines of the response, one JSON object each. */
 export const tailLineSchema = z
   .discriminatedUnion("kind", [
-    /** From now on requests are shown. Regions that do not respond are `silent`, and are polled again. */
+    /** The stream's first line. Regions that do not respond are listed in `silent`, and are polled again. */
     z.object({ kind: z.literal("listening"), regions: z.array(region), silent: z.array(region) }),
     z.object({
       kind: z.literal("request"),
@@ -142,7 +137,7 @@ export const tailLineSchema = z
       requestId: z.string(),
       method: z.string(),
       host: z.string(),
-      /** With its query, shortened. */
+      /** The path and query, possibly truncated. */
       path: z.string(),
       status: z.int(),
       /** `hit`, `miss`, `bypass` and so on, as in the metrics. */
@@ -152,15 +147,15 @@ export const tailLineSchema = z
       /** Why no store served the request, or why it was refused; in words. */
       cause: z.string().optional(),
       route: z.string(),
-      /** Until the response's header. */
+      /** The time until the response's headers. */
       tookMillis: z.number().min(0),
       /** The client's network, or its address if the configuration says so. */
       client: z.string().optional(),
       country: z.string().optional(),
     }),
     /**
-     * There were too many requests to show all. `omitted` of them match a listener's filter and are not shown; `shown`
-     * are, in the same time.
+     * Reports that there were too many requests to show all. In one period, `omitted` requests that match a listener's
+     * filter were dropped, and `shown` were sent.
      */
     z.object({ kind: z.literal("omitted"), region, omitted: count, shown: count }),
     /** A region's meter has stopped responding, or responds again. */
@@ -172,7 +167,6 @@ export const tailLineSchema = z
   ])
   .meta({ id: "TailLine", example: { kind: "omitted", region: "weur", omitted: 170, shown: 30 } });
 
-/** A line of the response. */
 export type TailEvent = z.output<typeof tailLineSchema>;
 
 export interface FollowPorts {

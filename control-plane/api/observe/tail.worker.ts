@@ -17,7 +17,6 @@ import { type FollowPorts, follow, readTailQuery } from "./tail.ts";
 /** Timeout for a meter's response. Within that time, the meter may also notify its shards. */
 const TAIL_TIMEOUT_MILLIS = 3_000;
 
-/** Mounts /v1/tail. */
 export function mountTail(on: Mount): void {
   const { ports } = on;
   mount(on, ROUTES.tail, (call) => {

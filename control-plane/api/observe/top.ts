@@ -1,6 +1,6 @@
 // The response of `GET /v1/top`: the most requested hosts and URLs, the most missed URLs, and the routes and tags with
-// the lowest hit ratio, with causes, the cookies that cost hits, and the advice on all that. Counts are estimates: of a
-// sample under load, and halved every ten minutes.
+// the lowest hit ratio, with causes, the cookies that cost hits, and the advice on all that. Counts are estimates:
+// requests are sampled under load, and counts are halved every ten minutes.
 
 import * as z from "zod";
 import type { Advice, WithheldAdvice } from "../../../config/runtime/explain/advice.ts";
@@ -20,8 +20,8 @@ import { costlyCookieSchema, costlyCookies } from "./costly-cookies.ts";
 import { hazardsIn } from "./traffic-evidence.ts";
 
 /**
- * Names in each list of what is requested most, and among how many the lowest hit ratio is searched: rare ones do not
- * matter.
+ * The length of each list in the response. The lowest hit ratios are sought among the `COMPARED_TOPS` busiest routes or
+ * tags, because rare ones do not matter.
  */
 export const SHOWN_TOPS = 20;
 const COMPARED_TOPS = 50;
@@ -93,26 +93,24 @@ export const topsSchema = z
 export type TopsResponse = z.output<typeof topsSchema>;
 export type Top = z.output<typeof topSchema>;
 
-/** What the meters have counted, and the advice on it. */
 export interface AdvisedTops {
   /** The lists of all regions together. */
   readonly tops: Tops;
   readonly missing: readonly RegionId[];
-  /** The routes in use; none if they are unknown, or if nothing depends on them. */
+  /** The routes in use; empty if they are unknown or not needed. */
   readonly routes: readonly Route[];
-  /** Undefined if there is none. */
   readonly advice?: Advice[] | undefined;
   readonly withheld?: WithheldAdvice[] | undefined;
 }
 
-/** What a token may see of them. */
+/** Builds the response of `GET /v1/top`, with only the rows that the token may see. */
 export function topsResponse(
   { tops: all, missing, routes, advice, withheld = [] }: AdvisedTops,
   token: TokenRecord,
 ): TopsResponse {
   const namesIn = (list: TopList): [string, TopCounts][] => mostFrequent(all[list] ?? {});
   const urlsIn = (list: "urls" | "missed" | "outdated") => namesIn(list).filter(([url]) => mayRead(token, url));
-  // Routes, their cookies and tags belong to several hosts.
+  // A limited token gets no routes, tags or cookies, because these span several hosts.
   const lowest = (list: "routes" | "tags") =>
     (isLimited(token) ? [] : namesIn(list))
       .slice(0, COMPARED_TOPS)
@@ -145,7 +143,7 @@ export function topsResponse(
 /** A row without a hit ratio comes after all others. */
 const rankOf = (top: Top): number => listedRatioOf(top) ?? 2;
 
-/** The counts and the hit ratio of a name, of whose requests `notHits` were misses or excluded. */
+/** Computes a row's request count and hit ratio. `notHits` counts its misses and its excluded requests. */
 const ratioOf = ({ requests, excluded = 0 }: TopCounts, notHits: number): Omit<Top, "name" | "causes"> => ({
   requests: Math.round(requests),
   ...excludedMember(Math.round(excluded)),
@@ -162,7 +160,10 @@ const hostOf = ([name, counts]: readonly [string, TopCounts]): z.output<typeof h
   clientErrors: Math.round(counts.causes["4xx"] ?? 0),
 });
 
-/** Whether a cause names a rule's response or a refusal. It only labels the cause: edges count the excluded requests. */
+/**
+ * Whether a cause is one that hit ratios exclude, such as a rule's redirect or a refusal. This is only a label: the
+ * edges count the excluded requests.
+ */
 const isExcludedCause = (cause: string): boolean =>
   ["redirect", "preflight", "max-forwards", "waiting-room"].includes(cause) || (errorText(cause)?.[0] ?? 500) < 500;
 

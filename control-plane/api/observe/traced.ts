@@ -8,7 +8,7 @@ import { instant } from "../../../config/runtime/units.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
 
-/** From the client to the origin. */
+/** The tiers, in order from the client to the origin. */
 const TIERS = ["edge", "shard", "shield"] as const;
 
 const tracedSchema = z.strictObject({

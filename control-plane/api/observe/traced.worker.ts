@@ -15,7 +15,6 @@ import { advisedTops } from "./advice.worker.ts";
 import { shardsInForce } from "./regions.worker.ts";
 import { type FoundResponse, tracedRequest, tracedRequestSchema } from "./traced.ts";
 
-/** Mounts /v1/requests/{id}. */
 export function mountRequests(on: Mount): void {
   const { ports } = on;
   mount(on, ROUTES.request, async ({ context, token }) => {

@@ -1,5 +1,5 @@
-// What the advisor is told of visitors' requests: the meters' lists, as evidence. A list's rare names replace each other,
-// and a name stands for those that it has replaced (config/runtime/metrics/tops.ts).
+// Converts the meters' tops into the advisor's evidence about visitors' requests. In a full list, a new name replaces a
+// rare one and inherits its count (config/runtime/metrics/tops.ts).
 
 import { HAZARD_KINDS, type Hazard } from "../../../config/runtime/metrics/hazard.ts";
 import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
@@ -17,14 +17,13 @@ import type { Evidence } from "../../../edge/advice/evidence.ts";
 import { savesAt } from "../../../edge/advice/saves.ts";
 import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 
-/** The most frequent misses of all regions that are tried. */
+/** How many of the most frequent misses the advisor replays. */
 const TRIED_MISSES = 256;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 const requestsIn = (list: Tops["routes"] = {}): number => sum(Object.values(list).map(({ requests }) => requests));
 const hasHits = (counts: TopCounts): boolean => hitsOf(counts) >= 1;
 
-/** `tops`: the lists of all regions together. */
 export function trafficEvidence(
   tops: Tops,
   {
@@ -37,7 +36,7 @@ export function trafficEvidence(
     .slice(0, TRIED_MISSES)
     .flatMap(([name, { miss, requests, before, causes }]) => {
       if (miss === undefined) return [];
-      // URLs that are masked alike are still cached apart.
+      // Masking secrets can make different URLs look equal, so each counts as a variant of its own.
       const own = miss.url.includes(MASK) ? { ...miss, variant: name } : miss;
       return [{ miss: own, requests: requests + before, counted: requests, pages: causes }];
     });
@@ -53,7 +52,7 @@ export function trafficEvidence(
   return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged: isPurged || announces, traffic };
 }
 
-/** The writes and refusals in the lists. */
+/** Lists the URLs where visitors have written data or were refused, so that a TTL may be unsafe. */
 export const hazardsIn = ({ writes = {}, refusals = {} }: Tops): Hazard[] =>
   [...Object.entries(writes), ...Object.entries(refusals)].flatMap(([url, { causes }]) =>
     HAZARD_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),

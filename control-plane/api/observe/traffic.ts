@@ -1,7 +1,7 @@
 // The response of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, by URL and by country, with
-// the times of purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of
-// them in use, and otherwise a little too low (config/runtime/metrics/tops.ts). Meters keep no figures by host, so a
-// limited token gets only its URLs and their sums.
+// the times of purges and versions. Totals are exact. Counts by URL are exact for up to a thousand active URLs, and
+// otherwise a little too low (config/runtime/metrics/tops.ts). Meters keep no figures by host, so a limited token gets
+// only its URLs and their sums.
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
@@ -23,7 +23,7 @@ import { endedAtSchema, excludedSchema, hitCountsSchema } from "../schemas.ts";
 import { failuresOf, type SiteProblem, siteProblemOf } from "./site-problem.ts";
 import { contentHitsOf } from "./stats.ts";
 
-/** Spans in the shortest series, so that the first request does not fill a chart. */
+/** The fewest intervals in a time series, so that the first request does not fill a chart. */
 const MIN_SPANS = 15;
 
 const count = z.number().min(0);
@@ -117,15 +117,14 @@ export type TrafficResponse = z.output<typeof trafficSchema>;
 export type CountryTraffic = z.output<typeof countrySchema>;
 type UrlTraffic = TrafficResponse["urls"][number];
 
-/** The times of a series. */
+/** The start of a time series, and the length of each interval. */
 export interface Spans {
   readonly from: EpochMillis;
   readonly spanMillis: number;
 }
 
-/** What the nodes have reported. */
 export interface TrafficInfo {
-  /** Of all regions together. */
+  /** The sum of all regions. */
   readonly traffic: Traffic;
   readonly regions: readonly (Traffic & { readonly region: RegionId })[];
   readonly missing: readonly RegionId[];
@@ -137,7 +136,10 @@ export interface TrafficInfo {
 
 const firstRequestsOf = ({ samples }: Traffic): MeterSample | undefined => samples.find(({ requests }) => requests > 0);
 
-/** The series omits the time before the first request. */
+/**
+ * Chooses the time series' start and interval. It starts with the first request, or earlier to have `MIN_SPANS`
+ * intervals.
+ */
 export function spansOf(traffic: Traffic, now: EpochMillis): Spans {
   const first = firstRequestsOf(traffic);
   const spanMillis = first !== undefined && first.at < startOfHistory(now, 1) ? QUARTER_MILLIS : MINUTE_MILLIS;
@@ -145,7 +147,7 @@ export function spansOf(traffic: Traffic, now: EpochMillis): Spans {
   return { from: epochMillis(Math.floor(from / spanMillis) * spanMillis), spanMillis };
 }
 
-/** What a token may see of the last `hours`. */
+/** Builds the response for the last `hours`, with only the data that the token may see. */
 export function trafficResponse(
   info: TrafficInfo,
   token: TokenRecord,
@@ -191,7 +193,7 @@ export function trafficResponse(
   };
 }
 
-/** Beside other sites, the title names the one that fails. */
+/** Adds the failing host to a problem's title, if there are other sites. */
 const problemAmong = (sites: readonly string[], { site, title, detail }: SiteProblem) => ({
   title: sites.some((other) => other !== site) ? `${title} on ${site.replace(/^.*\/\//, "")}` : title,
   detail,
@@ -248,7 +250,7 @@ function figuresOf(sample: MeterSample): TrafficResponse["total"] {
   };
 }
 
-/** A path that has failed has a row, even if the list of paths has dropped it or some of its requests. */
+/** Builds a row for each URL. A URL in `failures` gets one even if `paths` has dropped it or some of its requests. */
 function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
   const rows = Object.entries({ ...failures, ...paths }).flatMap(([name, counts]): UrlTraffic[] => {
     const { requests, millis = 0, latest, clientErrors } = counts;
@@ -301,7 +303,7 @@ function causeOf(counts: TopCounts): UrlTraffic["mainCause"] {
   return cause === undefined ? undefined : { cause, text: explainCause(cause).text };
 }
 
-/** A client can send any host, so one counts only if a request for it has succeeded. */
+/** Lists the requested sites, the busiest first. A client can send any `Host`, so only successful URLs count. */
 function sitesOf(urls: readonly UrlTraffic[]): string[] {
   const served = urls.filter(({ status }) => status < 300 || status === 304);
   const requestsIn = (own: readonly UrlTraffic[]): number => own.reduce((sum, { requests }) => sum + requests, 0);

@@ -1,4 +1,5 @@
-// Gathers the data for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the marks are missing.
+// Gathers the data for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the times of purges and
+// versions are missing.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";
@@ -9,7 +10,7 @@ import { callAll, callHubs, splitResults, throwIfAllStopped } from "../nodes.wor
 import type { ControlPorts } from "../ports.worker.ts";
 import { spansOf, type TrafficInfo } from "./traffic.ts";
 
-/** What the nodes know of the last `hours`. For a limited token, meters list the URLs of its hosts. */
+/** Fetches the traffic of the last `hours` from all regions. For a limited token, meters list only its hosts' URLs. */
 export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours: number): Promise<TrafficInfo> {
   const only = isLimited(token) ? `&hosts=${encodeURIComponent(readableHosts(token).join())}` : "";
   const [meters, rollout] = await Promise.all([
@@ -30,7 +31,10 @@ export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours
   return { ...info, purges: purges.kind === "response" ? purges.body : [], activations: rollout.body.activations };
 }
 
-/** The local run makes its ports aliases of the front door, which therefore comes first. */
+/**
+ * Lists the sites that the configuration names. Aliases' targets come first, because in the local run they include the
+ * front door.
+ */
 function configuredSites({ config: { aliases, routes }, localMode }: ControlPorts): string[] {
   const hosts = [...Object.values(aliases), ...routes.flatMap(({ match }) => match.hosts ?? [])];
   return hosts.filter((host) => !host.includes("*")).map((host) => `${localMode ? "http" : "https"}://${host}`);

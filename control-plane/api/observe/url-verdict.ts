@@ -11,11 +11,13 @@ export interface UrlVerdict {
   /** `good`: the next request in some region is a hit, or needs no cache. */
   readonly tone: "good" | "warn" | "bad";
   readonly sentence: string;
-  /** What helps on every site. The advisor's own advice is in the explanation. */
+  /** General advice for the cause. Site-specific advice is in the explanation's `advice`. */
   readonly remedy?: string | undefined;
 }
 
-/** Causes that every cacheable URL has now and then, and that say nothing about its next request. */
+/**
+ * The temporary causes of misses, which any cacheable URL has now and then. They say nothing about its next request.
+ */
 const PASSING_CAUSES: ReadonlySet<string> = new Set(["new", "scout", "query", "at-shield", "stale", "request"]);
 
 const isLasting = (cause: string | undefined): cause is string => cause !== undefined && !PASSING_CAUSES.has(cause);
@@ -28,7 +30,7 @@ const notCached = (cause: string): UrlVerdict => ({
 
 type Row = TrafficResponse["urls"][number];
 
-/** A row's latest 5xx, or else its latest 4xx. `why` is absent if the origin has sent a 4xx. */
+/** A URL's latest 5xx, or else its latest 4xx. `why` is absent for a 4xx from the origin. */
 export function latestErrorOf({
   latestError,
   latestClientError,
@@ -39,10 +41,10 @@ export function latestErrorOf({
   return latestClientError && { ...latestClientError, why: isOwn ? mainCause.text : undefined };
 }
 
-/** Whether errors matter more for a URL than caching does: its latest response was one, or a tenth of all were. */
+/** Whether a URL counts as failing: its latest response was an error, or over a tenth of its responses were. */
 export const isFailing = (row: Row): boolean => failuresOf(row) > (row.status >= 400 ? 0 : row.requests / 10);
 
-/** The verdict. `formatSeconds` words a length of time. */
+/** Says in one sentence whether a URL is cached. `formatSeconds` formats a duration. */
 export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
   const verdict = verdictForClient(explanation, formatSeconds);
   const { byCountry, client } = explanation;
