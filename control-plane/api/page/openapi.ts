@@ -29,9 +29,9 @@ type Direction = "input" | "output";
 class Components {
   readonly schemas: Record<string, JsonSchema> = {};
 
-  /** The schema in JSON Schema, or a reference to it. */
+  /** Converts a Zod schema to JSON Schema, or to a reference if it has an `id`. */
   of(schema: z.ZodType, io: Direction): JsonSchema {
-    // In a member, the library refers to a schema by its `id`. On its own, it writes it out.
+    // The schema is wrapped in an object, because Zod emits a reference to its `id` only for a member.
     const whole = z.toJSONSchema(z.object({ it: schema }), { io, override: ({ jsonSchema }) => simplify(jsonSchema) });
     const { $defs = {}, properties = {} } = JSON.parse(
       JSON.stringify(whole).replaceAll('"#/$defs/', '"#/components/schemas/'),
@@ -41,7 +41,7 @@ class Components {
     return properties.it ?? {};
   }
 
-  /** The members of an object as parameters. */
+  /** Converts an object schema's members to OpenAPI parameters. */
   parameters(schema: z.ZodObject | undefined, place: "query" | "path"): object[] {
     if (schema === undefined) return [];
     const { properties = {}, required = [] } = this.of(schema, "input") as {
@@ -69,14 +69,14 @@ function forGenerators(component: JsonSchema): JsonSchema {
   if (component.properties === undefined) return component;
   const properties: Record<string, JsonSchema> = {};
   for (const [member, { default: usual, ...schema }] of Object.entries(component.properties as Members)) {
-    // The keyword `default` would make the member required.
+    // The default goes into the description, because generators treat a member with `default` as required.
     const description = [schema.description, constraintsOf({ default: usual })].filter(Boolean).join(". ");
     properties[member] = description === "" ? schema : { ...schema, description };
   }
   return { ...component, properties };
 }
 
-/** Removes what says nothing to a reader: the bounds of every whole number, and the pattern of a format. */
+/** Removes noise from a schema: the safe-integer bounds that Zod adds, and the pattern of a date-time. */
 function simplify(schema: z.core.JSONSchema.BaseSchema): void {
   if (schema.minimum === Number.MIN_SAFE_INTEGER) delete schema.minimum;
   if (schema.maximum === Number.MAX_SAFE_INTEGER) delete schema.maximum;
@@ -111,7 +111,7 @@ function operation(route: ApiRoute, components: Components): object {
   const lines = line === undefined ? "" : ` Each line of the answer is a ${nameOf(components.of(line, "output"))}.`;
   const allResponses: Readonly<Record<string, RouteResponse>> = { ...problemResponses(route), ...responses };
   return {
-    // Generated clients name their methods after it, so the names in `ROUTES` are public.
+    // Generated clients name their methods after `operationId`, so the names in `ROUTES` are public.
     operationId: Object.entries(ROUTES).find(([, declared]) => declared === route)?.[0],
     summary,
     description: [description, token].filter(Boolean).join(" ") + lines,

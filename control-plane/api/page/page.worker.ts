@@ -7,7 +7,6 @@ import { openApiDocument } from "./openapi.ts";
 import { type InlineTexts, inlineTexts, pagePolicy } from "./page-policy.ts";
 import { type ApiDocument, referencePage } from "./reference.ts";
 
-/** Mounts the dashboard. */
 export function mountPage(on: Mount): void {
   mount(
     on,
@@ -45,7 +44,10 @@ async function digest(text: string): Promise<string> {
 // GET /v1/openapi.json and GET /reference: the description of the API, for programs and for people. Both are made from
 // the routes that are mounted, so they cannot omit or invent one. Neither needs a token.
 
-/** Mounts both. The description is made when it is first requested, and includes routes that are mounted later. */
+/**
+ * Mounts /v1/openapi.json and /reference. The description is made when it is first requested, and includes routes that
+ * are mounted later.
+ */
 export function mountReference(on: Mount): void {
   let document: string | undefined;
   const documentText = (): string => {

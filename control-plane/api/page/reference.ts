@@ -28,10 +28,9 @@ export interface ApiDocument {
 
 const escaped = (text: string): string =>
   text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;");
-/** A description, whose names in backticks become code. */
+/** Escapes a description for HTML, and turns backticks into `<code>`. */
 const prose = (text: string): string => escaped(text).replaceAll(/`([^`]+)`/g, "<code>$1</code>");
 
-/** The whole page. */
 export function referencePage({ info, paths, components }: ApiDocument): string {
   const { schemas } = components;
   const routes = Object.entries(paths).flatMap(([path, methods]) =>
@@ -105,7 +104,7 @@ ${body === undefined ? "" : `<p>Body: <code>${linked(typeText(body))}</code></p>
 </section>`;
 }
 
-/** An example to copy, with the values that the document has as examples. */
+/** A curl command for a route, with the document's example values. */
 function commandFor({ name, path, route }: NamedRoute, schemas: ApiDocument["components"]["schemas"]): string {
   const { parameters = [], requestBody, security } = route;
   const exampleOf = ({ name: parameter, schema }: (typeof parameters)[number]) =>
@@ -138,7 +137,7 @@ const linker =
   (names: ReadonlySet<string>): Linker =>
   (code) =>
     code
-      // What only a compiler needs.
+      // Removes keywords that only a compiler needs.
       .replaceAll(/\breadonly | \| undefined(?=;)|^export /gm, "")
       .split("\n")
       .map((line) =>
