@@ -13,7 +13,6 @@ import { invalidBody, readJson, readValue } from "../json-body.ts";
 import type { BodyError, RefusedCall } from "../problems.ts";
 import type { Prefetch } from "./ports.ts";
 
-/** The body of `POST /v1/prefetch`. */
 export const prefetchBodySchema = z
   .strictObject({
     urls: z
@@ -99,13 +98,13 @@ export function readPrefetchBody(
   };
 }
 
-// Whether clients of this deployment can request a URL, by its host: warming any other would only store one site's
-// pages under another name. The hosts that the platform routes to a deployed Worker are unknown here, so a route for
-// every host accepts all of them. **Decided: a local run serves the hosts in its configuration, and any name on one of
-// its own ports.** Names that a machine's hosts file maps to it are for tests; a host on another port belongs to
-// another server.
+// A prefetch accepts only hosts that this deployment serves: warming any other would only store one site's pages under
+// another name. The hosts that the platform routes to a deployed Worker are unknown here, so a route for every host
+// accepts all of them. **Decided: a local run serves the hosts in its configuration, and any name on one of its own
+// ports.** Names that a machine's hosts file maps to it are for tests; a host on another port belongs to another
+// server.
 
-/** Why no client can request a normalized URL here; undefined if one can. */
+/** Returns why this deployment does not serve a normalized URL's host; undefined if it does. */
 export function whyNotServed(config: Config, url: string, mode: "local" | "production"): string | undefined {
   const { host, hostname, port } = new URL(url);
   const named = config.routes.flatMap(({ match }) => match.hosts ?? []).map((host) => host.toLowerCase());
@@ -113,14 +112,14 @@ export function whyNotServed(config: Config, url: string, mode: "local" | "produ
   if (named.some((pattern) => isHostOf(pattern, hostname)) || sites.includes(host)) return undefined;
   const servesAll = config.routes.some(({ match }) => match.hosts === undefined);
   if (!servesAll) return `no route has the host ${host}`;
-  // Without aliases the run's ports are unknown, so any host may belong to it.
+  // The local run's ports are known only from its aliases. Without any, every host is accepted.
   if (mode === "production" || sites.length === 0 || sites.some((site) => portOf(site) === port)) return undefined;
-  // Any other alias may be another client's host.
+  // The message names only a loopback host, because any other alias may belong to another client.
   const own = sites.findLast((site) => /^(?:127\.0\.0\.1|localhost):/.test(site));
   return `${host} is not a host of this run${own === undefined ? "" : `, which is ${own}`}: add it to a route's hosts or to the aliases`;
 }
 
-/** A host of the configuration: exact without port, or `*.example.com` for its subdomains. */
+/** Whether a hostname matches a configured host: exactly, or as a subdomain of `*.example.com`. */
 const isHostOf = (pattern: string, hostname: string): boolean =>
   pattern.startsWith("*.") ? hostname.endsWith(pattern.slice(1)) : hostname === pattern;
 

@@ -1,5 +1,5 @@
-// A prefetch's output, one JSON object per line: its start and extent, each finished visit, and its end with the
-// remaining URLs. Nothing else of a prefetch is stored.
+// A prefetch's output, one JSON object per line: its start and extent, each finished visit (one URL in one region), and
+// its end with the remaining URLs. Nothing else of a prefetch is stored.
 
 import * as z from "zod";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
@@ -7,7 +7,10 @@ import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 const region = z.enum(REGION_IDS);
 const count = z.int().min(0);
 
-/** The rest of a sitemap or an index: a request with `sitemap` and `skip` continues with its other `locations`. */
+/**
+ * The unread rest of a sitemap or index, with `locations` entries. To continue, send a request with this `sitemap` and
+ * `skip`.
+ */
 const unreadSchema = z.object({ sitemap: z.string(), skip: count, locations: count });
 
 export type Unread = z.output<typeof unreadSchema>;
@@ -17,13 +20,13 @@ export const prefetchLineSchema = z
     z.object({
       kind: z.literal("began"),
       /**
-       * The number of URLs, including those of sitemaps, and of regions for each; `visits` is how many this request
-       * will make.
+       * The number of URLs, including those from sitemaps. Each is fetched in `regions` regions, and this request will
+       * make `visits` of those fetches.
        */
       urls: count,
       regions: count,
       visits: count,
-      /** As in `ended`, for clients that do not wait for it. Absent if there are none. */
+      /** The `omitted` count of the `ended` line, for clients that disconnect earlier. Absent if 0. */
       omitted: count.optional(),
     }),
     /** A sitemap that was read, or why it could not be read. */
@@ -32,7 +35,10 @@ export const prefetchLineSchema = z
       url: z.string(),
       locations: count,
       omitted: count,
-      /** The host of all its URLs, if that is not served here. Their paths are requested at the sitemap's own host. */
+      /**
+       * The host of all the sitemap's URLs, if this deployment does not serve it. Their paths are fetched from the
+       * sitemap's own host instead.
+       */
       publicHost: z.string().optional(),
     }),
     z.object({ kind: z.literal("no-sitemap"), url: z.string(), detail: z.string() }),
@@ -49,8 +55,8 @@ export const prefetchLineSchema = z
       detail: z.string().optional(),
     }),
     /**
-     * Not requested: the route is restricted to other regions or stores nothing, or the URL's host is not the token's
-     * or the sitemap's.
+     * A URL was skipped: its route is restricted to other regions or stores nothing, the token may not request it, or
+     * its host is not the sitemap's.
      */
     z.object({
       kind: z.literal("passed-over"),
@@ -70,9 +76,9 @@ export const prefetchLineSchema = z
       passedOver: count,
       failed: count,
       bytes: count,
-      /** URLs that were not reached: request these again. */
+      /** The URLs that this request had no time or room for. Send them in another request. */
       left: z.array(z.string()),
-      /** Locations of sitemaps and indexes beyond the limits of one request, and where they are. */
+      /** How many sitemap entries exceeded the limits of one request. `unread` says where they are. */
       omitted: count,
       unread: z.array(unreadSchema).optional(),
     }),

@@ -10,9 +10,9 @@ import type { PrefetchLine } from "./lines.ts";
 export interface Prefetch {
   readonly urls: readonly string[];
   readonly sitemap?: string;
-  /** Locations of the sitemap that earlier requests have taken. */
+  /** How many of the sitemap's entries earlier requests have handled. */
   readonly skip?: number;
-  /** Undefined: for each URL the region that would serve a client from `from`. */
+  /** The regions to warm. If undefined, each URL is warmed in the region that would serve a client at `from`. */
   readonly regions: readonly RegionId[] | undefined;
   readonly from?: string;
   readonly after?: string;
@@ -31,6 +31,6 @@ export interface PrefetchPorts {
   now(): EpochMillis;
   /** Sends a line to the client. Never rejects. */
   send(line: PrefetchLine): Promise<"sent" | "disconnected">;
-  /** Concurrent visits. */
+  /** How many fetches run at once. */
   readonly concurrency: number;
 }

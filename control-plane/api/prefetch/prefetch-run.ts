@@ -1,25 +1,25 @@
-// A prefetch as the command line and the published client run it. It takes many requests: for the batches of a list,
-// and for the URLs and sitemaps that each response leaves. Their lines add up to one result.
+// The client's side of a prefetch, for the command line and the published client. One prefetch may take many API
+// requests: one for each batch of URLs, and more for whatever a response leaves unfinished. All response lines add up
+// to one result.
 
 import { batchesOf, fieldsOf } from "../../lists/batches.ts";
 import { LIST_LIMITS } from "../../lists/limits.ts";
 import type { Listed } from "../../lists/read-list.ts";
 import type { PrefetchLine, PrefetchResult } from "./lines.ts";
 
-/** What one request names. */
+/** The URLs and the sitemap for one API request. */
 export interface PrefetchPart {
   readonly batch: readonly Listed[];
   readonly sitemap?: string | undefined;
   readonly skip?: number | undefined;
-  /** If it is the rest of a sitemap: the locations in it. */
+  /** If this part continues a sitemap: how many entries remain. */
   readonly locations?: number;
-  /** Its URLs are those that a response left, so they are already counted. */
+  /** Set if an earlier response left these URLs unfinished, so they are already counted. */
   readonly isLeft?: true;
 }
 
 const COUNTS = ["warm", "unstored", "passedOver", "failed", "bytes"] as const;
 
-/** The result before anything has been requested. */
 export const emptyPrefetchResult = (): PrefetchResult => ({
   urls: 0,
   regions: 0,
@@ -40,7 +40,7 @@ const NOT_REQUESTED = {
 
 export const listedUrls = (urls: readonly string[]): Listed[] => urls.map((value) => ({ kind: "url", value }));
 
-/** The first sitemap shares the request of a short list. */
+/** Splits URLs and sitemaps into API requests. A short list of URLs shares its request with the first sitemap. */
 export function partsOf(listed: readonly Listed[], sitemaps: readonly string[]): PrefetchPart[] {
   const batches = listed.length === 0 ? [] : batchesOf(listed);
   const isShort = batches.length === 1 && listed.every(({ line }) => line === undefined);
@@ -48,7 +48,6 @@ export function partsOf(listed: readonly Listed[], sitemaps: readonly string[]):
   return [...batches.map((batch) => ({ batch })), ...sitemaps.map((sitemap) => ({ batch: [], sitemap }))];
 }
 
-/** The members of a request's body that name a part. */
 export const bodyOf = ({
   batch,
   sitemap,
@@ -63,7 +62,7 @@ export class PrefetchRun {
   readonly result: PrefetchResult = emptyPrefetchResult();
   readonly #parts: PrefetchPart[];
   #current: PrefetchPart | undefined;
-  /** Sitemaps, and locations in them that were refused. */
+  /** Counts the sitemaps and their refused entries, which count towards the limit like URLs. */
   #others = 0;
 
   constructor(parts: readonly PrefetchPart[]) {
@@ -114,7 +113,7 @@ export class PrefetchRun {
         break;
       case "ended":
         for (const name of COUNTS) result[name] += line[name];
-        // Older releases cannot continue in a sitemap.
+        // Older releases send no `unread`, so the rest of a sitemap stays omitted.
         if (line.unread === undefined) result.omitted += line.omitted;
         this.#parts.unshift(
           ...partsOf(listedUrls(line.left), []).map(({ batch }) => ({ batch, isLeft: true as const })),
@@ -122,7 +121,8 @@ export class PrefetchRun {
         );
         break;
       case "passed-over":
-        // The other reasons are what the configuration intends, and `ended` counts them.
+        // `residency` and `not-cached` are no failures: the configuration intends them, and the `ended` line counts
+        // them.
         if (line.reason === "other-host" || line.reason === "token") {
           result.failures.push({ url: line.url, detail: NOT_REQUESTED[line.reason] });
         }
@@ -132,7 +132,7 @@ export class PrefetchRun {
     }
   }
 
-  /** A site may invent ever new sitemaps. */
+  /** Whether the prefetch has reached its limit of URLs and sitemaps. A site could generate sitemaps endlessly. */
   #isFull(): boolean {
     return this.result.urls + this.#others >= LIST_LIMITS.listItems;
   }

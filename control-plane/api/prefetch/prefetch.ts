@@ -1,7 +1,7 @@
-// Runs a prefetch from its first sitemap to its last visit. Each URL is requested in each region along the path of
-// clients' requests, so it is coalesced with theirs and queues at the origin's limiter like any other; few visits run at
-// once, so that clients find free slots there. It lasts as long as its HTTP request: URLs that it does not reach are
-// returned.
+// Runs a prefetch from its first sitemap to its last visit (one URL in one region). Each URL is requested in each
+// region along the path of clients' requests, so it is coalesced with theirs and queues at the origin's limiter like
+// any other; few visits run at once, so that clients find free slots there. It lasts as long as its HTTP request: URLs
+// that it does not reach are returned.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
@@ -12,7 +12,10 @@ import type { Prefetch, PrefetchPorts } from "./ports.ts";
 import { warmFollowing } from "./site-urls.ts";
 import { addSitemapUrls } from "./sitemap-urls.ts";
 
-/** Visits (a URL in a region) of one request. Each may take several of the 10,000 requests that an invocation has. */
+/**
+ * The most visits (one URL in one region) in one API request. Each may use several of an invocation's 10,000
+ * subrequests.
+ */
 export const PREFETCH_VISITS = 500;
 /** No visit starts after this time; the remaining URLs are returned. */
 export const PREFETCH_MILLIS = 240_000;
@@ -42,7 +45,8 @@ export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<
     omitted: ended.omitted || undefined,
   });
 
-  // A URL's regions follow each other, so that the first fills the shield for the others.
+  // Each URL is fetched in all its regions before the next URL, so that the first fetch fills the shield for the
+  // others.
   const visits = list
     .slice(0, taken)
     .flatMap((url) => (wanted.regions ?? [undefined]).map((region) => ({ url, region })));
@@ -66,7 +70,6 @@ interface Visit {
   readonly region: RegionId | undefined;
 }
 
-/** The line that reports a visit. */
 export function lineOf({ url, region }: Visit, warmed: Warmed): PrefetchLine {
   switch (warmed.kind) {
     case "answered": {
@@ -103,7 +106,7 @@ function whyNotWarm({
   return reasons.filter(Boolean).join("; ") || undefined;
 }
 
-/** Adds a visit's line to the counts. */
+/** Counts one prefetched URL's result as warm, unstored, passed over or failed. */
 export function countIn(
   ended: { warm: number; unstored: number; passedOver: number; failed: number; bytes: number },
   line: PrefetchLine,

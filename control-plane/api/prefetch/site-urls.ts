@@ -6,10 +6,10 @@ import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../con
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchPorts } from "./ports.ts";
 
-/** Redirects that are followed from one URL or sitemap. */
+/** The most redirects that are followed from one URL or sitemap. */
 export const PREFETCH_REDIRECTS = 5;
 
-/** The response in which a URL was written. */
+/** The response (a sitemap or a redirect) that contained a URL. */
 export interface WrittenIn {
   readonly url: string;
   /** Hosts that stand for the host of `url`. */
@@ -21,7 +21,10 @@ export type SiteUrl =
   | { readonly kind: "passed-over"; readonly url: string; readonly reason: "other-host" | "token" }
   | { readonly kind: "failed"; readonly url: string; readonly detail: string };
 
-/** The URL that clients request for an absolute URL in a response, in its spelling, or why it is not requested. */
+/**
+ * Maps an absolute URL from a sitemap or a redirect to the URL that clients request, keeping the spelling of its path
+ * and query. Otherwise returns why it is skipped.
+ */
 export function onSite(written: string, { url: source, otherNames }: WrittenIn, ports: PrefetchPorts): SiteUrl {
   const normal = normalizeUrl(written);
   if (normal.kind === "invalid") return { kind: "failed", url: written.slice(0, 200), detail: normal.detail };
@@ -44,7 +47,7 @@ export function publicHostOf(urls: readonly string[], ports: PrefetchPorts): str
   return valid[0] === undefined || others.length > 0 || ports.isServed(valid[0]) ? undefined : host;
 }
 
-/** The last response of a chain of redirects. It is a redirect itself if that leaves the site. */
+/** The last response of a chain of redirects. That is itself a redirect if its target is outside the site. */
 export interface Followed {
   readonly url: string;
   readonly warmed: Warmed;
@@ -58,7 +61,8 @@ export async function warmFollowing(query: WarmQuery, ports: PrefetchPorts): Pro
     const warmed = await ports.warm({ ...query, url });
     if (warmed.kind !== "answered" || warmed.redirect === undefined) return { url, warmed };
     const { redirect, originHosts = [] } = warmed;
-    // A page may well redirect to another site, but a sitemap belongs to its own.
+    // For a sitemap (`keep`), a redirect to a host that is not served here is taken to mean the same site. A page may
+    // really redirect elsewhere.
     const publicHost = query.keep === undefined ? undefined : publicHostOf([redirect], ports);
     const next = onSite(redirect, { url, otherNames: originHosts.concat(publicHost ?? []) }, ports);
     if (next.kind !== "url") return { url, warmed };

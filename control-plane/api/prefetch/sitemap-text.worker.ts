@@ -8,16 +8,16 @@ import { InvalidSitemap } from "./sitemap.ts";
 
 /** Bytes of a sitemap when decompressed: the protocol's limit. */
 export const SITEMAP_BYTES = 50 * MiB;
-/** Bytes that are decoded at a time. With gzip, they become a thousand times as many at most. */
+/** How many bytes are decoded at a time. Gzip expands them at most a thousandfold. */
 const SITEMAP_PIECE_BYTES = 4 * KiB;
-/** Layers of gzip around a sitemap: servers compress a `.gz` file once more. */
+/** The most layers of gzip around a sitemap. A server may compress a `.gz` file again. */
 const SITEMAP_ENCODINGS = 2;
 
 const GZIP_MARK = 0x1f8b;
 const ENCODINGS: Readonly<Record<number, string>> = { 65534: "utf-16le", 65279: "utf-16be" };
 const NOT_TEXT = "it is not text in UTF-8 or UTF-16, with or without gzip";
 
-/** Throws `InvalidSitemap` if the body fails, has no text, or has too much. */
+/** Decompresses and decodes a sitemap. Throws `InvalidSitemap` if the body is damaged, not text, or too large. */
 export async function* textOf(body: Chunks, layer = 0): AsyncGenerator<string> {
   const pieces = piecesOf(body);
   try {
@@ -64,7 +64,7 @@ async function* decoded(pieces: Chunks, encoding: string): AsyncGenerator<string
   yield decode();
 }
 
-/** The runtime's DecompressionStream would not wait for its reader. */
+/** Decompresses gzip with backpressure, which the runtime's DecompressionStream lacks. */
 async function* gunzipped(pieces: Chunks): Chunks {
   const gunzip = createGunzip();
   const output: Uint8Array[] = [];

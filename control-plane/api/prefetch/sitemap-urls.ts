@@ -10,7 +10,7 @@ import { InvalidSitemap, type Sitemap, SitemapReader } from "./sitemap.ts";
 
 /** Sitemaps that one request reads, including indexes. */
 export const MAX_SITEMAPS = 256;
-/** Indexes within indexes. The protocol allows none, but sites have one or two. */
+/** The deepest nesting of sitemap indexes. The protocol allows none, but sites have one or two levels. */
 export const INDEX_DEPTH = 4;
 
 /** The request whose sitemaps are read, and where their results go. */
@@ -21,7 +21,10 @@ export interface SitemapReading {
   readonly isTimeUp: () => boolean;
 }
 
-/** Adds the URLs of the request's sitemap to `urls`, and returns the rest of each file in which it stopped. */
+/**
+ * Adds the URLs of the request's sitemap to `urls`. Returns where to continue in each sitemap or index that was not
+ * finished.
+ */
 export async function addSitemapUrls(urls: Set<string>, reading: SitemapReading): Promise<Unread[]> {
   const { wanted, ports, send, isTimeUp } = reading;
   const sitemaps = new Set<string>();
@@ -45,7 +48,7 @@ export async function addSitemapUrls(urls: Set<string>, reading: SitemapReading)
     if (kind === "urls") pages += locations.length;
     let taken = 0;
     for (const location of locations) {
-      // An index gives at least one sitemap, so that every request gets further.
+      // At least one sitemap of an index is read, so that every request makes progress.
       const isOver = kind === "index" && taken > 0 && (sitemaps.size >= MAX_SITEMAPS || isTimeUp());
       if (isOver || isFull()) break;
       taken += 1;

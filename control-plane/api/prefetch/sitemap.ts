@@ -7,20 +7,20 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { KiB } from "../../../config/runtime/units.ts";
 
-/** Characters of one line, text, tag or comment. */
+/** The longest line, text, tag or comment in a sitemap. */
 export const SITEMAP_TOKEN_CHARACTERS = 256 * KiB;
-/** Nesting of elements: a sitemap has three levels. */
+/** The deepest nesting of elements that is accepted. A sitemap needs three levels. */
 const SITEMAP_DEPTH = 8;
 
 export interface Sitemap {
   readonly kind: "urls" | "index";
-  /** The wanted ones, in order. */
+  /** The URLs that the reader's `skip` and `max` select, in order. */
   readonly locations: readonly string[];
-  /** Locations after those. */
+  /** How many URLs follow the last one in `locations`. */
   readonly omitted: number;
 }
 
-/** Its message says why a response is no sitemap. */
+/** Thrown for a response that is not a valid sitemap. The message says why. */
 export class InvalidSitemap extends Error {}
 
 /** The possible root elements, each with the element that contains a location. */
@@ -33,7 +33,7 @@ const ENTRIES: Readonly<Record<string, { readonly kind: Sitemap["kind"]; readonl
 const TOKEN =
   /([^<]+)|<!\[CDATA\[(.*?)\]\]>|<!--.*?-->|<\?.*?\?>|<(\/?)([^\s<>/="'!?]+)(?=[\s/>])[^<>"']*(?:(?:"[^"]*"|'[^']*')[^<>"']*)*>/sy;
 
-/** Enough to tell XML from a list of URLs and from a page. */
+/** How many characters are needed to tell an XML sitemap from a list of URLs or an HTML page. */
 const START_CHARACTERS = 32;
 
 /** Reads the text of one sitemap. Its methods throw `InvalidSitemap`. */
@@ -42,7 +42,7 @@ export class SitemapReader {
   readonly #max: number;
   readonly #locations: string[] = [];
   #count = 0;
-  /** The end of the text so far, which is no whole line or token yet. */
+  /** The unparsed end of the input: an incomplete line or token. */
   #rest = "";
   #format: "lines" | "xml" | undefined;
   readonly #open: string[] = [];
@@ -100,7 +100,7 @@ export class SitemapReader {
       if (token === undefined && /^<![^[-]/.test(text.slice(at, at + 3))) {
         throw new InvalidSitemap("document types are not supported");
       }
-      // The next piece may complete an entity.
+      // Text at the end of a piece waits for the next piece, which may complete an entity.
       const mayContinue = characters !== undefined && TOKEN.lastIndex === text.length && !isWhole;
       if (token === undefined || mayContinue) return text.slice(at);
       if (name === undefined) this.#addText(characters, data);
@@ -139,7 +139,7 @@ export class SitemapReader {
     const location = text.trim().slice(0, LIMITS.urlCharacters + 1);
     if (location === "") return;
     this.#count += 1;
-    // A slice would keep its whole piece in memory, so this is a copy.
+    // The URL is copied, because a sliced string would keep its whole piece of the sitemap in memory.
     if (this.#count > this.#skip && this.#locations.length < this.#max) this.#locations.push([...location].join(""));
   }
 }
@@ -152,7 +152,9 @@ function entriesOf(root: string): (typeof ENTRIES)[string] | undefined {
   return Object.hasOwn(ENTRIES, name) ? ENTRIES[name] : undefined;
 }
 
-/** The protocol's own elements have the root's prefix, or none. */
+/**
+ * Whether the innermost open element is an entry's `<loc>`. Sitemap elements have the root's namespace prefix, or none.
+ */
 function isLocation([root = "", entry, name, ...deeper]: readonly string[]): boolean {
   const is = (written: string | undefined, own: string): boolean => written === own || written === prefixOf(root) + own;
   const entries = entriesOf(root);
