@@ -7,7 +7,7 @@ import type { UnsignedReceipt } from "./receipts.ts";
 
 const LOCAL_SERVER = /^(localhost|127\.0\.0\.1|\[::1\]):\d+$/;
 
-/** At most one warning, which names the first such origin. */
+/** Returns at most one warning, for the first local origin whose address the purge names. */
 export function originWarnings(
   scopes: readonly Scope[],
   { origins }: Config,

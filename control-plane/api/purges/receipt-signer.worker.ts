@@ -57,7 +57,7 @@ async function derive(clusterKey: string): Promise<Pair> {
   const info = encoder.encode(LABEL);
   const seed = await subtle.deriveBits({ name: "HKDF", hash: "SHA-256", salt: new Uint8Array(), info }, material, 256);
   const document = new Uint8Array([...PKCS8_PREFIX, ...new Uint8Array(seed)]);
-  // Extractable only to read the public key once; the signing key is not.
+  // This extractable import serves only to read the public key. The key that signs is not extractable.
   const readable = await subtle.importKey("pkcs8", document, "Ed25519", true, ["sign"]);
   const { x = "" } = (await subtle.exportKey("jwk", readable)) as { readonly x?: string };
   const secret = await subtle.importKey("pkcs8", document, "Ed25519", false, ["sign"]);

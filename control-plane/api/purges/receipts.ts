@@ -8,7 +8,6 @@ import type { Scope } from "../../purge/event.ts";
 import { SCOPE_FIELDS, textOf } from "../../purge/scope.ts";
 import type { receiptSchema } from "../schemas.ts";
 
-/** The API's receipt without its signature. */
 export type UnsignedReceipt = Omit<z.output<typeof receiptSchema>, "signature">;
 
 /** Scopes by kind, in the order given. */

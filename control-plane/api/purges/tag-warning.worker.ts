@@ -22,10 +22,13 @@ const NO_TAGS = {
     "No cached response has had a tag so far, so a purge by tag removes nothing. The origin must send its tags in Surrogate-Key, Edge-Cache-Tag or Cache-Groups: Cloudflare removes Cache-Tag before a Worker sees it.",
 };
 
-/** One for each instance of the API, so that a CDN with tags queries the meters only once. */
+/**
+ * Warns of a purge by tag if no response ever had a tag. Keep one for each API instance, so that a site with tags
+ * queries the meters only once.
+ */
 export class TagWarning {
   readonly #ports: ControlPorts;
-  /** A meter has said that there are tags, or may be. That never changes. */
+  /** Set for good once a meter reports that responses have, or may have, tags. */
   #mayHaveTags = false;
 
   constructor(ports: ControlPorts) {
@@ -45,7 +48,10 @@ export class TagWarning {
     return (await Promise.race([this.#hasSeenNone(), givenUp])) ? [NO_TAGS] : undefined;
   }
 
-  /** The nearest meter is queried first, and usually settles it. Any result other than "none" ends the wait. */
+  /**
+   * Whether every region's meter reports that it has seen no tags. The nearest is queried first, which usually
+   * suffices. Any other result ends the wait.
+   */
   async #hasSeenNone(): Promise<boolean> {
     const { config, ownRegion } = this.#ports;
     if (!(await this.#saysNone(ownRegion))) return false;

@@ -1,6 +1,6 @@
-// Decides which receipts of a hub's page a token may see. A limited token sees a purge only if all its scopes are
-// within the limits, and the receipt of a large purge in a brief list lacks most of them. So that purge is read whole,
-// once: its scopes never change, and a dashboard polls again every two seconds.
+// Filters a page of receipts by what a token may see. A limited token sees a purge only if all its scopes are within
+// the token's limits. With `brief=true`, a large purge's receipt omits most scopes, so the whole receipt is fetched.
+// The result is cached: scopes never change, and a dashboard polls every two seconds.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { TokenRecord } from "../../access/access.ts";
@@ -10,7 +10,7 @@ import { formatCursor } from "../../hub/receipts/purge-list.ts";
 import { parseDot } from "../../purge/vector.ts";
 import type { Result } from "../problems.ts";
 
-/** Verdicts that an isolate remembers: the dashboards of fifty limited tokens. */
+/** The most visibility decisions that an isolate caches: enough for the dashboards of fifty limited tokens. */
 const MAX_VERDICTS = 1_000;
 
 /** Reads a whole receipt. One that the token may not see is `no-such-purge`. */

@@ -13,7 +13,6 @@ import { onSites } from "./purge-body.ts";
 
 const OF_WEBHOOK = { extent: "everywhere", missed: [], isAnnounced: true, isRepeated: true } as const;
 
-/** Mounts /v1/webhooks. */
 export function mountWebhooks(on: Mount): void {
   const { ports } = on;
   mount(on, ACCESS_ROUTES.webhook, async ({ context }) => {

@@ -6,7 +6,7 @@ import { mayPurge } from "../../access/token-limits.ts";
 import type { Scope } from "../../purge/event.ts";
 import type { UnsignedReceipt } from "./receipts.ts";
 
-/** A token learns only the names of hosts and tags that it may purge. */
+/** Returns warnings about the widened scopes. They name a host or tag only if the token may purge it. */
 export function widenedWarnings(
   widened: readonly Scope[],
   token: TokenRecord,

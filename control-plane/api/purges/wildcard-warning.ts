@@ -5,7 +5,7 @@ import type { Scope } from "../../purge/event.ts";
 import { whyPattern } from "../../purge/scope.ts";
 import type { UnsignedReceipt } from "./receipts.ts";
 
-/** At most one warning, which names the first such URL and counts the others. */
+/** Returns at most one warning, which names the first URL that looks like a pattern, and counts the others. */
 export function wildcardWarnings(scopes: readonly Scope[]): NonNullable<UnsignedReceipt["warnings"]> {
   const urls = scopes.flatMap((scope) => (scope.kind === "url" ? [scope.url] : []));
   const [first, ...others] = urls.filter((url) => whyPattern(url) !== undefined);
