@@ -1,10 +1,13 @@
-// What a client says to get a refill: the member `refill` of a purge, or the body of `POST /v1/refills`.
+// The schemas for requesting a refill: a purge's member `refill`, and the body of `POST /v1/refills`.
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import { parseDot } from "../../purge/vector.ts";
 
-/** Purges of one refill: the longest list has 40 batches, or more if its URLs are long. */
+/**
+ * The most purges that one refill may name. The longest list of URLs is sent as 40 purges, or more if its URLs are
+ * long.
+ */
 const REFILLED_PURGES = 100;
 
 /** The number of URLs that a refill fetches. */

@@ -7,13 +7,18 @@ import type { WarmQuery } from "../../../config/runtime/warming.ts";
 import type { Receipt } from "../../hub/commands.ts";
 import { probesOf, purgeTarget } from "../../purge/purge-target.ts";
 
-/** Variants of one visit. A shard stores no more for a key, so further ones would evict the most requested. */
+/**
+ * The most variants that a refill fetches for a URL. A shard stores no more for a key, so further ones would evict the
+ * most requested.
+ */
 export const REFILL_VARIANTS = 32;
 
-/** A purge that a hub has accepted. */
 export type RefilledPurge = Pick<Receipt, "id" | "scopes" | "keepImmutable">;
 
-/** A URL in a region, for the visitors of one country and route. It has a query for each variant, the most requested first. */
+/**
+ * One URL to fetch in one region, for the visitors of one country and route. `queries` has a request for each variant,
+ * the most requested first.
+ */
 export interface RefillVisit {
   readonly url: string;
   readonly region: RegionId;
@@ -21,20 +26,22 @@ export interface RefillVisit {
 }
 
 export interface RefillChoice {
-  /** In the order in which they were made. */
+  /** The purges, oldest first. */
   readonly purges: readonly RefilledPurge[];
   /** The URLs under which the responses for a URL are stored. */
   readonly purgedUrls: (url: string) => readonly string[];
 }
 
-/** A URL that a purge matches. */
 export interface MatchingUrl {
   readonly url: string;
   requests: number;
   readonly visits: RefillVisit[];
 }
 
-/** The matching URLs, the most requested first. Each visit requires the last purge that matches it. */
+/**
+ * Returns the popular URLs that the purges match, the most requested first. Each fetch demands a response newer than
+ * the last purge that matches it.
+ */
 export function matchingUrls(
   regions: readonly { readonly region: RegionId; readonly popular: readonly PopularUrl[] }[],
   { purges, purgedUrls }: RefillChoice,

@@ -1,6 +1,6 @@
-// Refills after a purge: gets the popular URLs from the regions' meters, and has each region's warmers fetch its part.
-// Every visit requires its purge, so no tier serves the visit an older response, whatever the purge's state.
-// Invariant: a refill never fails its purge. Each region and each visit that is not warm afterwards is in the result.
+// Runs a refill: gets the popular URLs from the regions' meters, and has each region's warmers (Durable Objects) fetch
+// them. Each fetch names its purge, so no tier serves it an older response, whatever the purge's state.
+// Invariant: a refill never fails its purge. The result lists each region and URL that is not warm afterwards.
 // Popular URLs are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 
 import { LIMITS } from "../../../config/limits.ts";
@@ -18,14 +18,17 @@ import type { PrefetchResult } from "../prefetch/lines.ts";
 import { matchingUrls, type RefillVisit } from "./choice.ts";
 import { isWarm, joined, type RefillLine, refillLine, resultOf, withoutQueries } from "./result.ts";
 
-/** Warmers of a region, and the concurrent visits of each: one of its six connections is left for probes. */
+/**
+ * The most Durable Objects that fetch a refill's URLs in a region. Each runs `WARMER_VISITS` fetches at once, leaving
+ * one of its six connections for probes.
+ */
 const WARMERS = 4;
 const WARMER_VISITS = 5;
-/** The share of the strictest origin's `maxConcurrent` that a region's visits take. The rest is left to clients. */
+/** The share of the strictest origin's `maxConcurrent` that a region's refill uses. The rest is left to clients. */
 const ORIGIN_SHARE = 1 / 4;
 /**
- * In the local run, a refill begins this long after its purge, when the meters have counted the requests before it.
- * People try a page and purge it at once.
+ * In the local run, a refill starts this long after its purge, so that the meters have counted the latest requests.
+ * People often purge a page right after trying it.
  */
 const LOCAL_COUNTS_MILLIS = 1_200;
 
@@ -43,7 +46,8 @@ export async function refill(
 ): Promise<PrefetchResult> {
   const sincePurge = Math.max(0, ports.now() - (purges.at(-1)?.acceptedAt ?? 0));
   const uncounted = Math.max(0, (ports.localMode ? LOCAL_COUNTS_MILLIS : COUNTS_DEPLOYED_MILLIS) - sincePurge);
-  // A deployment's counts take too long to wait for, because visitors would miss the cache meanwhile.
+  // A deployment does not wait for the latest request counts, because visitors would miss the cache meanwhile. It
+  // reports the gap instead.
   const uncountedSeconds = ports.localMode ? 0 : Math.ceil(uncounted / 1000);
   if (ports.localMode && uncounted > 0) await ports.pause(millis(uncounted));
   const results = await callAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
@@ -60,7 +64,8 @@ export async function refill(
     const detail = `${one.region} was not refilled, because its meter ${failureText(one)}`;
     return [{ kind: "failed", url: "*", region: one.region, detail }];
   });
-  // A token that is limited to tags alone can refill nothing. For any other, other sites' URLs are not an error.
+  // A token that is limited to tags alone may request no URL, which is reported. For other tokens, URLs beyond their
+  // limits are silently left out.
   if (isLimited(token) && token.hosts === undefined && token.prefixes === undefined && matching.length > 0) {
     const count = Math.min(max, matching.length);
     const detail = `the token may not request ${count} of the matching URLs: add their hosts to its limits`;
@@ -75,17 +80,16 @@ export async function refill(
   };
 }
 
-/** Makes a region's visits, and has its meter forget what they have skipped. */
+/** Fetches a refill's URLs in one region, and has the region's meter forget the skipped ones. */
 async function refillRegion(ports: ControlPorts, region: RegionId, visits: RefillVisit[]): Promise<RefillLine[]> {
-  // Every URL's main variant comes first, in case the time runs out. Other encodings are often made from it.
+  // Every URL's most requested variant comes first, in case time runs out. Other encodings are often derived from it.
   const ranked = visits.flatMap(({ queries }) => queries.map((query, rank) => ({ query, rank })));
   const queries = ranked.sort((a, b) => a.rank - b.rank).map(({ query }) => query);
   const giveUpAt = ports.now() + LIMITS.refillMillis;
   const first = await warmRegion(ports, region, queries, millis(LIMITS.refillMillis));
   const firstLine = (query: WarmQuery): RefillLine => first.get(query) ?? refillLine(query.url, region, NOT_REACHED);
-  // 1. A variant is stored.
-  // 2. The next one's response varies by one more header, such as Accept-Encoding, so the shard drops the first.
-  // So variants that are not alone are requested again. That is a hit, unless it has happened.
+  // A shard drops a stored variant if a later response varies by one more header, such as Accept-Encoding. So the
+  // variants of a URL that has several are requested again. That is a hit unless one was dropped.
   const inDoubt = visits.flatMap((visit) => (visit.queries.length > 1 ? visit.queries : []));
   const again = inDoubt.filter((query) => isWarm(firstLine(query)));
   const second = await warmRegion(ports, region, again, millis(giveUpAt - ports.now()));
@@ -104,8 +108,8 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
 }
 
 /**
- * The line of each query that got a response in time. All regions take their URLs in the same order, so they share the
- * shield's fills.
+ * Distributes the requests among a region's warmers, and returns the results that arrive in time. All regions fetch
+ * their URLs in the same order, so they share the shield's fills.
  */
 async function warmRegion(
   ports: ControlPorts,

@@ -1,5 +1,6 @@
-// What a refill reports. A visit is warm, skipped or a failure. It is skipped if the site has changed so that there is
-// nothing to warm, as a deployment may intend. It is a failure if the origin or Meridian could not do its part.
+// The result of a refill. Each visit (one URL in one region) is warm, skipped or a failure. It is skipped if the site
+// has changed so that there is nothing to warm, as a deployment may intend. It is a failure if the origin or Meridian
+// could not do its part.
 // Invariant: a visit is warm only if every variant that its visitors used is stored.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
@@ -14,7 +15,7 @@ interface Skip {
   readonly detail: string;
 }
 
-/** The result of a visit, or of one of its variants. */
+/** The result of refilling one URL in one region, or one of its variants. */
 export type RefillLine =
   | Extract<PrefetchLine, { readonly kind: "visited" | "failed" }>
   | ({ readonly kind: "skipped"; readonly url: string; readonly region: RegionId } & Skip);
@@ -22,17 +23,19 @@ export type RefillLine =
 /** Statuses below 500 by which an origin asks for another attempt. They say nothing about the page. */
 const TRY_LATER: ReadonlySet<number> = new Set([408, 425, 429]);
 const FORBIDDEN: ReadonlySet<number> = new Set([401, 402, 403, 407, 451]);
-/** Causes by which a response itself rules out sharing (config/runtime/explain/causes.ts). Others pass, such as `settling`. */
+/**
+ * The causes of a miss that mean that the response itself cannot be shared (config/runtime/explain/causes.ts). Others,
+ * such as `settling`, are temporary.
+ */
 const NOT_SHARED: ReadonlySet<string> = new Set([
   ...["private", "no-store", "no-freshness", "never-usable", "personal", "cookie", "set-cookie", "authorization"],
   ...["vary", "vary-withheld", "must-understand", "status", "event-stream", "too-large", "too-many-tags"],
 ]);
 
-/** The line for a warmer's result. */
 export function refillLine(url: string, region: RegionId, warmed: Warmed): RefillLine {
   const skip = skipOf(warmed);
   if (skip !== undefined) return { kind: "skipped", url, region, ...skip };
-  // Only a skip is passed over.
+  // The cast is safe, because `skipOf` has handled `passed-over`.
   return lineOf({ url, region }, warmed) as RefillLine;
 }
 
@@ -64,7 +67,7 @@ function skipOfResponse(response: Extract<Warmed, { readonly kind: "answered" }>
   return { reason: "changed", detail: "it varies by a header whose values are not known yet" };
 }
 
-/** The line for two variants of a visit: the worse one, or their sum if both are warm. */
+/** Combines the results of two variants of a URL: the worse one, or their sum if both are warm. */
 export function joined(one: RefillLine, other: RefillLine): RefillLine {
   if (!isWarm(one)) return one.kind === "skipped" && other.kind !== "skipped" && !isWarm(other) ? other : one;
   if (!isWarm(other)) return other;
@@ -77,14 +80,17 @@ export const isWarm = (
 ): line is Extract<RefillLine, { readonly kind: "visited" }> & { detail?: undefined } =>
   line.kind === "visited" && line.status < 400 && line.detail === undefined;
 
-/** A line for a token that may not read requests. A query may be a secret, such as the key of a shared album. */
+/**
+ * Hides a URL's query from a token without the scope `read`. A query may be a secret, such as the key of a shared
+ * album.
+ */
 export function withoutQueries(line: RefillLine): RefillLine {
   const url = line.url.replace(/\?.*$/s, "?...");
   // The text of an unexpected error may quote the URL.
   return line.kind === "failed" ? { ...line, url, detail: line.detail.replace(/\?\S+/g, "?...") } : { ...line, url };
 }
 
-/** The same result as a prefetch with these lines has, and the skipped visits. */
+/** Sums a refill's lines as a prefetch would, and adds the list of skipped URLs. */
 export function resultOf(lines: readonly RefillLine[]): PrefetchResult {
   const run = new PrefetchRun([]);
   const skipped: NonNullable<PrefetchResult["skipped"]> = [];
