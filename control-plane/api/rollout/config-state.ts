@@ -8,12 +8,11 @@ import type { RequestCounts } from "../../hub/rollout/canary.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import type { ConfigState } from "./schemas.ts";
 
-/** A hub's response, or why there is none. */
 export type HubsRollout =
   | { readonly region: RegionId; readonly state: RolloutState }
   | { readonly region: RegionId; readonly reason: string };
 
-/** `first`: the region whose hub decides, if it has responded. Undefined if none has. */
+/** Merges the hubs' reports, preferring that of the region `first`. Undefined if no hub has responded. */
 export function configState(reports: readonly HubsRollout[], first: RegionId): ConfigState | undefined {
   const states = reports.flatMap((report) => ("state" in report ? [report.state] : []));
   const state = states.find(({ region }) => region === first) ?? states[0];
@@ -34,7 +33,7 @@ export function configState(reports: readonly HubsRollout[], first: RegionId): C
   };
 }
 
-/** `decided`: the version that the region should use. Its own hub may not have heard of that yet. */
+/** A region's rollout state. `decided` is the version that it should use, which its hub may not know yet. */
 function regionOf(report: HubsRollout, decided: VersionId): ConfigState["regions"][number] {
   const { region } = report;
   if ("reason" in report) return { region, state: "unreachable", reason: report.reason };

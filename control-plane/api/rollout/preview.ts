@@ -41,7 +41,7 @@ function compare(before: Explained, after: Explained): ChangedUrl["changes"] {
   return [{ of: "key", from: keyText(before.explanation), to: `${keyText(after.explanation)} (fetched again)` }];
 }
 
-/** A key without its first word, which names the rules. */
+/** A cache key without its first word, which identifies the route's key rules. */
 const keyText = ({ key }: Explanation): string => (key === undefined ? "none" : key.slice(key.indexOf(" ") + 1));
 
 const ttlText = ({ rules }: Explanation): string =>

@@ -56,10 +56,12 @@ import {
 
 /** Characters of the largest version that hubs up to release 0.3.0 accept. */
 export const EARLIER_VERSION_CHARACTERS = 128 * KiB;
-/** A request body with routes and origins: the largest version, indented or escaped, and a preview's URLs. */
+/**
+ * The largest request body with settings: enough for the largest version, even indented or escaped, plus a preview's
+ * URLs.
+ */
 export const API_SETTINGS_BODY_BYTES = 8 * MiB;
 
-/** Mounts the routes. */
 export function mountRollout(on: Mount): void {
   const { ports } = on;
   mount(on, ROUTES.config, async () => stateResponse(ports, await callAll(ports, ports.hub, { path: "/rollout" })));
@@ -107,7 +109,7 @@ async function stateResponse(
   const fixed = ports.fixedSettings ?? (await fixedSettings(ports.config, sha256));
   const reporters = results.filter((one) => one.kind === "response" && one.body.settled === state.version);
   const reporter = reporters.find(({ region }) => region === ports.ownRegion) ?? reporters[0];
-  // The response to a change does not wait for a version to be read.
+  // Only a GET includes `missPaths`, so that the response to a change does not wait for a version to be read.
   const missPaths = status === 200 && reporter ? await missPathsIn(ports, state.version, reporter.region) : undefined;
   const body = { ...state, fixedSettings: fixed, missPaths, ...(written && { written }) };
   return jsonResponse(configStateSchema, body, status);
@@ -136,7 +138,10 @@ async function applyVersion(ports: ControlPorts, { context }: Call<unknown>): Pr
   return send(ports, { ...command.value, ...canaryOption });
 }
 
-/** A script that knows only origins and routes must not remove the guards of the site. */
+/**
+ * The new version's settings. A request without `actions` keeps the present ones, so that a script that knows only
+ * origins and routes cannot remove the site's guards.
+ */
 const settingsAfter = ({ settings }: VersionText, sent: { readonly actions?: unknown }): string =>
   settingsText({ ...sent, actions: sent.actions ?? JSON.parse(settings).actions } as ConfigInput);
 
@@ -152,14 +157,14 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
     const command = { v: 1, ...requesterOf(ports, context), reason } satisfies EndCanaryCommand;
     state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout/end", command });
     if (state.kind !== "response") return problemResponse(problemOf(state));
-    // If it has passed meanwhile, all regions use its version, and that is still to be undone.
+    // If the canary has passed meanwhile, all regions use its version, which must still be rolled back.
     const hasPassed = state.body.settled === canary.version;
     if (!hasPassed && (to === undefined || to === state.body.settled)) return acceptedResponse(ports, state);
   }
   const { settled, versions } = state.body;
   const [latest] = versions;
-  // The latest version's canary may have failed a moment ago. The version before it is good, and nobody has asked to
-  // undo that.
+  // The latest version's canary may have just failed. Rolling back would then undo the good version before it, which
+  // nobody intended.
   if (to === undefined && latest !== undefined && latest.id !== settled) {
     const further = settled === COMPILED ? "" : `; to undo ${settled} as well, name the version to return to`;
     return problemResponse(problem("nothing-to-roll-back", `the latest, ${latest.id}, is not used any more${further}`));
@@ -199,21 +204,23 @@ async function previewVersion(ports: ControlPorts, { context, token }: Call<unkn
 /** Stands for the id of a version that is not written yet. */
 const NEXT: VersionId = "next";
 
-/** The most requested URLs that a token may see. */
 async function topUrls(ports: ControlPorts, token: TokenRecord): Promise<readonly string[]> {
   const { results, ...counted } = await countedTops(ports);
   throwIfAllStopped(results);
   return topsResponse({ ...counted, routes: [] }, token).urls.map(({ name }) => name);
 }
 
-/** Like `commandFor`, for settings that no version has yet. A rollback may return to what an earlier release took. */
+/**
+ * Like `commandFor`, but also rejects settings with U+FFFD. Rollbacks skip that check, because an earlier release may
+ * have accepted such settings.
+ */
 function commandForNew(ports: ControlPorts, version: Parameters<typeof commandFor>[1]): Result<VersionCommand> {
   const command = commandFor(ports, version);
   const lost = command.kind === "problem" ? [] : lostCharacters(JSON.parse(version.settings));
   return lost.length === 0 ? command : invalidBody(lost.map(pointed));
 }
 
-/** The command for a version, or the problem with its settings. */
+/** Builds the hub's command that creates a version, or returns the problem with its settings. */
 function commandFor(
   ports: ControlPorts,
   {
@@ -225,7 +232,7 @@ function commandFor(
   const next = checked(ports, settings);
   if (next.kind === "problem") return next;
   const before = configOfVersion(ports.config, replaces.id, replaces);
-  // Without the rules of the version before, nothing that is stored may be reused.
+  // If the previous version is invalid, its rules are unknown, so no route may reuse its stored responses.
   const unchanged = before.kind === "valid" ? unchangedRoutes(before.config, next.value) : {};
   const neverCached = before.kind === "valid" ? neverCachedRoutes(before.config, next.value) : [];
   return { kind: "value", value: { v: 1, settings, kept: unchanged, neverCached, replaces: replaces.id, ...written } };
@@ -253,7 +260,10 @@ const pointed = ({ path, detail }: ConfigError) => ({
   detail: detail,
 });
 
-/** The region with the fewest requests of late that still has enough to evaluate a version; the busiest if none has. */
+/**
+ * Chooses the canary: the region with the fewest recent requests that still has enough to evaluate a version, or the
+ * busiest if none has.
+ */
 async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
   const results = await callAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
   const busy = results.map((result) => ({
@@ -266,8 +276,8 @@ async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
 }
 
 /**
- * Why a version must wait for the end of a deployment. A hub of an earlier release refuses every message with a large
- * one, and so would not get the purges after it.
+ * Refuses a large version while any hub still runs an earlier release. That hub would reject every message containing
+ * the version, and so miss all later purges.
  */
 async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Promise<ApiProblem | undefined> {
   if (settings.length <= EARLIER_VERSION_CHARACTERS) return undefined;
@@ -283,8 +293,8 @@ async function send(ports: ControlPorts, command: VersionCommand): Promise<Respo
   if (refusal !== undefined) return problemResponse(refusal);
   const result = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
   if (result.kind !== "response") return problemResponse(problemOf(result));
-  // A hub takes a version only if the one that it was made from is in use, so the newest one made from that is this
-  // request's.
+  // A hub accepts a version only if it replaces the one in use. So the newest version with this `replaces` is the one
+  // just written.
   const { replaces } = command;
   return acceptedResponse(ports, result, result.body.versions.find((version) => version.replaces === replaces)?.id);
 }

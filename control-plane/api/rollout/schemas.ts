@@ -8,7 +8,7 @@ import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 import { missPathsSchema } from "../observe/miss-paths-schema.ts";
 
-/** URLs that one preview compares: each is explained twice. */
+/** The most URLs that one preview compares. Each is explained under both versions. */
 const PREVIEW_URLS = 200;
 
 const region = z.enum(REGION_IDS);
@@ -21,7 +21,7 @@ const settings = {
     description: "Those of the whole site. A request without this member keeps the present ones, and `{}` removes them",
   }),
 };
-// The audit log shows it, so a line feed in it would look like another entry.
+// The audit log shows the comment, so a line feed in it would look like another entry.
 const comment = z.string().min(1).max(200).refine(isPlain, "must be one line without control characters").optional();
 const { min, max, default: usual } = ROLLOUT_LIMITS.canarySeconds;
 
