@@ -13,16 +13,18 @@ import {
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 const SPAN_MILLIS = 300_000;
-/** Spans that began within this time are recent. */
+/** Evictions count as recent if their five-minute interval began within this time. */
 export const RECENT_EVICTIONS_MILLIS = 3 * SPAN_MILLIS;
-/** A shard that has been silent for a week has probably left the ring. */
+/** How long a silent shard's disk gauges are kept. After a week, the shard has probably been removed. */
 export const DISK_GAUGE_MILLIS = 7 * 86_400_000;
 
-/** The spans of the last ten to fifteen minutes. */
 export const recentEvictions = (spans: readonly EvictionSpan[], now: EpochMillis): readonly EvictionSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_EVICTIONS_MILLIS);
 
-/** The spans after a push. `accepted` are the meter's counters, which limit the series here too. */
+/**
+ * Adds newly reported evictions to the current interval. Only series in `accepted`, the meter's counters, are added, so
+ * the meter's limit on series applies here too.
+ */
 export function addEvictions(
   before: readonly EvictionSpan[],
   added: Measurements["counters"],
@@ -39,7 +41,6 @@ export function addEvictions(
   return [...spans.filter((span) => span !== open), { at, counters }];
 }
 
-/** Whether a gauge describes a shard's disk. */
 export function isDiskGauge(key: SeriesKey): boolean {
   const name = parseSeriesKey(key)?.name;
   return name === CACHE_METRICS.disk.used || name === CACHE_METRICS.disk.capacity;

@@ -1,15 +1,18 @@
-// Finds origins whose requests are held back, by the waits that the shards' limiters have measured (origin/count.ts).
-// That needs no usual time, and so covers any kind of request, and an origin that was overloaded from the start. Each
-// meter keeps the last minute, and all regions are evaluated together.
+// Finds origins whose requests wait in the shards' limiters (origin/count.ts). This needs no baseline of usual response
+// times, so it covers any kind of request, and an origin that was overloaded from the start. Each meter keeps the last
+// minute, and all regions are evaluated together.
 
 import { type HeldSpan, type Measurements, parseSeriesKey, seriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
-/** A short burst can fall into two spans, but not into three. */
+/**
+ * An origin is reported if this many requests waited, in this many ten-second intervals. A short burst can touch two
+ * intervals, but not three.
+ */
 const MIN = { spans: 3, requests: 10 } as const;
-/** Spans that a meter remembers: a whole minute of eight origins, or of sixteen without crawlers. */
+/** The most ten-second records that a meter keeps: a minute for eight origins, or for sixteen without crawlers. */
 export const HELD_SPANS = 96;
 
 /** Requests that were held back in the last minute, and their mean wait. */
@@ -28,7 +31,7 @@ export interface HeldOrigin {
 const lastMinuteOf = (spans: readonly HeldSpan[], now: EpochMillis): HeldSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
-/** What a meter knows after a push. */
+/** Adds newly reported waits to the records of the last minute. */
 export function addHeld(
   before: readonly HeldSpan[],
   { counters }: Pick<Measurements, "counters">,
@@ -56,7 +59,7 @@ function heldIn(spans: readonly HeldSpan[]): Held {
   return { requests, waitMillis: requests === 0 ? 0 : Math.round((1_000 * sum("seconds")) / requests) };
 }
 
-/** Evaluates the spans of all regions. */
+/** Returns the origins with a lasting queue, given the records of all regions. */
 export function heldOriginsOf(spans: readonly HeldSpan[], now: EpochMillis): HeldOrigin[] {
   return [...Map.groupBy(lastMinuteOf(spans, now), ({ origin }) => origin)]
     .filter(([, own]) => new Set(own.map(({ at }) => at)).size >= MIN.spans && heldIn(own).requests >= MIN.requests)

@@ -5,14 +5,12 @@ import type { ScrapedName } from "../../config/runtime/metrics/metric-catalogue.
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { HubState, Receipt, ReceiptPage } from "../hub/commands.ts";
 
-/**
- * Purges accepted within this time count for the metric of the slowest completion: several scrapes show each of them.
- */
+/** The metric of the slowest completion covers the purges of this period, so that several scrapes see each purge. */
 const COMPLETION_MILLIS = 300_000;
 
 export type ScrapedMetrics = Readonly<Partial<Record<ScrapedName, number>>>;
 
-/** A region's own: `hub` is undefined if its hub did not respond. */
+/** A region's metrics from its hub's state. `hub` is undefined if the hub did not respond. */
 export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
   meridian_region_up: hub?.joined === true ? 1 : 0,
   ...(hub !== undefined && {
@@ -32,7 +30,7 @@ function timeToComplete({ acceptedAt, appliedAt, completeAt, earlierLeasesUntil 
   return Math.min(completeAt, Math.max(appliedAt ?? completeAt, earlierLeasesUntil)) - acceptedAt;
 }
 
-/** Those of the latest purges, according to one hub. */
+/** The metrics of the latest purges, according to one hub. */
 export function purgeMetrics({ purges }: ReceiptPage, now: EpochMillis): ScrapedMetrics {
   const unapplied = purges.filter(({ state }) => state === "accepted" || state === "partial");
   const slowest = purges.filter(({ acceptedAt }) => now - acceptedAt < COMPLETION_MILLIS).map(timeToComplete);

@@ -1,10 +1,9 @@
-// A region's meter: the Durable Object around the ledger. It serves POST /add (a push from an isolate), GET /totals,
-// GET /traffic, /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and passes on
-// live requests (/lines, /tail).
-// A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
-// timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
-// a crash loses only counts that were never reported. An idle meter wakes only to delete the quarters of its history
-// that are a day old, and not at all once they are gone.
+// A region's meter: the Durable Object around ledger.ts. It serves POST /add (a push: a batch of an isolate's counts),
+// GET /totals, GET /traffic, /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and
+// passes on live requests (/lines, /tail). A shard pushes once; then the meter collects its counts every few seconds,
+// until there are none. So shards need no timers. Counts are written then, and reported only after they are written: so
+// a scraped counter never decreases, and a crash loses only counts that were never reported. An idle meter wakes only
+// to delete history that is a day old, and not at all once that is gone.
 // **Decided: the meter is apart from the hub**, so that writing statistics never delays a lease.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -32,25 +31,33 @@ import { decodePush } from "./push.ts";
 import { StoredQuarters } from "./quarters.worker.ts";
 import { TailBuffer } from "./tail-buffer.ts";
 
-/** A push to a meter: 1,024 series, all lists of tops.ts with the longest names and misses, and popular URLs. */
+/**
+ * The largest batch of counts that a meter accepts: enough for 1,024 series, all tops with the longest names and
+ * misses, and popular URLs.
+ */
 const METER_PUSH_BYTES = 1_280 * KiB;
-/** Responses of edges that a meter remembers, of each kind (5xx, 4xx, others): about 700 bytes each. */
+/**
+ * How many of the edges' recent responses a meter keeps for tracing, of each kind (5xx, 4xx, others). Each takes about
+ * 700 bytes.
+ */
 const EDGE_RESPONSES = 128;
-/** Timeout for telling a shard. One that misses it hears of the listeners the next time. */
+/** The timeout for notifying a shard of `meridian tail` listeners. A shard that misses it is notified the next time. */
 const WATCH_TIMEOUT_MILLIS = 1_000;
 
 const KEY = "ledger";
 
-/** By the meter's name. They belong to the isolate, because the platform evicts an idle object after seconds. */
+/**
+ * Edges' recent responses, by the meter's name. They are kept in the isolate, because the platform evicts an idle
+ * Durable Object after seconds.
+ */
 const edgeResponses = new Map<string | undefined, RecentResponses>();
 const originHealth = new Map<string | undefined, OriginHealth>();
 
-/** The Durable Object class METER. */
 export class Meter extends NodeObject {
   #ledger: MeterLedger | undefined;
   #dirty = false;
   #isAlarmSet = false;
-  /** Shards that may have more counts, each with the last push that was counted. */
+  /** The shards that may have more counts to collect, each with the id of its last counted batch. */
   readonly #counting = new Map<number, PushId>();
   readonly #tail = new TailBuffer(crypto.randomUUID());
   readonly #quarters = new StoredQuarters(this.ctx.storage);
@@ -96,7 +103,7 @@ export class Meter extends NodeObject {
     const messages = await this.#messages();
     await this.#write();
     this.ctx.waitUntil(this.#export.send(messages));
-    // The last counts before a pause are exported too. A count that arrives earlier replaces this alarm.
+    // If counts remain unexported, an alarm is set for the next export. Counts that arrive earlier replace that alarm.
     const { dueAt } = this.#export;
     if (this.#isAlarmSet) return;
     if (this.#isUnsent && dueAt !== undefined) this.workAt(dueAt);
@@ -112,7 +119,7 @@ export class Meter extends NodeObject {
     if (next !== undefined && !this.#isAlarmSet) this.workAt(next);
   }
 
-  /** A meter of release 0.15.0 has left its history without an alarm. */
+  /** Sets the alarm that deletes old history, if it is missing. Release 0.15.0 did not set it. */
   async #ensureExpiry(): Promise<void> {
     if (this.#isAlarmSet || this.#ledger?.quarter === undefined) return;
     if ((await this.ctx.storage.getAlarm()) === null) await this.#expire();
@@ -143,7 +150,10 @@ export class Meter extends NodeObject {
     });
   }
 
-  /** Responds to a listener. Shards first learn of it, so that the next request is shown. */
+  /**
+   * Responds to a poll of `meridian tail`. The first poll waits until the shards are notified, so that the next request
+   * is shown.
+   */
   async #readTail(request: TailRequest): Promise<Response> {
     const now = epochMillis(Date.now());
     const response = this.#tail.read(request, now);
@@ -194,8 +204,8 @@ export class Meter extends NodeObject {
   }
 
   /**
-   * Collects what a shard has counted since its `last` push. One that has nothing, or does not respond, will push
-   * again.
+   * Collects the counts that a shard has made since its batch `last`. A shard that has none, or does not respond, must
+   * send its next batch itself.
    */
   async #collect(shard: number, last: PushId): Promise<void> {
     this.#counting.delete(shard);
@@ -214,7 +224,8 @@ export class Meter extends NodeObject {
   }
 
   /**
-   * A GET queries whether the region has had tags, and a POST reports that it has. That is written before the response.
+   * A GET queries whether any response in the region has had tags. A POST reports that one has, which is stored before
+   * responding.
    */
   async #tags(request: Request): Promise<Response> {
     const ledger = await this.#load();
@@ -226,7 +237,7 @@ export class Meter extends NodeObject {
     return Response.json(ledger.tags);
   }
 
-  /** It is written before the response, because an idle meter sets no alarm. */
+  /** Removes URLs from the popular ones. The change is stored at once, because an idle meter sets no alarm. */
   async #forget(urls: readonly PopularUrl[]): Promise<Response> {
     (await this.#load()).forget(urls, epochMillis(Date.now()));
     this.#dirty = true;
@@ -251,7 +262,7 @@ export class Meter extends NodeObject {
     return this.#ledger;
   }
 
-  // Counts that arrive during a write set the flag again, and an alarm is set for them.
+  // Stores the ledger if it has changed. Counts that arrive meanwhile set `#dirty` again, and an alarm.
   async #write(): Promise<void> {
     if (!this.#dirty || this.#ledger === undefined) return;
     this.#dirty = false;

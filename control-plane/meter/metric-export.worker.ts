@@ -21,7 +21,10 @@ import { METER_LIMITS } from "./limits.ts";
 import { metricRequests } from "./otlp-metrics.ts";
 import { zeroSeries } from "./prometheus.ts";
 
-/** It belongs to the isolate, whose meters have one collector: the platform evicts an idle object after seconds. */
+/**
+ * The backoff for the collector, shared by the isolate's meters. It is global, because the platform evicts an idle
+ * Durable Object after seconds.
+ */
 const collectorBackoff = new Backoff();
 
 export class MetricExport {
@@ -43,8 +46,8 @@ export class MetricExport {
   }
 
   /**
-   * When the next messages may be sent; undefined if there is no collector. While a slow one still receives the last
-   * ones, this is in the future: an alarm that is set to a time in the past would fire again and again.
+   * When the next messages may be sent; undefined if there is no collector. While a send is in progress, the time is in
+   * the future, because an alarm in the past would fire again and again.
    */
   get dueAt(): EpochMillis | undefined {
     const settings = this.#settings;
@@ -96,7 +99,7 @@ export class MetricExport {
     }
   }
 
-  /** What the region's hub says. One that does not respond is an expected state. */
+  /** Fetches the metrics that come from the region's hub. A hub that does not respond is no error. */
   async #scrape(region: RegionId, now: EpochMillis): Promise<ScrapedMetrics> {
     const [hub, purges] = await Promise.all([
       this.#callHub<HubState>(region, "/state"),

@@ -1,7 +1,7 @@
 // Evaluates each origin from the counters that edges and shards write, so the verdict does not depend on which tier
 // fetches from the origin. `meridian status`, the dashboard and Grafana all read it, as the gauge
-// `meridian_origin_health`. It only reports: breakers and failover decide for themselves. A push is a batch, so the
-// order of its requests is unknown.
+// `meridian_origin_health`. It only reports: breakers and failover decide for themselves. Counters arrive in batches
+// (pushes), so the order of requests is unknown.
 
 import { type Measurements, parseSeriesKey, type SeriesKey, seriesKey } from "../../config/runtime/metrics/counters.ts";
 import { ANY_BREAKER, BREAKER_STATES, ORIGIN_HEALTH } from "../../config/runtime/metrics/metric-catalogue.ts";
@@ -9,18 +9,18 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { GAUGE_MILLIS } from "./ledger.ts";
 
-/** Fewer bad requests than this say nothing about an origin. */
+/** The fewest failed requests or 5xx responses that make an origin unhealthy. */
 const BAD_REQUESTS = 3;
-/** The share of bad requests from which an origin gives errors. */
+/** An origin's health is `errors` if at least this share of its requests fail or get a 5xx. */
 const ERRORS_FROM = 0.25;
-/** Errors count in the present span and the one before it, so for half a minute at most. */
+/** The length of an interval for counting errors. The current and the previous one count, so half a minute at most. */
 export const ERROR_SPAN_MILLIS = 15_000;
 /** Origins that a meter remembers. The one that was contacted longest ago is forgotten first. */
 export const TRACKED_ORIGINS = 1_024;
 
 export type Health = (typeof ORIGIN_HEALTH)[number];
 
-/** What one push says about one origin. */
+/** One origin's figures in one batch of counters. */
 interface Counts {
   responses: number;
   /** Responses with a status of 5xx. */
@@ -43,12 +43,15 @@ interface History {
   readonly requestedAt: EpochMillis;
   /** Requests that got no response, since the last one that did. */
   readonly withoutResponse: number;
-  /** Whether a breaker of any tier has opened since the last response, or beside it. */
+  /**
+   * Whether a circuit breaker of any tier has opened since the origin's last response, or in the same batch of
+   * counters.
+   */
   readonly hasOpened: boolean;
   readonly spans: readonly ErrorSpan[];
 }
 
-/** The recent requests to the origins of one region. */
+/** Tracks each origin's health from one region's recent requests. */
 export class OriginHealth {
   readonly #histories = new Map<string, History>();
 
@@ -67,7 +70,7 @@ export class OriginHealth {
       if (!isRecent(history, now)) continue;
       const health = evaluate(history, now);
       gauges[seriesKey("meridian_origin_health", { origin })] = ORIGIN_HEALTH.indexOf(health);
-      // Edges report no state, so without this series a query for open breakers would miss theirs.
+      // Edges do not report their breakers' state, so a query for open breakers would miss those without this series.
       if (health === "down" && history.hasOpened)
         gauges[seriesKey("meridian_origin_breaker_state", { origin, shard: ANY_BREAKER })] =
           BREAKER_STATES.indexOf("open");
@@ -84,18 +87,20 @@ function evaluate({ withoutResponse, spans }: History, now: EpochMillis): Health
   return sum("bad") >= Math.max(BAD_REQUESTS, sum("requests") * ERRORS_FROM) ? "errors" : "up";
 }
 
-/** The history after a push; undefined if the push says nothing about the origin's health. */
+/** Adds a batch of counts to an origin's history; undefined if the batch says nothing about the origin's health. */
 function extended(known: History | undefined, counts: Counts, now: EpochMillis): History | undefined {
   const before =
     known !== undefined && isRecent(known, now) ? known : { withoutResponse: 0, hasOpened: false, spans: [] };
-  // Checks are not counted as requests, but they open and close breakers.
+  // Health checks are not counted as requests, so a closing breaker counts as a response, and an opening one as a
+  // failure.
   const responseCount = Math.max(counts.responses, counts.closed);
   const failed = Math.max(counts.failures, counts.opened);
-  // A site with several origins stops contacting one that has failed, so then only its failovers grow. Without a
-  // failure since the last response, they have another cause, such as a 404 whose count is in another push.
+  // A site with several origins stops contacting a failed one, so only that origin's failovers grow. They count as
+  // failures only if a request has failed since the last response. Otherwise they have another cause, such as a 404
+  // that another batch counts.
   const unexplained = Math.max(0, counts.failovers - counts.responses - counts.rejected - failed);
   const hasOpened = counts.opened > counts.closed || (before.hasOpened && responseCount === 0);
-  // An open breaker refuses requests in the origin's place. A full queue says nothing about the origin.
+  // Requests that an open breaker rejects count against the origin. Those that a full queue rejects do not.
   const refused = hasOpened ? counts.rejected : 0;
   const missed = failed + refused + (before.withoutResponse + failed > 0 ? unexplained : 0);
   if (responseCount + missed === 0) return undefined;
@@ -105,7 +110,7 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   return {
     requestedAt: now,
     hasOpened,
-    // Beside responses, a failure may have been the last request.
+    // If a batch has both responses and failures, their order is unknown, so one failure is assumed to be last.
     withoutResponse: responseCount > 0 ? Math.min(failed, 1) : before.withoutResponse + missed,
     spans: [
       ...spans.filter((span) => span.index !== index),
@@ -160,7 +165,7 @@ const NO_COUNTS: Readonly<Counts> = {
   closed: 0,
 };
 
-/** The verdicts in a meter's gauges, by origin. */
+/** Reads each origin's health from a meter's gauges. */
 export function healthOf({ gauges }: Pick<Measurements, "gauges">): { origin: string; health: Health }[] {
   const origins = Object.entries(gauges).flatMap(([key, value]) => {
     const series = parseSeriesKey(key);

@@ -1,4 +1,4 @@
-// Finds out why visitors get originals instead of sizes, from the shields' attempts (edge/images/rendition.ts). Each
+// Finds out why visitors get unresized images, from the shields' attempts to resize (edge/images/rendition.ts). Each
 // meter keeps the last ten minutes, and all regions are evaluated together. A refusal is cached for a minute, so one
 // attempt stands for any number of visitors.
 
@@ -9,9 +9,9 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 const SPAN_MILLIS = 60_000;
 const RECENT_MILLIS = 600_000;
 
-/** The attempts of the last ten minutes that have brought no size, for one reason. */
+/** The attempts to resize an image that failed for one reason in the last ten minutes. */
 export interface OriginalImages {
-  /** As in `Cache-Status`. */
+  /** The reason, as `Cache-Status` spells it. */
   readonly reason: string;
   readonly attempts: number;
 }
@@ -19,10 +19,13 @@ export interface OriginalImages {
 const recentOf = (spans: readonly ImageSpan[], now: EpochMillis): ImageSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
-/** Missing images have the reason `status` too, and any scanner requests some. */
+/**
+ * Whether an outcome of resizing deserves an alert. `status` does not: it includes missing images, which any scanner
+ * requests.
+ */
 const isReported = (outcome: string): boolean => isImageError(outcome) && outcome !== "status";
 
-/** What a meter knows after a push: at most one span for each minute and reason. */
+/** Adds newly reported failures to resize, keeping one record for each minute and reason. */
 export function addImageSpans(
   before: readonly ImageSpan[],
   { counters }: Pick<Measurements, "counters">,
@@ -40,7 +43,7 @@ export function addImageSpans(
   return spans;
 }
 
-/** Sums the spans of all regions, the most frequent reason first. */
+/** Sums all regions' failures to resize by reason, the most frequent first. */
 export function originalImagesOf(spans: readonly ImageSpan[], now: EpochMillis): OriginalImages[] {
   return [...Map.groupBy(recentOf(spans, now), ({ reason }) => reason)]
     .map(([reason, own]) => ({ reason, attempts: own.reduce((sum, { attempts }) => sum + attempts, 0) }))

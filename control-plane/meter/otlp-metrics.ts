@@ -1,6 +1,6 @@
 // A region's metrics in the JSON encoding of OTLP. Sums and histograms are cumulative: they count from the time at
 // which the meter's ledger began, which a restart keeps. So a message that is lost costs nothing. Each ledger has its
-// own series: a collector would take every turn between two writers of one series for a reset.
+// own series: if two wrote to the same one, a collector would see repeated counter resets.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
@@ -15,9 +15,12 @@ import type { ScrapedMetrics } from "./hub-metrics.ts";
  */
 const EXPORTED_POINTS = 1_000;
 
-/** What a region's meter and hub say at one time. */
+/** A snapshot of the metrics of a region's meter and hub. */
 export interface ExportedMetrics extends Pick<MeterTotals, "since" | "totals"> {
-  /** The name by which a receiver selects production. Two laptops have the same. */
+  /**
+   * The name by which a receiver tells production from other deployments: the control host, or `local` for every local
+   * run.
+   */
   readonly deployment: string;
   readonly region: RegionId;
   readonly scraped: ScrapedMetrics;
@@ -27,14 +30,12 @@ export interface ExportedMetrics extends Pick<MeterTotals, "since" | "totals"> {
 /** `AGGREGATION_TEMPORALITY_CUMULATIVE`. */
 const CUMULATIVE = 2;
 
-/** Metrics that have a name in the semantic conventions. */
+/** The metrics that have a standard name in OpenTelemetry's semantic conventions. */
 const STANDARD: Readonly<Partial<Record<MetricName, string>>> = {
   meridian_time_to_first_byte_seconds: "http.server.request.duration",
 };
 
-/**
- * `meridian.requests` for `meridian_requests_total`. Prometheus, as a receiver of OTLP, makes the latter of it again.
- */
+/** Converts `meridian_requests_total` to `meridian.requests`. Prometheus converts it back when it receives OTLP. */
 export const otlpName = (name: MetricName): string =>
   STANDARD[name] ?? name.replace("meridian_", "meridian.").replace(/_total$/, "");
 

@@ -1,7 +1,7 @@
 // Finds origins that are much slower than usual, by how long visitors waited for their pages. That includes the time in
 // Meridian's own queue, whichever tier fetched from the origin. Each meter keeps the last minute and a running mean.
 // All regions are evaluated together, because one region of a quiet site has too few pages. Files and scripts' calls do
-// not count: they take no worker, or may be long polls.
+// not count: they occupy none of the origin's workers, or may be long polls.
 
 import {
   type Distribution,
@@ -15,13 +15,16 @@ import { addDistributions, isDistribution } from "./totals.ts";
 
 /** Pages are slow if they take this many times as long as usual, and long enough for a visitor to mind. */
 const SLOW = { factor: 3, millis: 2_000 } as const;
-/** Fewer pages say nothing about an origin. */
+/** The fewest timed pages on which an origin is evaluated. */
 const MIN_PAGES = 5;
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
-/** The most pages that the running mean stands for, and that one push adds to it. A crowd thus moves it slowly. */
+/**
+ * Caps the weight of the running mean (`all`) and of each new batch (`added`), in pages. So a traffic spike moves the
+ * mean slowly.
+ */
 const USUAL_PAGES = { all: 10_000, added: 10 } as const;
-/** Slow pages become the usual ones if there were no others for a day. */
+/** If pages have been slow for this long, their time becomes the new usual time. */
 const USUAL_LASTS_MILLIS = 86_400_000;
 /**
  * Origins that a meter remembers, with about a kilobyte each. The one that was contacted longest ago is forgotten
@@ -43,12 +46,15 @@ const meanOf = (times: Distribution): number => (1_000 * times.sum) / countOf(ti
 const lastMinuteOf = (waits: PageWaits | undefined, now: EpochMillis): PageWaits["recent"] =>
   waits?.recent.filter(({ at }) => now - at < RECENT_MILLIS) ?? [];
 
-/** The median must agree, or one long export would be an overload. */
+/**
+ * Whether pages are much slower than usual. Both the mean and the median must be, or one long export would look like an
+ * overload.
+ */
 const isSlow = (times: Distribution, usual: Usual): boolean =>
   usual.pages >= MIN_PAGES &&
   Math.min(meanOf(times), quantileOf(times, 0.5) ?? 0) >= Math.max(SLOW.millis, SLOW.factor * usual.meanMillis);
 
-/** Slow pages stay out of the mean, so that a long overload does not end its own warning. */
+/** Updates the running mean. Slow pages are left out, so that a long overload does not end its own warning. */
 function usualAfter(known: Usual | undefined, times: Distribution, now: EpochMillis): Usual {
   const own = { at: now, pages: Math.min(countOf(times), USUAL_PAGES.added), meanMillis: meanOf(times) };
   if (known === undefined) return own;
@@ -57,7 +63,7 @@ function usualAfter(known: Usual | undefined, times: Distribution, now: EpochMil
   return { at: now, pages, meanMillis: known.meanMillis + ((own.meanMillis - known.meanMillis) * own.pages) / pages };
 }
 
-/** What a meter knows after a push. */
+/** Adds newly reported page times to each origin's record. */
 export function addPageWaits(
   before: readonly PageWaits[],
   { distributions }: Pick<Measurements, "distributions">,
@@ -77,7 +83,10 @@ export function addPageWaits(
   return all.slice(-TIMED_ORIGINS);
 }
 
-/** Evaluates the waits of all regions. The region that has seen most of an origin says what is usual. */
+/**
+ * Returns the origins that are slow across all regions. An origin's usual time comes from the region that has timed
+ * most of its pages.
+ */
 export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): SlowOrigin[] {
   return [...Map.groupBy(waits, ({ origin }) => origin)].flatMap(([origin, regions]) => {
     const spans = regions.flatMap((region) => lastMinuteOf(region, now)).map(({ times }) => times);

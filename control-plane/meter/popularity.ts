@@ -4,22 +4,24 @@
 import { type PopularUrl, PopularUrls } from "../../config/runtime/metrics/popular-urls.ts";
 import { type EpochMillis, KiB } from "../../config/runtime/units.ts";
 
-/** The URLs and variants that a region remembers for refills, and their characters, which are written with its counts. */
+/**
+ * The most URLs and variants that a region remembers for refills. Their characters are limited too, because they are
+ * stored with the meter's counts.
+ */
 export const POPULAR_URLS = 4_000;
 const POPULAR_CHARACTERS = 512 * KiB;
 const HALF_LIFE_MILLIS = 3_600_000;
-/** Weights are recomputed this often, because that visits every URL. */
+/** How often weights are decayed. Doing so iterates over every URL. */
 const AGEING_MILLIS = 60_000;
 /** The weight of one request after a day. A URL with less is forgotten. */
 const MIN_REQUESTS = 2 ** -24;
 
-/** Popular URLs as they are stored: their requests have the weight of the instant `at`. */
+/** Popular URLs in storage, with their request counts decayed up to `at`. */
 export interface StoredPopularity {
   readonly urls: readonly PopularUrl[];
   readonly at: EpochMillis;
 }
 
-/** Popular URLs whose requests lose weight. */
 export class Popularity {
   #urls: PopularUrls;
   #agedAt: EpochMillis;
@@ -29,7 +31,7 @@ export class Popularity {
     this.#agedAt = at;
   }
 
-  /** Adds requests that have arrived at `now`, and forgets the entries that are gone. */
+  /** Adds requests that have arrived at `now`, and removes the entries with `isGone`. */
   add(more: readonly PopularUrl[], now: EpochMillis): void {
     if (Math.abs(now - this.#agedAt) >= AGEING_MILLIS) [this.#urls, this.#agedAt] = [tableOf(this.at(now)), now];
     for (const one of more) {
@@ -46,7 +48,7 @@ export class Popularity {
       .filter(({ requests }) => requests >= MIN_REQUESTS);
   }
 
-  /** Undefined if there are no URLs. */
+  /** The state to store; undefined if there are no URLs. */
   stored(): StoredPopularity | undefined {
     return this.#urls.isEmpty ? undefined : { urls: this.#urls.all, at: this.#agedAt };
   }

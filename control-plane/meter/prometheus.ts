@@ -20,7 +20,6 @@ import {
   TIME_BUCKETS,
 } from "../../config/runtime/metrics/metric-catalogue.ts";
 
-/** Media type of the exposition. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 /** One region's series: those from its meter, if it responded, and those computed for this scrape. */

@@ -1,4 +1,4 @@
-// Stores the finished quarters of a meter's history (history.ts), each under a key of its own. Their sums are cached
+// Stores each finished quarter of an hour of a meter's history (history.ts)under a key of its own. The sums are cached
 // until the next quarter begins, so an open dashboard reads no rows.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -14,7 +14,10 @@ import {
   trafficOfHosts,
 } from "./history.ts";
 
-/** Sums that are cached, each of up to 350 URLs: one for each period and set of hosts that a dashboard shows. */
+/**
+ * The most cached sums of traffic, each with up to 350 URLs. Every period and set of hosts that a dashboard shows needs
+ * one.
+ */
 const CACHED_SUMS = 32;
 
 const PREFIX = "quarter ";
@@ -23,7 +26,7 @@ const keyOf = (at: EpochMillis): string => PREFIX + new Date(at).toISOString();
 
 export class StoredQuarters {
   readonly #storage: DurableObjectStorage;
-  /** By the hours and hosts that they cover. */
+  /** Cached sums of stored traffic, keyed by the hours and hosts that they cover. */
   readonly #sums = new Map<string, { readonly range: string; readonly traffic: Traffic }>();
 
   constructor(storage: DurableObjectStorage) {
@@ -34,7 +37,8 @@ export class StoredQuarters {
   async add(quarter: Quarter, now: EpochMillis): Promise<void> {
     const countOf = ({ tops }: Traffic): number => Object.keys(tops.paths ?? {}).length;
     let stored = quarterToStore(quarter);
-    // A page with one visit in a quarter is like those of a crawler, except that earlier quarters know it.
+    // If not all paths fit, those seen earlier in the day win ties. Nothing else tells a rarely visited page from a
+    // crawler's URL.
     if (countOf(stored) < countOf(quarter)) {
       const day = await this.traffic(HISTORY_HOURS, { ...quarter, tops: {} }, now);
       stored = quarterToStore(quarter, day.tops.paths);
@@ -43,7 +47,7 @@ export class StoredQuarters {
     await this.#deleteOld(now);
   }
 
-  /** Deletes the quarters that are a day old. Returns when the next one is, if any is left. */
+  /** Deletes the history that is a day old. Returns when the next row expires, if any is left. */
   async expire(now: EpochMillis): Promise<EpochMillis | undefined> {
     const [oldest] = (await this.#storage.list<Quarter>({ prefix: PREFIX, limit: 1 })).values();
     if (oldest === undefined || now < endOfKeeping(oldest)) return oldest && endOfKeeping(oldest);
@@ -56,7 +60,9 @@ export class StoredQuarters {
     await this.#storage.delete([...old.keys()]);
   }
 
-  /** The traffic of the last `hours`, with that of the ledger's own quarter. With `hosts`, only their URLs. */
+  /**
+   * The traffic of the last `hours`, including the current quarter of an hour, `own`. With `hosts`, only their URLs.
+   */
   async traffic(
     hours: number,
     own: Quarter | undefined,
@@ -65,7 +71,7 @@ export class StoredQuarters {
   ): Promise<Traffic> {
     const since = startOfHistory(now, hours);
     if (own === undefined || own.at < since) return sumTraffic([], now);
-    // After a crash, the ledger's quarter may have a row too.
+    // The range excludes `own`, which may have a row too after a crash, and would count twice.
     const [start, end] = [keyOf(since), keyOf(own.at)];
     const key = JSON.stringify([hours, hosts]);
     let sum = this.#sums.get(key);

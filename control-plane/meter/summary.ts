@@ -20,10 +20,8 @@ import {
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { addDistributions } from "./totals.ts";
 
-/** A sample without its time. */
 export type SampleCounts = Omit<MeterSample, "at">;
 
-/** The main figures of some totals. */
 export interface Summary extends Required<SampleCounts> {
   /** Of the hits, those that an edge served alone, and those whose shard only confirmed an edge's copy. */
   readonly edgeHits: number;
@@ -37,7 +35,6 @@ export interface Summary extends Required<SampleCounts> {
   readonly entryBytes: number;
 }
 
-/** The sample of a span without traffic. */
 export const emptySample = (at: EpochMillis): MeterSample => ({
   at,
   requests: 0,
@@ -65,7 +62,7 @@ const OPTIONAL_COUNTS = [
   "fetchedPageSeconds",
 ] as const;
 
-/** A sample with what was counted later in the same span. */
+/** Returns a sample with `more` added to its counts. */
 export function addSample(sample: MeterSample, more: SampleCounts): MeterSample {
   const optional = OPTIONAL_COUNTS.map((name) => [name, (sample[name] ?? 0) + (more[name] ?? 0)] as const);
   const timeToFirstByte = addDistributions(sample.timeToFirstByte ?? EMPTY, more.timeToFirstByte ?? EMPTY);
@@ -96,7 +93,10 @@ function addOriginBytes(one: SampleCounts, other: SampleCounts): Pick<SampleCoun
   return originBytes > 0 || one.originRequests + other.originRequests > 0 ? { originBytes } : {};
 }
 
-/** One sample for each span of this length that has any, oldest first. Spans begin at round times in every region. */
+/**
+ * Merges samples into intervals of `spanMillis`, oldest first, omitting empty ones. Intervals begin at round times, so
+ * they align across regions.
+ */
 export function sumSamples(samples: readonly MeterSample[], spanMillis: number): MeterSample[] {
   const spans = Map.groupBy(samples, ({ at }) => epochMillis(Math.floor(at / spanMillis) * spanMillis));
   return [...spans].map(([at, own]) => own.reduce(addSample, emptySample(at))).sort((a, b) => a.at - b.at);
@@ -124,7 +124,6 @@ const BY_CONTENT = {
 } as const;
 const NOT_CACHEABLE = new Set(["bypass", "refused"]);
 
-/** Computes the figures from the series. */
 export function summarise(totals: Measurements): Summary {
   const result = {
     requests: 0,
@@ -193,7 +192,7 @@ export function summarise(totals: Measurements): Summary {
   return result;
 }
 
-/** How one shard protects an origin, as its last request left it. */
+/** A shard's circuit breaker and concurrency limit for an origin, as of its last request. */
 export interface BreakerNow {
   readonly origin: string;
   readonly shard: number;

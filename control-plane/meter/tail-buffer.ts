@@ -19,27 +19,26 @@ import { METER_LIMITS } from "./limits.ts";
 /** Requests that a meter keeps for `meridian tail`, a second's worth: about 300 bytes each. */
 export const TAIL_LINES = 1_024;
 /**
- * Requests that all edges of a region may report each second, and in how many messages: a fifth of what an object can
- * take.
+ * How many requests a region's edges may report each second, and in how many messages. The messages are a fifth of what
+ * a Durable Object can handle.
  */
 export const TAIL_LINES_PER_SECOND = 400;
 export const TAIL_REPORTS_PER_SECOND = 200;
 /** Listeners that a meter remembers: many more than a team has. */
 const MAX_LISTENERS = 64;
 /**
- * Characters of the listeners' filters that edges apply. Each response of a shard carries them in its header. If they
- * are longer, edges report requests of all kinds, and only the meter applies the filters.
+ * The most characters in all listeners' filters for edges to apply them, since every shard response carries them in a
+ * header. Beyond that, edges report all requests, and only the meter filters.
  */
 const TAIL_FILTER_CHARACTERS = 2_048;
 /** A listener that has not polled for this long is gone, and so is an edge that has not reported. */
 const LISTENER_MILLIS = 10_000;
-/** How often shards are told of listeners. They forget them after three times as long. */
+/** How often shards are notified of `meridian tail` listeners. A shard forgets a listener after three times as long. */
 export const WATCH_RENEWED_MILLIS = 5_000;
 
 export class TailBuffer {
-  /** Names this buffer, which begins without lines. */
+  /** The buffer's unique name, which shows whether a listener's position is from an earlier buffer. */
   readonly #name: string;
-  /** The newest lines. */
   #lines: readonly TailLine[] = [];
   /** How many lines have arrived, and how many requests edges have left out. */
   #arrived = 0;
@@ -49,12 +48,12 @@ export class TailBuffer {
   readonly #sources = new Map<string, EpochMillis>();
   #toldAt: EpochMillis | undefined;
 
-  /** `name`: never used before. */
+  /** `name` must differ from that of every earlier buffer. */
   constructor(name: string) {
     this.#name = name;
   }
 
-  /** What a listener has not seen yet. Its filter applies until it has not polled for a while. */
+  /** Returns the requests that a listener has not seen yet, and registers its filter until it stops polling. */
   read({ listener, filter, after }: TailRequest, now: EpochMillis): TailResponse {
     for (const [name, { at }] of this.#listeners) if (now - at > LISTENER_MILLIS) this.#listeners.delete(name);
     if (!this.#listeners.has(listener)) this.#toldAt = undefined;
@@ -68,7 +67,7 @@ export class TailBuffer {
     return { v: 1, lines: lines.filter((line) => matchesFilter(filter, line)), omitted, next };
   }
 
-  /** What listeners want to know now. Undefined without any. */
+  /** The filters of the current listeners, for edges to apply. Undefined without listeners. */
   wanted(now: EpochMillis): TailWatch | undefined {
     const present = [...this.#listeners.values()].filter(({ at }) => now - at <= LISTENER_MILLIS);
     if (present.length === 0) return undefined;
@@ -77,21 +76,21 @@ export class TailBuffer {
     return { lasts: millis(3 * WATCH_RENEWED_MILLIS), filters: isLong ? [{}] : filters };
   }
 
-  /** What to send to all shards of the region now; undefined if they know it. */
+  /** The listeners' filters to send to all shards; undefined if these were sent recently. */
   watchUpdate(now: EpochMillis): TailWatch | undefined {
     if (this.#toldAt !== undefined && now - this.#toldAt < WATCH_RENEWED_MILLIS) return undefined;
     this.#toldAt = now;
     return this.wanted(now);
   }
 
-  /** Takes an edge's report. */
+  /** Adds an edge's report. Returns when the edge may report again, and how many requests. */
   add({ source, lines, omitted }: TailReport, now: EpochMillis): TailQuota {
     this.#lines = [...this.#lines, ...lines].slice(-TAIL_LINES);
     this.#arrived += lines.length;
     this.#omitted += omitted;
     this.#sources.delete(source);
     this.#sources.set(source, now);
-    // The least recent come first.
+    // Forgets silent and surplus isolates. The map has the least recent first.
     for (const [name, at] of this.#sources) {
       if (now - at <= LISTENER_MILLIS && this.#sources.size <= METER_LIMITS.meterSources) break;
       this.#sources.delete(name);

@@ -12,10 +12,11 @@ import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-cata
 
 /** Series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
 export const METER_SERIES = 4_096;
-/** The share of them that may be histograms, which are larger. There is one for each tier and each origin. */
+/**
+ * The share of a meter's series that may be histograms, which are larger. There is one for each tier and each origin.
+ */
 const HISTOGRAM_SHARE = 1 / 32;
 
-/** Measurements that can be added to. */
 export interface Totals extends Measurements {
   readonly counters: Record<SeriesKey, number>;
   readonly distributions: Record<SeriesKey, Distribution>;
@@ -24,7 +25,6 @@ export interface Totals extends Measurements {
 
 const DROPPED = seriesKey("meridian_metric_updates_dropped_total", {});
 
-/** Totals without any series. */
 export const emptyTotals = (): Totals => ({ counters: {}, distributions: {}, gauges: {} });
 
 /**
@@ -71,7 +71,6 @@ export function mergeTotals(parts: readonly Measurements[]): Totals {
   return merged;
 }
 
-/** The number of series. */
 export const seriesIn = (totals: Measurements): number =>
   Object.keys(totals.counters).length + Object.keys(totals.distributions).length + Object.keys(totals.gauges).length;
 
@@ -84,7 +83,10 @@ export function addDistributions(before: Distribution | undefined, added: Distri
   };
 }
 
-/** Buckets of another length come from a script with other bounds, and cannot be added. */
+/**
+ * Whether a histogram is valid. One with another number of buckets comes from a release with other bounds, and cannot
+ * be added.
+ */
 export const isDistribution = (value: Distribution): boolean =>
   value.buckets.length === TIME_BUCKETS.length + 1 &&
   value.buckets.every((bucket) => Number.isFinite(bucket) && bucket >= 0) &&

@@ -5,10 +5,12 @@
 import { type Measurements, type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
-/** A site just beyond the capacity folds about every quarter of an hour, and its warning must not come and go. */
+/**
+ * How long the warning about widened purges lasts. A site just beyond the capacity folds about every 15 minutes, and
+ * its warning must not come and go.
+ */
 const RECENT_MILLIS = 30 * 60_000;
 
-/** Whether a push reports that purges were widened. */
 export const reportsWidening = ({ counters }: Pick<Measurements, "counters">): boolean =>
   Object.entries(counters).some(
     ([key, added]) => added > 0 && parseSeriesKey(key)?.name === "meridian_purge_folds_total",
