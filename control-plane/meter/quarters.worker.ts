@@ -1,4 +1,4 @@
-// Stores each finished quarter of an hour of a meter's history (history.ts)under a key of its own. The sums are cached
+// Stores each finished quarter of an hour of a meter's history (history.ts) under a key of its own. The sums are cached
 // until the next quarter begins, so an open dashboard reads no rows.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
