@@ -1,7 +1,8 @@
 // Lists the URLs and groups that the region's shards in this isolate have allowed edges to copy. Only a change to a
 // listed one needs a recall (copy-recall.ts), so most unsafe requests do not wait. The list is incomplete after it
 // overflows, or after a shard moves here from another isolate. Each URL or group that changes is then recalled once, in
-// case it has copies. Beyond `NAMED_RECALLS` of those, all copies are recalled, which makes the list complete again.
+// case it has copies. A quiet shard's isolate ends after a few changes. A busy one soon passes `NAMED_RECALLS` and
+// recalls all copies, which makes the list complete again.
 
 import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -16,7 +17,8 @@ import type { Change } from "../tier/wire.ts";
 const CHANGED_URLS = 1_024;
 
 /**
- * How many URLs and groups are recalled one by one while the list is incomplete. After that, all copies are recalled.
+ * How many URLs and groups are recalled one by one while the list is incomplete, before all copies are. Each recall may
+ * delay its request.
  */
 export const NAMED_RECALLS = 16;
 
@@ -45,7 +47,7 @@ export class CopyList {
   readonly #granted = new Map<number, number>();
   /** By the hash of a URL or group, the moment of its latest change that the hub has not recorded yet. */
   readonly #owed = new Map<number, number>();
-  /** The URLs and groups that have been recalled one by one since the list became incomplete. */
+  /** The URLs and groups that have changed since the list became incomplete. For these, `#granted` is complete. */
   readonly #named = new Set<number>();
   /** When URLs have last changed. */
   readonly #changedAt = new Map<number, EpochMillis>();
@@ -65,7 +67,7 @@ export class CopyList {
     this.#limits = { copiedUrls, changedUrls };
   }
 
-  /** Whether edges may copy an entry. */
+  /** Returns whether edges may copy an entry, and if so lists it. */
   grant({ target, response }: Entry, now: EpochMillis): boolean {
     if (this.isJustChanged(target.url, now)) return false;
     if (this.#granted.size >= this.#limits.copiedUrls) this.assumeCopies();
@@ -83,7 +85,7 @@ export class CopyList {
     this.#granted.set(UNLISTED, this.#moment);
   }
 
-  /** A change by an unsafe method. Returns whether edges may have copies of what it invalidates. */
+  /** Records a change by an unsafe method. Returns whether edges may have copies of what it invalidates. */
   change(change: Pick<Change, "urls" | "groups">, now: EpochMillis): boolean {
     for (const url of change.urls) setLatest(this.#changedAt, scopeHash("url", url), now, this.#limits.changedUrls);
     this.#moment += 1;

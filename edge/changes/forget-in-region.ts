@@ -24,7 +24,10 @@ export interface RegionShards {
   readonly notify: (shards: readonly number[], change: ShardChange) => Promise<Notified>;
 }
 
-/** `still-shielded`: done, but a shard of an earlier release would fetch the unshielded URLs through the shields. */
+/**
+ * The result of notifying a region. `still-shielded`: done, but a shard of an earlier release would fetch the changed
+ * URLs through the shields.
+ */
 export type Forgotten = Notified["outcome"] | "still-shielded";
 
 /**
