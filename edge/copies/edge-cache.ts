@@ -63,7 +63,7 @@ export class EdgeCache {
   readonly #changedAt = new Map<number, EpochMillis>();
 
   constructor(now: () => EpochMillis, eviction: Config["eviction"], countersOf?: CountersOf) {
-    // The store's `shard` key holds a copy's region here.
+    // An `EntryStore` groups entries by shard, but copies are grouped by region.
     this.#copies = new EntryStore<Copy>(
       bytes(EDGE_LIMITS.copiesBytes),
       undefined,

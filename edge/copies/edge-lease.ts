@@ -50,7 +50,7 @@ export class EdgeLease {
   #state: LeaseState | undefined;
   /** The latest short leases. A provisional one is only for routes that serve while cut off. */
   #short: { full?: Lease; provisional?: Lease } = {};
-  /** When the latest request was sent that may bring a lease soon. */
+  /** When the edge last requested a lease. */
   #requestedAt = epochMillis(0);
   /** When the data centre's lease was last read. */
   #readAt = epochMillis(0);
@@ -83,8 +83,8 @@ export class EdgeLease {
   }
 
   /**
-   * Whether to look for a better lease in the data centre's store: always without a valid lease, and once a second with
-   * an old one.
+   * Whether a route with long leases should read the lease in the data centre's store: always without a valid lease,
+   * and once a second with an old one.
    */
   wantsShared(route: Leasing): boolean {
     if (longLeaseOf(route) === undefined) return false;
@@ -181,7 +181,7 @@ export class EdgeLease {
   }
 
   #takeLong(lease: LongLease): void {
-    // Responses may arrive out of order, so a newer lease is kept. A future instant comes from a wrong clock, and is
+    // Responses may arrive out of order, so the later lease wins. A future instant comes from a wrong clock, and is
     // ignored.
     const isSince = (at: EpochMillis | undefined, since: EpochMillis): boolean =>
       at !== undefined && at >= since && at <= this.#now();

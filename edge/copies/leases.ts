@@ -33,7 +33,7 @@ export interface LeaseKey {
   readonly region: RegionId;
 }
 
-/** What an isolate has last put into the store. Without `version`, it has withdrawn the lease `at` that instant. */
+/** An isolate's last write of a lease to the store. Without `version`, that write withdrew the lease. */
 interface Written {
   readonly at: EpochMillis;
   readonly version?: number;
