@@ -44,7 +44,7 @@ export interface Unstored {
   readonly madeFor?: ErrorMadeFor;
   /** The request headers that the response varies by, if they are the only reason that it belongs to one client. */
   readonly vary?: readonly string[] | undefined;
-  /** The error may be a passing one: the previous fill succeeded, or a shield has declined a spare fill. */
+  /** The error may be transient: the previous fill succeeded, or a shield has declined a background fill. */
   readonly isFirstError?: boolean;
 }
 
@@ -52,7 +52,7 @@ export interface Unstored {
 export interface Waiter extends Visit {
   readonly request: Pick<TierRequest, "method" | "headers">;
   readonly sender: string;
-  /** Whether this request started the fetch, and whether the fetch was a whole request instead of a fill. */
+  /** Whether this request started the fetch. `isWhole`: the fetch was a client's whole request, not a fill. */
   readonly isLeader: boolean;
   readonly isWhole: boolean;
   /** What the response shows about sharing its URL with this visitor. */
@@ -164,8 +164,8 @@ function insteadOfResponse(
   if (differs && !isLeader && discardsDifferent) return { kind: "take-header" };
   // With `Vary: X-Tenant`, the response was the leader's own. This request may have no X-Tenant, and can then share.
   if (vary !== undefined) return { kind: "retry", learned: vary };
-  // After a fill that differed, two kinds of waiters share another. Other shards' fills do, because the page may just
-  // have changed. After an error, so do requests that equal a fill, to spare the failing origin.
+  // After a differing response, shards' fills at a shield share one more fill: the page may just have changed. After an
+  // error, so do requests that equal a fill, to spare the failing origin.
   const isOwnError = isOriginError(response.status) && isLikeFill;
   const sharesAgain = (visitor.isFill && waits.length === 0) || (isOwnError && mayWaitFor(waits, "fill"));
   if (differs && sharesAgain) return DECIDE_AGAIN;

@@ -56,10 +56,7 @@ export function evaluateFill(
   return verdicts.includes("same") ? "same" : verdicts.includes("unknown") ? "unknown" : "different";
 }
 
-/**
- * Whether the ETags suggest that a fill may differ from its scout. A scout without an ETag, as after a purge, is no
- * evidence of that.
- */
+/** Whether the fill has no ETag, or another than its scout. A scout that has lost its ETag in a purge shows nothing. */
 const mayDiffer = (fill: ResponseOutline, scout: ResponseOutline): boolean =>
   fill.etag === undefined || (scout.etag !== undefined && !equalsWeakly(fill.etag, scout.etag));
 

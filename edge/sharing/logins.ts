@@ -20,15 +20,15 @@ import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
-/** How many cookie names an isolate remembers, as hashes. */
+/** How many cookie names and values an isolate remembers, as hashes, and for how long after the last evidence. */
 const MAX_NAMES = 256;
 const MAX_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
 /** The most cookies that are examined in one request or response. */
 const MAX_COOKIES = 32;
 /**
- * A cookie value counts as common, and so not as a login, once this many addresses have used it. One phone may have a
- * few addresses in a day.
+ * Once this many addresses have sent or received a cookie value, forms stop marking it as a login. One phone may have a
+ * few addresses a day.
  */
 export const COMMON_VALUE_CLIENTS = 8;
 

@@ -229,10 +229,7 @@ const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: P
 const isPurged = ({ seen, tags }: Stored<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 
-/**
- * Applies the purges since a record was made. An editor's save is told apart, because it matches only tags that
- * Meridian has added.
- */
+/** Applies the purges since a record was made. One that matches only Meridian's own tags counts as an editor's save. */
 function afterPurges(stored: Stored<Known>, request: Predicted, present: Present): Known {
   const known = stored.value;
   if (coversAll(stored.seen, present.purges.heard)) return known;
