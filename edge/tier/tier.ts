@@ -127,7 +127,7 @@ export interface UpstreamFailure {
   readonly retryAfterSeconds?: number;
   /** There was no free connection, and this is how the request goes on. No client gets such a failure. */
   readonly handover?: Handover;
-  /** The handover's slot, at the shard that has lent it. */
+  /** The limiter slot for the handover. Present only at the shard that has lent it. */
   readonly slot?: LentSlot | undefined;
 }
 
