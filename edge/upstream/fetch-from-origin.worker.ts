@@ -343,7 +343,7 @@ function headersFor(request: UpstreamRequest, input: ForwardInput): HeadersList 
     // A POST gets no conditions: if its entity tag has not changed, an origin would respond with 412 instead of 304
     // (RFC 9110 section 13.1.2).
     if (value === undefined || content?.method === "POST") headers.delete(name);
-    // Meridian's mark is removed from ETags. A stored ETag has it if a team's `fetchOrigin` has decoded the body.
+    // Removes `~meridian` from ETags. A stored ETag has that suffix if a team's `fetchOrigin` has decoded the body.
     else headers.set(name, unmarked(value));
   }
   return headers;

@@ -40,8 +40,7 @@ export async function fetchFromShard(
   const { budgetMillis, segment, demand } = request.context;
   const requestAt = now();
   const load = knownNodes.shedding.of(`${region}:${shard}`);
-  // A segment for a waiting client is never shed: that would waste the download so far, and each requests only one at a
-  // time.
+  // A waiting client's segment is never shed: that would waste its download, which requests only one segment at a time.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, counters);
   const { init, arrived } = sendAlong(shardId, toNodeInit(markedExact(request)));

@@ -60,7 +60,7 @@ function fitting(
   const isRead = method === "GET" || method === "HEAD";
   const isConditional = headers.has("if-none-match") || headers.has("if-modified-since");
   if (response.status === 304 && isRead && !isConditional) {
-    // `passes` is not enough: on a cached route, the rules of sharing would count the 304 as a cacheable 200.
+    // The route itself must be bypassed: on a cached one, the rules of sharing would count the 304 as a cacheable 200.
     const isBypassed = context.passes && routeNamed(config, context.route)?.mode === "bypass";
     return isBypassed ? response : rejected(response, ORIGIN_FAILURES.unsolicitedNotModified);
   }

@@ -86,10 +86,7 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
   return reached;
 }
 
-/**
- * Whether a request may be sent again. A body of bytes may: only a request that is cached by its content has one
- * (wire.ts).
- */
+/** Whether a request may be sent again. A body of bytes marks a query that is cached by its content (wire.ts). */
 const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
   body instanceof Uint8Array || !mustArriveOnce({ method, upload: body ?? undefined });
 

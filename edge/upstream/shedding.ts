@@ -73,7 +73,7 @@ export class Shedding {
     // A fast response makes room for more than one request, and a slow one for less. So the delay settles at
     // `queuedMillis`.
     this.#room += Math.min(ROOM_MADE, EDGE_LIMITS.queuedMillis / Math.max(1, took));
-    // Shedding stops if the room goes unused, or if it has not shortened the delay.
+    // Shedding stops if the room goes unused, or if refusing has not shortened the delay.
     if (this.#room > ROOM_UNUSED || now - this.#movedAt > IN_VAIN_MILLIS) this.#room = undefined;
   }
 
