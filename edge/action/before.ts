@@ -136,8 +136,8 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   const opened = await checkPasswords(arriving, ports, said);
   if (opened.kind !== "on") return opened;
   for (const route of admitted.guardedBy ?? []) {
-    // A guarding route's changes to the request are discarded. The request's own route must still see the token, or it
-    // would share the response.
+    // The routes in `guardedBy` only check the request, and remove nothing. Its own route must still see the token, or
+    // it would share the response.
     const guards = actionsOf(route);
     const checked =
       guards && (await checkPasses(guards, { ...arriving, admitted: { ...admitted, route } }, ports, said));

@@ -12,8 +12,8 @@ export const isPreflight = (method: string, headers: HeadersList): boolean =>
   method === "OPTIONS" && headers.has("origin") && headers.has("access-control-request-method");
 
 /**
- * The headers of the 204 to a preflight. They have no CORS permissions unless the requesting site is allowed, which
- * browsers treat as a refusal.
+ * The headers of the 204 to a preflight. A site that is not allowed gets no CORS permissions, which browsers treat as a
+ * refusal.
  */
 export function preflightHeaders(rules: CorsRules, request: HeadersList): HeadersList {
   const headers = new HeadersList();

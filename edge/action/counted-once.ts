@@ -1,6 +1,6 @@
 // Counts a request only once towards rate limits and waiting rooms. The edge handles a request again if the
 // configuration changes meanwhile, and the new version's actions then run too. The request keeps its rate-limit token
-// and its turn in a waiting room. If a rate limit refused it, the new version decides again.
+// and its turn in a waiting room. An empty bucket gives no token, so the new version tries that bucket again.
 
 import type { BeforePorts } from "./before.ts";
 import type { RateDecision } from "./rate-limit.ts";

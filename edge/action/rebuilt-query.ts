@@ -53,8 +53,8 @@ function restyled(parameter: string, plain: string): string {
 }
 
 /**
- * At most 20 other normalized targets that a builder may have turned into `target`. They have the same path, and the
- * same names and values in the same order, except for `CMCD`, which players add (CTA-5004).
+ * Guesses up to 20 normalized targets that a query builder may have turned into `target`. They have the same path, and
+ * the same names and values in the same order, except for `CMCD`, which players add (CTA-5004).
  */
 export function targetsBeforeRebuilding(target: string): string[] {
   const start = target.indexOf("?");

@@ -79,8 +79,8 @@ function firstRule(
     if (length > path.length) break;
     const rule = prefixes.get(path.slice(0, length));
     if (rule === undefined || isSpared(rule.spared, path)) continue;
-    // Skip a prefix that `earlier` also has. Its rule there exempts its own target, which this rule would redirect in a
-    // loop.
+    // `earlier` has a rule for this prefix, which has exempted its own target. A second rule would redirect that target
+    // in a loop.
     if (earlier?.prefixes.has(rule.from)) continue;
     if (first === undefined || rule.position < first.position) first = rule;
   }

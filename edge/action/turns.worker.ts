@@ -52,7 +52,7 @@ export async function takeTurn(
   const origin = config.origins[route.origin];
   const [region] = origin === undefined ? [] : shieldRegions(origin, config, route.residency);
   if (region === undefined) return undefined;
-  // The configured ring, because all isolates have to call the same shard, also while the ring changes.
+  // Use the configured ring, not the current one: all isolates must call the same shard, even while shards are added.
   const shard = ringOf(config, region).owner(`waiting room ${route.name}`);
   const message: TurnRequest = { room: route.name, perMinute };
   try {

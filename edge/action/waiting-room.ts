@@ -83,8 +83,8 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   const stay = millis(60_000 * rule.minutes);
   const { value, headers } = takeCookie(visitor.headers, cookieName(route));
   const shown = await ticketOf(route, value, ports);
-  // A pass must stay valid for `stay` after each request. With a tenth more, most responses need no new cookie, and so
-  // no `no-store`.
+  // A pass must stay valid for `stay` after each request. The extra tenth spares most responses a new cookie, which
+  // would make them `no-store`.
   const passFor = millis(stay + stay / 10);
   const open = async (): Promise<RoomDecision> => {
     const pass = { kind: "pass", at: addMillis(now, passFor) } as const;
@@ -97,7 +97,7 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   const given: TurnGiven | undefined = existingTurn ?? (await ports.turn());
   // mutant: room-opens-without-turns, with if (given === undefined) return open();
   if (given === undefined) return { kind: "wait", wait: seconds(WAITING_PAGE_SECONDS), said: [] };
-  // Not every rate divides a minute into whole milliseconds, but the cookie has whole ones.
+  // Round up: the cookie holds whole milliseconds, and a turn may have a fraction.
   const turn = epochMillis(Math.ceil(given.turn));
   if (turn <= now) return open();
   const wait = between(now, turn);
