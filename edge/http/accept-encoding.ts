@@ -28,7 +28,7 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
   const weights = weightsOf(value);
   // "*" stands for the encodings that are not named.
   const weightOf = (encoding: string): number => weights.get(encoding) ?? weights.get("*") ?? 0;
-  // An identity that is not mentioned is the last resort: every accepted encoding is preferred to it.
+  // Unless the client names `identity`, every encoding that it accepts is preferred to an unencoded body.
   const identity = weights.get("identity") ?? 0;
   const accepted = ENCODINGS.filter((encoding, index) => {
     const weight = weightOf(encoding);

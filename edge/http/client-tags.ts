@@ -28,8 +28,8 @@ export function withOriginTags(request: HeadersList): HeadersList {
     headers = HeadersList.from(headers);
     headers.set(name, unmarked(value));
     if (!tagsIn(value).some(isWeak)) continue;
-    // A weak tag means that the client has re-encoded bytes. It cannot resume, and gets the whole body (RFC 9110
-    // section 13.1.5).
+    // A weak tag means that the client's copy was compressed on the way. It cannot resume, and gets the whole body (RFC
+    // 9110 section 13.1.5).
     if (name === "if-range" || name === "if-match") for (const part of ["range", "if-range"]) headers.delete(part);
   }
   return headers;

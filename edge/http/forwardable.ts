@@ -60,7 +60,10 @@ export function loopOf(cdnLoop: string | undefined): number {
 /** The greatest `Max-Forwards` that is forwarded; the RFC lets each recipient choose one. */
 const MAX_FORWARDS = 2 ** 31 - 1;
 
-/** The request's headers with `Max-Forwards` decremented, or "final-recipient" if the request must not be forwarded. */
+/**
+ * Decrements an OPTIONS request's `Max-Forwards`. Returns the headers, or "final-recipient" if the request must not be
+ * forwarded.
+ */
 export function countForward(method: string, headers: HeadersList): HeadersList | "final-recipient" {
   const value = method === "OPTIONS" ? headers.get("max-forwards")?.trim() : undefined;
   if (value === undefined || !/^\d+$/.test(value)) return headers;
@@ -73,7 +76,8 @@ export function countForward(method: string, headers: HeadersList): HeadersList 
 /**
  * The headers for a call to another node, without hop-by-hop headers other than `Connection`. The platform would act on
  * a remaining `Upgrade`. Framing headers would make the node wait for content, or for trailers, which are dropped (RFC
- * 9110 section 6.5.1). Without an `upload`, `Content-Length` is removed too: the node would take even 0 for an upload.
+ * 9110 section 6.5.1). Without an `upload`, `Content-Length` is removed too: the node would wait for a body, or take
+ * even 0 for an upload.
  */
 export const forNextNode = (headers: HeadersList, upload: unknown): HeadersList =>
   headers.only(

@@ -259,8 +259,9 @@ export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url
 }
 
 /**
- * Whether a cacheable response may belong to a secret or single-use link, such as an email's confirmation link: it is
- * no static file, and only the route makes it fresh. Only requests by further visitors show that its URL is public.
+ * Whether a cacheable response may belong to a secret or single-use link, such as an email's confirmation link. That
+ * holds if only the route makes it fresh, and it is no static file (or is any HTML under `pageSeconds`). Only further
+ * visitors show that its URL is public.
  */
 export function mayBeLink(response: DatedResponse, policy: Policy, url: string): boolean {
   const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.headers.get("content-type"));

@@ -20,7 +20,7 @@ import type { HeadersList } from "./headers-list.ts";
 import { namesPlaylist } from "./stream-parts.ts";
 import { OWN_TARGETED_HEADER } from "./targeted.ts";
 
-/** How long a stored response is fresh, and how it may be used afterwards. All durations count from `bornAt`. */
+/** How long a stored response is fresh, counted from `bornAt`, and how it may be used afterwards. */
 export interface Freshness {
   /** When the response had age 0, by this node's clock; it may be before 1970 if an `Age` was absurd. */
   readonly bornAt: EpochMillis;
@@ -88,8 +88,8 @@ export interface Policy {
   /** How long anything is stored at most, from its receipt. */
   readonly maxRetentionSeconds: Seconds;
   /**
-   * The addresses of the origins in `balance` and `backups`. A stored response is not reused after one of them has
-   * changed.
+   * The addresses of the route's other origins (`balance`, `replicas`, `backups`). A stored response is not reused
+   * after one of them has changed.
    */
   readonly otherAddresses?: Route["otherAddresses"];
 }

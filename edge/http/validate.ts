@@ -159,7 +159,8 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
   const [length, storedLength] = [head.headers.get("content-length"), stored.headers.get("content-length")];
   const sameEncoding = head.headers.get("content-encoding") === stored.headers.get("content-encoding");
   if (sameEncoding && length !== undefined && storedLength !== undefined && length !== storedLength) return "changed";
-  // Do not confirm it: the HEAD's later `Date` would make the unreliable `Last-Modified` look like a strong validator.
+  // Do not renew the stored response: the HEAD's later `Date` would make its `Last-Modified` look like a strong
+  // validator.
   if (mayChangeUnnoticed(stored.headers)) return "nothing";
   return tag !== undefined || date !== undefined ? "same" : "nothing";
 }

@@ -74,9 +74,9 @@ export function headersOfVariant(variant: string): HeadersList {
 }
 
 /**
- * The headers by which a route's requests are kept apart before any response's `Vary` is known; lower-case, sorted.
- * Every fill sends them. They are Accept-Encoding and `ownNames`, plus Accept and Accept-Language under `forward:
- * "all"`.
+ * The headers that keep a route's requests apart before any response's `Vary` is known; lower-case, sorted. Every fill
+ * sends them. They are Accept-Encoding and `ownNames`. `forward: "all"` adds Accept and Accept-Language, in which
+ * clients most often differ.
  */
 export const candidateNames = memoizedFor((route: Route): readonly string[] => {
   const negotiating = route.forward === "all" ? ["accept", "accept-encoding", "accept-language"] : ["accept-encoding"];
