@@ -85,8 +85,8 @@ export function isEdit(completed: CompletedRequest): boolean {
   const logsIn = set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);
   if (isBackOffice(route)) {
     if (namesHeartbeat(url) || isLoggingIn(completed)) return false;
-    // A sender who looks like a guest but has cookies may be an editor. Not so if it gets a session cookie or the same
-    // form back: then it is logging in.
+    // An editor's cookie may be named like a guest's. But a guest who gets a session cookie, or the same form again, is
+    // logging in.
     const isFormAgain = status === 200 && pathOf(request.get("referer") ?? "") === pathOf(url);
     return sender !== "guest" || (request.has("cookie") && !logsIn && !isFormAgain);
   }

@@ -80,7 +80,9 @@ export function configuredHeaders(input: ForwardInput): HeadersList {
 const extentOf = ({ route, extent }: ForwardInput): "key" | "everything" =>
   extent ?? (route.mode === "cache" && route.forward === "key" ? "key" : "everything");
 
-/** The client details that the route's own headers may contain: on shared fills only those in the key. */
+/**
+ * The client details that a route's `request.set` and `request.add` may send: in shared fills, only those in the key.
+ */
 function clientInfoFor({ route, request, client }: ForwardInput, extent: "key" | "everything"): ClientInfo {
   const { scheme, host } = client;
   if (extent === "everything") return { ...client, device: deviceOf(request) };
@@ -132,7 +134,7 @@ function allHeaders(input: ForwardInput): HeadersList {
   }
   // The runtime opens the next connection's handshake when it sees this value; no other upgrade is forwarded.
   if (request.get("upgrade")?.trim().toLowerCase() === "websocket") headers.append("upgrade", "websocket");
-  // A storable response is stored under these values, so the origin must receive them too.
+  // The response may be stored as the variant for these normalized values, so the origin must receive them too.
   for (const name of extent === undefined && route.mode === "cache" ? candidateNames(route) : []) {
     const value = selectingValue(request, name);
     if (value === undefined) headers.delete(name);

@@ -73,8 +73,8 @@ export function underOwnKeyRules(
   const { meta } = response;
   if (meta === undefined || meta.hasSameKeyRules) return { kind: "response", response };
   if (!isForStore(context)) return { kind: "response", response: { ...response, meta: { ...meta, ...NO_GRANTS } } };
-  // A personal response is still usable: it is never stored, and its request must not be sent twice. A 304 is not,
-  // because it would renew a stored response.
+  // A personal response is still usable: it is never stored, and its request must not be sent twice. The exception is a
+  // 304, which would renew a stored response.
   if (meta.personal && response.status !== 304) return { kind: "response", response };
   discard(response.body);
   return { kind: "other-release" };

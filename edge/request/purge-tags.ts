@@ -7,7 +7,7 @@ import type { StoredResponse } from "../http/stored-response.ts";
 import { tagsOf } from "../http/tags.ts";
 import { holdsFile, namesFile } from "./static-files.ts";
 
-/** Text types that count as pages unless the URL ends like a file, such as a calendar or a page's source. */
+/** Text that programs may render, such as a calendar. It counts as a page unless its URL ends like a file. */
 const RENDERED_TEXT = /^text\/(?!css|javascript)/i;
 
 /**

@@ -68,9 +68,9 @@ export function repeatableVariant(
 }
 
 /**
- * Whether a refill would need the visitor's cookies. It would if they are in the cache key. It also would if they
- * select the route and are not ignored, because the first visitor after a purge then goes to the origin anyway, for a
- * comparison.
+ * Whether a refill would need the visitor's cookies: they are in the cache key, or they select the route and are not
+ * ignored. In the second case all the route's visitors have them, so the first after a purge goes to the origin anyway,
+ * for a comparison.
  */
 function needsCookies(route: Route, url: string, request: HeadersList): boolean {
   if (keyCookieHeader(request, route) !== undefined || localeCookies(request, route, url).length > 0) return true;

@@ -49,8 +49,8 @@ const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MI
 export class RequestContent {
   readonly #request: Request;
   /**
-   * The body as it was read, kept because a stream can be read only once and the request may be handled again. A
-   * request with an upload never is.
+   * The body as it was read. A stream can be read only once, but the request may be handled again, unless it was
+   * forwarded as an upload.
    */
   #read: ReadContent | undefined;
   #memory: FixedReservation | undefined;

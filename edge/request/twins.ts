@@ -44,7 +44,7 @@ export function twinsOfForm(url: string, referrer: string | undefined, request: 
   if (!isTwin && !isNavigation && sender?.query !== queryOf(url)) return [];
   // A data URL does not always show whether its page's path ends in a slash, so both are included.
   const paths = page === path ? [page] : [stemOf(page) || "/", `${stemOf(page)}/`];
-  // A form's URL may lack its page's query, so each likely query is included.
+  // A form's `action` replaces its page's query, so each query that the page may have had is included.
   const queries = [queryOf(own)];
   if (isNavigation) queries.push("");
   if (sender !== undefined) queries.push(withoutParameters(SELECTS_FORM, sender.query));

@@ -8,7 +8,7 @@
 //   request goes to the origin, and only its client gets the response. `Cache-Status` has `detail=vary-withheld`, and a
 //   metric counts it by route and header, so that the owner can list the header.
 // - *constant*: User-Agent, which differs between all clients, so the origin gets Meridian's. Clients share the
-//   response if their own turn out the same (sharing/traits.ts). The header is reported like an unlisted one.
+//   response if their own responses turn out the same (sharing/traits.ts). The header is reported like an unlisted one.
 //   `key.device` or `variantHeaders` lets an origin vary by it.
 // **Decided: only Accept-Encoding is sent before a response has named a header.** Some origins vary by Accept without a
 // `Vary`; if it were always sent, one client's Accept would select what all others get. A scout's response names the
@@ -133,8 +133,8 @@ const knowsAgent = (route: Route): boolean =>
   route.key.device || isSetHere(route, "user-agent") || alwaysSentOf(route).includes("user-agent");
 
 /**
- * Whether a header is Cookie or a credential. Neither is learned from `Vary`: its request is personal, or it is already
- * in the key.
+ * Whether a header is Cookie or a credential. Neither is learned from `Vary`: it makes the request personal, or is
+ * already in the key.
  */
 const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);
 
