@@ -1,5 +1,6 @@
-// A month's bill: the expected requests, times what they cause, times the list prices. It leaves out what is free
-// (traffic, the Cache API) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
+// Estimates a month's bill: the expected requests, times the measured usage of each, times the list prices. The
+// estimate leaves out what is free (traffic, the Cache API) or small (storage of hubs and meters). It also leaves out
+// purges, which cost three requests for each region and shard.
 
 import { MiB } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -19,7 +20,10 @@ const EDGE_MILLIS = 2;
 /** The average size of a response: an assumption, as in `test/cost/`. */
 const RESPONSE_BYTES = 45_000;
 
-/** What one beat of a hub causes besides its requests, in `test/cost/`: the alarm and the hearing are a row each. */
+/**
+ * The usage of one heartbeat of a hub, besides its requests, as measured in `test/cost/`. The hub writes one row for
+ * its alarm and one for its hearing.
+ */
 export const BEAT = { rowsWritten: 2, activeSeconds: 0.15 } as const;
 
 export interface Traffic {
@@ -43,11 +47,11 @@ export interface Item {
 
 export interface Bill {
   readonly items: readonly Item[];
-  /** With the plan's price, in dollars. */
+  /** The sum of the items and the plan's monthly price, in dollars. */
   readonly total: number;
 }
 
-/** What the tiers do in a month. */
+/** How many requests each tier handles in a month. */
 export interface TierUsage {
   /** Client requests by where they are served. A miss goes on to the shield or the origin. */
   readonly answered: Readonly<Record<"edge" | "shard" | "miss", number>>;
@@ -61,8 +65,9 @@ const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readon
   ratiosAt(measured, { regions, shards, perRegion: requests / MONTH_SECONDS / regions, hits });
 
 /**
- * The hubs' heartbeats in a month. Below the lowest measured rate, regions count as quiet for the rest of the time. The
- * ratios include what busy hubs do, except that they touch their shards.
+ * The usage of the hubs' heartbeats in a month. A region with less than the lowest measured request rate counts as busy
+ * at that rate for part of the month, and quiet for the rest. The measured ratios already include a busy hub's
+ * heartbeats, except for its calls to shards.
  */
 function heartbeatsOf(
   { requests, regions, shards }: Traffic,
@@ -81,7 +86,7 @@ function heartbeatsOf(
   };
 }
 
-/** What the tiers do in a month of `traffic`, by what was `measured`. */
+/** Estimates how many requests each tier handles in a month of `traffic`. */
 export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): TierUsage {
   const { edgeHits, shard, confirmations, lease, shield, hub, meter, alarm } = ratiosOf(traffic, measured);
   const monthly = (perThousand: number): number => Math.round((traffic.requests * perThousand) / 1000);
@@ -101,11 +106,14 @@ export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): Ti
   };
 }
 
-/** The bill for a month of `traffic`, by what was `measured`. */
+/** Estimates the bill for a month of `traffic` from the measured usage. */
 export const billOf = (traffic: Traffic, measured: readonly Measured[]): Bill =>
   billBy(traffic, measured, ratiosOf(traffic, measured));
 
-/** The same if no Durable Object ever sleeps. Slow clients and downloads keep objects awake, and were not measured. */
+/**
+ * The monthly bill if no Durable Object ever sleeps. Slow clients and downloads keep objects awake, and were not
+ * measured.
+ */
 export const alwaysAwakeBill = (traffic: Traffic, measured: readonly Measured[]): Bill =>
   billBy(traffic, measured, { ...ratiosOf(traffic, measured), activeSeconds: Number.MAX_VALUE });
 
@@ -114,7 +122,7 @@ function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios)
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
   const beats = heartbeatsOf(traffic, measured);
-  // Each region has its shards, a hub and a meter, and none is billed for more than all the time.
+  // Each region has its shards, a hub and a meter, and none is billed for more than the whole month.
   const activeSeconds = Math.min(
     thousands * ratios.activeSeconds + beats.activeSeconds,
     regions * (shards + 2) * MONTH_SECONDS,
@@ -126,7 +134,7 @@ function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios)
     objectDuration: activeSeconds * OBJECT_GIGABYTES,
     rowsWritten: thousands * ratios.rowsWritten + beats.rowsWritten,
     rowsRead: thousands * ratios.rowsRead,
-    // At most: a site that is smaller than the shards' disks stores less.
+    // An upper bound: a site that is smaller than the shards' disks stores less.
     storedBytes: Math.min(regions * shards * shelfMiB * MiB, requests * RESPONSE_BYTES),
   });
 }
@@ -135,18 +143,28 @@ function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios)
 export const platformCacheBill = ({ requests, hits }: Pick<Traffic, "requests" | "hits">): Bill =>
   priced({ workerRequests: requests, workerMillis: requests * (1 - hits) * EDGE_MILLIS });
 
-/** The most dollars that images can cost in a month. Their number depends on the site, not on its requests. */
+/**
+ * The most that image transformations can cost in a month, in dollars. Their number depends on the site, not on its
+ * traffic.
+ */
 export interface ImageLimits {
   readonly oneShield: number;
-  /** Any region can be a shield: for another origin, for a replica, or in an outage. */
+  /**
+   * The cost if every region resizes images. Any region can be a shield: for another origin, for a replica, or in an
+   * outage.
+   */
   readonly allRegions: number;
 }
 
-/** `shards`: those of each region. Undefined if no route has `images`. */
+/**
+ * The highest monthly cost that `images.perDay` allows. `shards` has each region's number of shards. Undefined if no
+ * route has `images`.
+ */
 export function imageLimitsOf(routes: Config["routes"], shards: readonly number[]): ImageLimits | undefined {
   const limits = routes.flatMap(({ images }) => images?.perDay ?? []);
   if (limits.length === 0) return undefined;
-  // A shard has one count for all routes, and the longest month has 31 days.
+  // A shard counts the transformations of all routes together, so the highest limit applies. The longest month has 31
+  // days.
   const perShard = 31 * Math.max(...limits);
   const dollarsAt = (count: number): number =>
     (Math.max(0, count * perShard - IMAGE_PRICE.included) * IMAGE_PRICE.dollarsPerThousand) / 1000;

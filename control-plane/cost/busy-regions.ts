@@ -1,10 +1,9 @@
-// Which regions get more requests than their shards should, according to the responses to `GET /v1/regions` and
-// `GET /v1/stats`. It takes the average of the last minute, so that a short burst counts for little. The statistics do
-// not count the requests of shards, so they are estimated: from a region's clients, or for a shield from its requests
-// to origins.
-// A miss is taken to hold a connection for the median time of the origin's responses. The mean would include long
-// polls, which pass no shard. More shards would send an overloaded origin still more requests, so it gets no such
-// advice.
+// Finds the regions that need more shards, from the responses to `GET /v1/regions` and `GET /v1/stats`. Rates are
+// averaged over the last minute, so that a short burst counts for little. The statistics do not count requests to
+// shards, so these are estimated from a region's client requests or, for a shield, its origin requests.
+// A miss is assumed to hold a connection for the origin's median response time. The mean would include long polls,
+// which pass no shard. No shards are advised while an origin is overloaded, because they would send it still more
+// requests.
 
 import type { z } from "zod";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
@@ -16,19 +15,25 @@ type Stats = z.output<typeof statsSchema>;
 type Report = Stats["regions"][number];
 
 const WINDOW_SECONDS = 60;
-/** An origin that takes longer may have been overloaded from the start, so that its usual time is unknown. */
+/**
+ * The longest median response time of an origin that counts as healthy. A slower one may have been overloaded from the
+ * start, so its usual time is unknown.
+ */
 const HEALTHY_ORIGIN_MILLIS = 2_500;
 
 /** A region that needs more shards than it has. */
 export interface BusyRegion {
   readonly id: RegionId;
-  /** What its shards have too many of: requests a second, or connections at once. */
+  /** What the region's shards have too many of: requests a second, or concurrent connections. */
   readonly kind: "requests" | "connections";
   readonly load: number;
   readonly needed: number;
 }
 
-/** The regions that need more shards. One that lacks still more for its connections is listed for both reasons. */
+/**
+ * The regions that need more shards. A region is listed twice if it has too many requests, and its connections need
+ * even more shards.
+ */
 export function busyRegions(
   regions: readonly { readonly id: RegionId; readonly shards: number }[],
   stats: Pick<Stats, "at" | "regions" | "total" | "slowOrigins" | "heldOrigins">,
@@ -44,7 +49,7 @@ export function busyRegions(
     const report = stats.regions.find(({ region }) => region === id);
     if (report === undefined) return [];
     const { requests, misses } = ratesOfShards(report, since);
-    // A shield may have no clients of its own, and earlier releases report no time.
+    // A shield may have no clients, and so no median of its own. Earlier releases report no median at all.
     const waitFor = millis(report.originMedianMillis ?? stats.total.originMedianMillis ?? 0);
     const [perSecond, atOnce] = [Math.round(requests), Math.round(connectionsFor(misses, waitFor))];
     const byRequests: BusyRegion = { id, kind: "requests", load: perSecond, needed: shardsFor(perSecond) };
@@ -70,7 +75,10 @@ function ratesOfShards(report: Report, since: number): { readonly requests: numb
   };
 }
 
-/** Shares of all requests that a region has counted. Without a hit, any cacheable request stands for all. */
+/**
+ * The shares of a region's requests that were cacheable, and that were hits at the edge. Without any hit, the first
+ * share cannot be derived: it is 1 if any request was cacheable.
+ */
 function sharesOf({ requests, hitRatio, hitsFrom }: Report): { readonly cacheable: number; readonly edgeHits: number } {
   if (hitRatio === null) return { cacheable: 0, edgeHits: 0 };
   if (hitsFrom === undefined || hitRatio === 0) return { cacheable: 1, edgeHits: 0 };

@@ -9,23 +9,23 @@ import { MONTH_SECONDS, type Traffic } from "./bill.ts";
 /** The greatest number of shards of a region that the configuration accepts. */
 export const MAX_SHARDS = 256;
 
-/** The shards of a region without `shards`. No forecast advises fewer, because averages hide bursts of slow requests. */
+/** The default of a region's `shards`. No estimate advises fewer, because averages hide bursts of slow requests. */
 export const DEFAULT_SHARDS = 4;
 
-/** How long a miss waits for an origin of which nothing is known: an assumption. */
+/** How long a miss is assumed to wait for the origin, if nothing was measured. */
 export const USUAL_ORIGIN_WAIT: Millis = millis(300);
 
-/** Connections that a shard should use on average. It has four for an origin, and misses do not arrive evenly. */
+/** How many connections a shard should use on average. It may open four to an origin, but misses arrive in bursts. */
 export const PLANNED_CONNECTIONS = 3;
 
-/** The hit ratio of a site of which nothing is known, in per cent. */
+/** The hit ratio that is assumed if a site's own is unknown, in per cent. */
 export const USUAL_HITS = 80;
 
 /** The busiest hour's rate, as a multiple of the month's average: an assumption. */
 const PEAK = 3;
 
 /**
- * Requests a second that a shard should get. It has room for half as many again, even if all are for new URLs
+ * The requests a second that are planned for one shard. A shard can handle 50 % more, even if all are for new URLs
  * (docs/internals/measurements.md#processor-time).
  */
 const SHARD_PER_SECOND = 100;
@@ -43,7 +43,10 @@ export const shardsForConnections = (connections: number): number => wholeShards
 
 type Month = Pick<Traffic, "requests" | "regions" | "hits">;
 
-/** The shards of each region: enough for the shield's requests, and for the connections of the region's own misses. */
+/**
+ * How many shards each region needs in a month's busiest hour. That is enough for the requests that a shield region
+ * gets, and for the connections that a region's own misses occupy.
+ */
 export function shardsForMonth({ requests, regions, hits }: Month): number {
   const perRegion = (PEAK * requests) / MONTH_SECONDS / regions;
   return Math.max(
@@ -53,7 +56,7 @@ export function shardsForMonth({ requests, regions, hits }: Month): number {
   );
 }
 
-/** The shards of the shield, which needs connections for the misses of all regions. */
+/** How many shards the shield region needs. It must have connections for the misses of all regions. */
 export function shieldShardsForMonth(month: Month): number {
   const misses = ((PEAK * month.requests) / MONTH_SECONDS) * (1 - month.hits);
   return Math.max(shardsForMonth(month), shardsForConnections(connectionsFor(misses, USUAL_ORIGIN_WAIT)));

@@ -1,8 +1,8 @@
-// Cloudflare's list prices for Workers Paid, as read on 2026-12-01 in its documentation: the pages "Pricing" of Workers
-// and "Pricing" of Durable Objects. `npx meridian cost` multiplies what it expects with them. Look up today's, and
-// change them here if they differ. Workers are billed in proportion. For Durable Objects, the excess is rounded up to
-// whole units. The page says so of "each metered dimension", but under requests and duration only; storage is rounded
-// too, which is the dearer reading by at most 1.21 dollars.
+// Cloudflare's list prices for Workers Paid, which `npx meridian cost` uses. They were read on 2026-12-01 from the
+// "Pricing" pages of Workers and of Durable Objects. Update them here if today's differ.
+// Workers are billed in proportion. For Durable Objects, usage beyond the plan is rounded up to whole units. Cloudflare
+// says so of "each metered dimension", but only in the sections on requests and duration. This file rounds storage up
+// too, which overestimates by at most 1.21 dollars.
 
 /** When the prices were read. */
 export const PRICES_READ_ON = "2026-12-01";

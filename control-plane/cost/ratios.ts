@@ -1,13 +1,13 @@
-// What requests of clients cause, between the loads that were measured. `test/cost/` measures; this file only
-// interpolates.
+// Estimates the usage (calls, rows, billed time) that client requests cause at any load. `test/cost/` measures it at
+// some loads, and this file interpolates between them.
 
-/** What a thousand client requests cause on average. */
+/** The average usage that a thousand client requests cause. */
 export interface Ratios {
   /** Responses from copies in the client's data centre, which cost no request to an object. */
   readonly edgeHits: number;
-  /** Requests to objects: by the edge, by shards that fetch from a shield, and those for leases, counts and alarms. */
+  /** Requests from edges to shards. */
   readonly shard: number;
-  /** Those of `shard` that only confirm a copy. */
+  /** The requests to shards that only confirm an edge's copy. `shard` includes them. */
   readonly confirmations: number;
   /** Renewals of an edge's lease, while its copies serve requests. */
   readonly lease: number;
@@ -24,7 +24,6 @@ export interface Ratios {
 }
 
 export interface Load {
-  /** Number of regions. */
   readonly regions: number;
   /** Shards in each region. */
   readonly shards: number;
@@ -40,8 +39,9 @@ export interface Measured {
 }
 
 /**
- * The ratios at `load`: linear in regions, shards and hits, and in the logarithm of the rate. A rate beyond the measured
- * ones counts as the nearest of them. More shards than were measured count as the most that were, each with its own rate.
+ * Interpolates the ratios at `load`: linearly in regions, shards and hits, and in the logarithm of the request rate. A
+ * rate outside the measured range is clamped to it. So is the number of shards, and the region's rate is then scaled to
+ * keep the rate of each shard.
  */
 export function ratiosAt(measured: readonly Measured[], load: Load): Ratios {
   const shards = within(measured, "shards", load.shards);
@@ -61,15 +61,15 @@ const AXES: readonly ((load: Load) => number)[] = [
   ({ hits }) => hits,
 ];
 
-/** `value`, or the nearest one that was measured if it is beyond them all. */
+/** Clamps `value` to the measured range of the quantity `name`. */
 function within(measured: readonly Measured[], name: keyof Load, value: number): number {
   const values = measured.map(({ load }) => load[name]);
   return Math.min(Math.max(value, Math.min(...values)), Math.max(...values));
 }
 
 /**
- * Interpolates between the groups of equal `of` on both sides of `at`, or beyond the last two; `ratios` gives those of
- * a group.
+ * Interpolates the ratios at position `at` of one axis. `of` returns a load's position, and `ratios` evaluates the
+ * measurements that share a position. Outside the measured range, it extrapolates from the nearest two positions.
  */
 function along(
   measured: readonly Measured[],
