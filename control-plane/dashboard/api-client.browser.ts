@@ -1,6 +1,6 @@
-// The control API's client: every outcome is a value, a valid response or a problem. It never throws, and repeats only
-// the live tail; `app.browser.ts` decides when to repeat other requests. The token is sent in the `Authorization`
-// header only. Without a token, the browser's cookie of Cloudflare Access authenticates the person.
+// The control API's client: each call returns a valid response or a problem. It never throws, and retries only the live
+// tail; `app.browser.ts` decides when to retry other requests. The token is sent in the `Authorization` header only.
+// Without a token, the browser's cookie of Cloudflare Access authenticates the person.
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
@@ -10,11 +10,11 @@ import { type PageProblem, type PageResult, type PageTailEvent, problemOf } from
 import type { ResponseName, Responses } from "./responses.ts";
 import type { TailFilters } from "./tail.ts";
 
-/** Filled in by the build. */
+/** The JSON Schemas of the API's responses, filled in by the build. */
 declare const SHAPES: Shapes;
 
 export interface ControlApi {
-  /** Requests `/v1/` and `path`, with a POST if there is a body. The response must match the schema of this name. */
+  /** Requests `/v1/<path>`, with a POST if there is a body. The response must match the schema called `name`. */
   call<Name extends ResponseName>(
     name: Name,
     path: string,
@@ -46,7 +46,7 @@ export function controlApi(token?: string): ControlApi {
   };
 }
 
-/** Empty values are left out. */
+/** A query string with the values that are not empty. */
 export const queryOf = (values: Readonly<Record<string, string>>): string =>
   new URLSearchParams(Object.entries(values).filter(([, value]) => value !== "")).toString();
 
@@ -103,7 +103,7 @@ async function followTail(
   return undefined;
 }
 
-/** Reads one response, and returns why there is no more of it. Silence counts as a broken connection. */
+/** Reads one streamed response of the live tail, and returns why it ended. Silence counts as a broken connection. */
 async function readTail(
   endpoint: ApiEndpoint,
   query: Readonly<Record<string, string>>,

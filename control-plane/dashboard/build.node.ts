@@ -61,8 +61,8 @@ const CHECKED = new Set(
   "$ref type enum const anyOf oneOf format minimum properties additionalProperties items".split(" "),
 );
 /**
- * Omitted keywords: descriptions, patterns (the page parses instants itself), and other bounds, which the page does not
- * need.
+ * The JSON Schema keywords that the page's schemas omit: descriptions, patterns (the page parses timestamps itself),
+ * and bounds that it does not need.
  */
 const LEFT_OUT = new Set(
   "$schema id title description example examples pattern maximum minItems maxItems propertyNames".split(" "),
@@ -89,14 +89,14 @@ function reduced(schema: JsonMembers): Shape {
     if (LEFT_OUT.has(keyword) || keyword === "required") continue;
     if (!CHECKED.has(keyword)) throw new Error(`the page cannot check the keyword ${keyword} of the API's schemas`);
     if (keyword === "properties") retained[keyword] = mapped(value as JsonMembers);
-    // Alternatives exclude each other by a constant, so one of them matching is enough.
+    // `oneOf` can become `anyOf`: each alternative has a different constant, so at most one matches.
     else if (keyword === "anyOf" || keyword === "oneOf") retained.anyOf = (value as JsonMembers[]).map(reduced);
     else if (keyword === "items") retained[keyword] = reduced(value as JsonMembers);
     // The page treats closed objects as open: a newer API may add members.
     else if (keyword !== "additionalProperties") retained[keyword] = value;
     else if (typeof value === "object") retained[keyword] = reduced(value as JsonMembers);
   }
-  // Most members are required, so a list of the others keeps the page smaller.
+  // Most members are required, so listing the optional ones keeps the page smaller.
   const { properties = {}, required = [] } = schema as { properties?: JsonMembers; required?: readonly string[] };
   const optional = Object.keys(properties).filter((name) => !required.includes(name));
   return optional.length > 0 ? { ...retained, optional } : retained;

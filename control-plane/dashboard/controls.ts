@@ -18,9 +18,12 @@ export interface PageControls {
   dryRun(): void;
   /** Changes what the site's panels show. */
   choose(choice: Partial<Choices>): void;
-  /** Opens the URL that `text` means, for a visitor in `from`. An empty text closes the open one. */
+  /**
+   * Opens the dialog that explains the URL or path `text`, for a visitor in the place `from`. An empty text closes the
+   * dialog.
+   */
   lookUp(text: string, from?: string): void;
-  /** Purges the open URL. */
+  /** Purges the URL that is open in the dialog. */
   purgeOpened(): void;
   /** Requests the open receipt again. */
   readReceipt(): void;

@@ -1,27 +1,30 @@
-// The purge form's texts as lists. They are read as the command line reads a file, so a pasted report or a pattern means
-// the same in both. Invariant: if one text is refused, the form has no scopes at all.
+// Parses the purge form's text fields into lists of scopes. The command line parses files in the same way, so a pasted
+// report or a pattern means the same in both. Invariant: if one field is invalid, the form has no scopes at all.
 
 import { readList } from "../lists/read-list.ts";
 import type { Listed, ListRefusal, ListWarning } from "../lists/scopes.ts";
 
-/** The kind of scope that each text is for. */
+/** The default kind of scope for the lines of each text field. */
 export const USUAL = { urls: "url", prefixes: "prefix", tags: "tag", hosts: "host" } as const;
 
-/** The form's texts, named as in the request's body. */
+/** The name of one of the form's text fields, as in the request's body. */
 export type ListKind = keyof typeof USUAL;
 export type FormTexts = Readonly<Record<ListKind, string>>;
 
 export interface FormLists {
-  /** Each with the text that has it. */
+  /** The parsed scopes, each with the text field that it came from. */
   readonly scopes: readonly (Listed & { readonly field: ListKind })[];
   readonly refusals: readonly (ListRefusal & { readonly field: ListKind })[];
   readonly warnings: readonly (ListWarning & { readonly field: ListKind })[];
 }
 
-/** The page is drawn every two seconds, and a long list is read only once for each edit. */
+/**
+ * Caches the parsed lists. The page is redrawn every two seconds, but a long list should be parsed only once for each
+ * edit.
+ */
 const READ = new WeakMap<FormTexts, FormLists>();
 
-/** The scopes of all texts, or why some are refused. */
+/** Parses all text fields of the form. If any is invalid, the result has the reasons and no scopes. */
 export function listsOf(texts: FormTexts): FormLists {
   const known = READ.get(texts);
   if (known !== undefined) return known;

@@ -70,8 +70,7 @@ export function formatAgo(at: EpochMillis, now: EpochMillis): string {
 }
 
 /**
- * For how long since `at`, in the largest whole unit: `12 s`, `3 min`, `2 h`, `5 d`. `0 s` for instants ahead of our
- * clock.
+ * The time since `at`, in the largest whole unit: `12 s`, `3 min`, `2 h`, `5 d`. `0 s` for instants ahead of our clock.
  */
 export function formatFor(at: EpochMillis, now: EpochMillis): string {
   const passed = Math.max(0, Math.floor((now - at) / 1000));

@@ -1,38 +1,55 @@
 // Limits of the dashboard's page.
 
 export const DASHBOARD_LIMITS = {
-  /** Refresh interval of a live page: at most six requests each, well within a token's rate. */
+  /** Refresh interval of a live page. A refresh makes at most six requests, well within a token's rate limit. */
   dashboardRefreshMillis: 2_000,
-  /** A page is idle after this long without a touch: enough to read a view, or to watch a purge take effect. */
+  /** A page is idle after this long without user activity: enough to read a view, or to watch a purge take effect. */
   dashboardIdleAfterMillis: 120_000,
-  /** An idle page's refresh interval, for each region. It keeps the page below 2,000 requests to objects an hour. */
+  /**
+   * An idle page's refresh interval is this time multiplied by the number of regions. That keeps it below 2,000 Durable
+   * Object requests an hour.
+   */
   dashboardIdleRegionMillis: 30_000,
   /** Request timeout: a later response would be five refreshes old. */
   dashboardResponseMillis: 10_000,
-  /** The window of current traffic: regions report in batches, and a shorter one would only show the batches. */
+  /**
+   * The period over which current rates are averaged. Regions report in batches, so rates over a shorter period would
+   * jump with each batch.
+   */
   dashboardRecentMillis: 10_000,
   /** Receipts listed: as many as the panel shows with a little scrolling. */
   dashboardPurges: 20,
-  /** Polls of a receipt after a purge, and their interval: five seconds, by when it is applied or needs attention. */
+  /**
+   * How many times a new purge's receipt is polled. That takes five seconds, after which the purge is applied or needs
+   * attention.
+   */
   dashboardReceiptTries: 20,
   dashboardReceiptMillis: 250,
-  /** Scopes that an open receipt lists. The page is redrawn at each refresh, and the download has all of them. */
+  /**
+   * The most scopes that an open receipt shows, since the page is redrawn at each refresh. The download has all of
+   * them.
+   */
   receiptScopeRows: 500,
   /** How long the purge of one URL waits to be applied. */
   dashboardPurgeSeconds: 5,
   /** Requests that the live tail keeps: two screens full. */
   dashboardTailRequests: 40,
-  /** A silent stream is broken after this: the API sends a line at least every five seconds. */
+  /**
+   * The live tail's stream counts as broken after this much silence. The API sends a line at least every five seconds.
+   */
   dashboardTailSilenceMillis: 15_000,
   /** Reconnections of a stream in a row, and the pause before each. */
   dashboardTailTries: 5,
   dashboardTailRetryMillis: 2_000,
   /** Rows in each list of what is requested most: on a phone each takes a quarter of the screen. */
   topRows: 10,
-  /** Rows of the table of URLs, which has a search for the others, and of the list of versions beside the map. */
+  /** The most rows in the table of URLs. Its search finds the other URLs. */
   urlRows: 20,
   versionRows: 4,
-  /** The URLs that the form's refill fetches, and the timeout for its result: the API ends it after a minute. */
+  /**
+   * The most URLs that the purge form's refill fetches. The timeout below exceeds the minute after which the API ends a
+   * refill.
+   */
   dashboardRefillUrls: 200,
   dashboardRefillMillis: 90_000,
 } as const;

@@ -3,16 +3,18 @@
 
 import type { Coordinates } from "../../config/runtime/geo/regions.ts";
 
-/** In units of the map. */
+/** A point in the map's SVG coordinates. */
 export type MapPoint = readonly [x: number, y: number];
 
 /** In units of the map: how far the line ends from the middle of a dot, and the length of its arrow. */
 const CLEARANCE = 11;
 const ARROW = 9;
-/** The bend, as a share of the distance. */
+/** How far a line curves sideways, as a share of its length. */
 const BEND = 0.12;
 
-/** SVG path data. Two regions in one place get a line of length zero, without NaN. */
+/**
+ * SVG path data for a curved line and its arrowhead. Two regions in one place get a line of length zero, without NaN.
+ */
 export function arrowLine(
   [x1, y1]: MapPoint,
   [x2, y2]: MapPoint,

@@ -1,5 +1,5 @@
 // Places origins on the map, legibly at a phone's width too. Origins close to each other share a marker. A marker that
-// would cover a region stands beside its place, so that the line from the shield shows. A label that would cover another
+// would cover a region is moved aside, so that the line from the shield stays visible. A label that would cover another
 // is left out; the text below the map names every origin of a path.
 
 import type { MapPoint } from "./map-layout.ts";
@@ -16,16 +16,19 @@ const CHARACTERS = { wide: { width: 10, height: 19 }, narrow: { width: 17, heigh
 export interface OriginMarker {
   readonly names: readonly string[];
   readonly place: MapPoint;
-  /** Where it is drawn. */
+  /** Where the marker is drawn, which may be beside `place`. */
   readonly at: MapPoint;
   readonly label: string;
-  /** The screens on which the label has room. */
+  /** The screen widths at which the label fits. */
   readonly room: "all" | "wide" | "none";
 }
 
 const distance = ([x1, y1]: MapPoint, [x2, y2]: MapPoint): number => Math.hypot(x2 - x1, y2 - y1);
 
-/** Earlier origins name their marker, and get room for a label first. `width` is that of the map. */
+/**
+ * Lays out the origins' markers and labels on a map of `width`. A shared marker is labelled with its first origin, and
+ * earlier origins get room for a label first.
+ */
 export function originMarkers(
   origins: readonly { readonly name: string; readonly place: MapPoint }[],
   regions: readonly MapPoint[],
@@ -74,7 +77,7 @@ function beside([x, y]: MapPoint, taken: readonly MapPoint[]): MapPoint {
 }
 
 function labelOf([first = "", ...others]: readonly string[]): string {
-  // Names of one family often differ only at their end.
+  // Shorten in the middle, because related names often differ only at their end.
   const name = first.length > LABEL_CHARACTERS ? `${first.slice(0, LABEL_CHARACTERS - 5)}…${first.slice(-4)}` : first;
   return others.length === 0 ? name : `${name} +${others.length}`;
 }

@@ -1,12 +1,14 @@
-// Where misses go at present: the configured paths, without the regions and links that have failed. A drained region
-// has no visitors, but is still a shield. A lost shield, or one behind a cut link, is replaced by the next one, and the
-// last by the region itself. An unreachable shield may or may not respond to other regions, so nothing is claimed about
-// it.
+// Computes where misses currently go: along the configured paths, avoiding failed regions and links. A drained region
+// has no visitors, but still acts as a shield. If a shield is lost or behind a cut link, the next shield takes over. If
+// none is left, the region contacts the origin itself. A shield that the control API cannot reach may still respond to
+// other regions, so its flow is `unknown`.
 
 import type { MissPath } from "../api/observe/miss-paths-schema.ts";
 import type { CutLink, PageHealth } from "./model.ts";
 
-/** The misses of the regions `from`. The region `via` may be among them. */
+/**
+ * The way that misses take from the regions `from`, through the region `via`, to the origin. `from` may include `via`.
+ */
 export type MissFlow = { readonly from: readonly string[]; readonly via: string } & (
   | { readonly kind: "shielded" | "direct"; readonly servers: readonly string[] }
   | { readonly kind: "unknown" }

@@ -10,13 +10,13 @@ export type RegionList = Responses["regions"];
 export type Region = RegionList["regions"][number];
 export type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 export type CutLink = NonNullable<RegionList["cutLinks"]>[number];
-/** The counters at one instant. */
+/** The traffic counters at one instant, from `GET /v1/stats`. */
 export type Sample = Responses["stats"];
 /** One region's traffic since its counters started. */
 export type RegionReport = Sample["regions"][number];
-/** One span of the cluster's series, of `sampleSeconds`. */
+/** One interval of the cluster's traffic over time. It lasts `sampleSeconds`. */
 export type Span = Sample["total"]["series"][number];
-/** The site's last hour or day. */
+/** The site's traffic in the last hour or day. */
 export type SiteTraffic = Responses["traffic"];
 export type SpanFigures = SiteTraffic["total"];
 export type UrlRow = SiteTraffic["urls"][number];
@@ -41,7 +41,7 @@ export function healthOf({ id, status, drained }: Region, lost: readonly LostReg
   return drained ? "drained" : "live";
 }
 
-/** An instant in a response. */
+/** Parses a timestamp from an API response. */
 export const instantOf = (text: string): EpochMillis => epochMillis(Date.parse(text));
 
 /** The report of region `id`; undefined if it did not respond. */
@@ -60,7 +60,7 @@ export function scopesOf({ scopes }: Purge): readonly { readonly kind: string; r
   ];
 }
 
-/** How many scopes a purge has besides its first, with those that a brief list leaves out. */
+/** How many scopes a purge has besides its first, including those that the API omitted from a shortened receipt. */
 export const furtherScopesOf = (purge: Purge): number =>
   Object.values(purge.omittedScopes ?? {}).reduce((sum, count) => sum + count, scopesOf(purge).length - 1);
 
@@ -80,7 +80,10 @@ export type PageResult<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "problem"; readonly problem: PageProblem };
 
-/** The responses whose problem is shown in their own panel. Each is absent until it has arrived. */
+/**
+ * The API responses that single panels display. A failed request is reported in that panel only. Each is absent until
+ * it has arrived.
+ */
 export type ViewResponses = {
   readonly [Name in "traffic" | "top" | "config" | "audit" | "tokens"]?: PageResult<Responses[Name]>;
 };

@@ -1,5 +1,5 @@
-// The purge form as a value: the text for each kind of scope, the resulting request body, and the fields of the API's
-// errors. form-lists.ts reads the texts.
+// The purge form's state, and what is derived from it: the request body, the texts that it shows, and which field each
+// of the API's errors belongs to. form-lists.ts parses the text fields.
 
 import { formatPlural } from "../../config/runtime/text/wording.ts";
 import { NOTHING_TO_REFILL, refillErrors, refillNotes } from "../client/refill-result.ts";
@@ -7,7 +7,7 @@ import { type FormLists, type ListKind, listsOf, USUAL } from "./form-lists.ts";
 import { formatClock, formatMillis } from "./format.ts";
 import { type DryRun, instantOf, type PageProblem, type Purge, type RefillResult } from "./model.ts";
 
-/** The kinds that are lists, named as in the request's body. */
+/** The kinds of scope that take a list of values, named as in the request's body. */
 const LIST_KINDS = Object.keys(USUAL) as ListKind[];
 
 export type { ListKind };
@@ -22,12 +22,12 @@ export type FormSubmission =
   | { readonly kind: "sent"; readonly receipt: Purge };
 
 export interface PurgeForm {
-  /** The kind whose text is shown. */
+  /** The selected tab: the kind of scope whose text field is shown. */
   readonly kind: ScopeKind;
   readonly text: Readonly<Record<ListKind, string>>;
   readonly soft: boolean;
   readonly keepImmutable: boolean;
-  /** The refill is a request of its own, which follows the purge. */
+  /** Whether to refill the cache after the purge, with a separate request. */
   readonly refill: boolean;
   readonly reason: string;
   /**
@@ -57,7 +57,7 @@ export type FormBody = Partial<Record<ListKind, readonly string[]>> & {
   readonly idempotencyKey?: string;
 };
 
-/** The lines of a text that have something in them. */
+/** Counts the lines of a text that are not blank. */
 export const countLines = (text: string): number => text.split("\n").filter((line) => line.trim() !== "").length;
 
 /** Why the form's lists cannot be sent, as the API would report it; undefined if they can. */
@@ -94,7 +94,10 @@ const NOUNS: Readonly<Record<ListKind, readonly [one: string, many: string]>> = 
   hosts: ["host", "hosts"],
 };
 
-/** What the form's lists have that looks like an item and will not be purged. It shows before the form is sent. */
+/**
+ * Warnings about text in the form's lists that looks like a scope but will not be purged. They are shown before the
+ * form is sent.
+ */
 export const listWarnings = (form: PurgeForm): string[] =>
   listsOf(form.text).warnings.map(({ field, detail }) => `In the ${NOUNS[field][1]}, ${detail}.`);
 
@@ -135,13 +138,13 @@ export function fieldErrors(form: PurgeForm, problem: PageProblem): readonly Fie
 }
 
 /**
- * A purge's outcome in words: `accepted`, `applied in 148 ms`, `complete, applied in 148 ms`. The time is that until it
- * was applied: complete comes later, when the lease has expired.
+ * A purge's outcome in words: `accepted`, `applied in 148 ms`, `complete, applied in 148 ms`. The duration runs from
+ * acceptance until the purge was applied. It becomes complete later, when leases have expired.
  */
 export function outcomeOf(purge: Pick<Purge, "state" | "acceptedAt" | "appliedAt" | "completeBy">): string {
   const { state, acceptedAt, appliedAt, completeBy } = purge;
   if (appliedAt === undefined || state === "partial" || state === "accepted") {
-    // An instant a minute or two ahead needs no date.
+    // `completeBy` is only a minute or two ahead, so it is shown without a date.
     const isOpen = state !== "complete" && completeBy !== undefined;
     return isOpen ? `${state}, complete by ${formatClock(instantOf(completeBy))}` : state;
   }
@@ -161,7 +164,7 @@ export interface FormRefill {
   readonly result?: RefillResult;
 }
 
-/** Reasons for an incomplete refill that the form shows. */
+/** The most errors of an incomplete refill that the form shows. */
 const SHOWN_ERRORS = 5;
 
 /** A refill in words, and the first reasons why it is incomplete. */

@@ -38,8 +38,9 @@ export function increments(previous: RateTotals, next: RateTotals): RateTotals {
 }
 
 /**
- * The samples to keep after `sample`: those of the last ten seconds, and one before them for comparison. A sample that
- * is not later than the last is ignored (another region may have responded, with a clock behind).
+ * Appends `sample`, and drops samples that are more than ten seconds older. The previous sample is always kept for
+ * comparison. A sample that is not newer than the previous one is ignored: it may come from another region, whose clock
+ * is behind.
  */
 export function addSample(recent: Recent, sample: Sample): Recent {
   const latest = recent.at(-1);
@@ -50,7 +51,10 @@ export function addSample(recent: Recent, sample: Sample): Recent {
   return [...retained, sample];
 }
 
-/** When the gap before the latest sample began, if it exceeds the window. The rates are then averages over that gap. */
+/**
+ * The time of the previous sample, if the latest came more than `dashboardRecentMillis` after it. The rates are then
+ * averages over that gap.
+ */
 export function gapStart(recent: Recent): EpochMillis | undefined {
   const [from, to] = recent.slice(-2).map(({ at }) => instantOf(at));
   if (from === undefined || to === undefined) return undefined;

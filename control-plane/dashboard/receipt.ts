@@ -1,19 +1,20 @@
-// An open receipt as values: its time line, its state in words, and how the list of purges keeps it current. The list is
-// refreshed anyway, so an open receipt needs no recurring request. Nothing here verifies a signature.
+// The data of the dialog that shows a purge's receipt: its time line and its state in words. The receipt is updated
+// from the list of purges, which is refreshed anyway, so it needs no polling of its own. Nothing here verifies a
+// signature.
 
 import { formatMillis } from "./format.ts";
 import { instantOf, type LostRegion, type PageProblem, type PageResult, type Purge } from "./model.ts";
 
-/** A receipt with all its scopes. */
+/** The receipt that is open in the dialog, with all its scopes. */
 export interface OpenReceipt {
   readonly purge: Purge;
-  /** The progress is newer than the signature, which therefore must not be shown. */
+  /** Set if the displayed progress is newer than the signature, which then must not be shown. */
   readonly isSignatureOutdated?: true;
 }
 
 /**
- * The open receipt with the progress of `listed`, if that is the same purge. A list shortens the scopes of a large
- * purge, and signs the shortened receipt.
+ * Updates the open receipt from `listed`, an entry in the list of purges, if both are the same purge. The list shortens
+ * a large purge's scopes and signs the shortened receipt, so the open one then keeps its own scopes and signature.
  */
 export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
   const { purge } = open;
@@ -58,7 +59,7 @@ export interface TimelineRow {
   readonly tone: "good" | "warn" | "bad";
   /** Its place on the axis, from 0 to 1. Absent if the region has reported no time. */
   readonly position?: number;
-  /** The time after the purge was accepted, or the region's state. */
+  /** How long after acceptance the region applied the purge, or else the region's state. */
   readonly label: string;
   readonly notes: readonly string[];
 }
@@ -84,10 +85,12 @@ export function timelineOf(
 
 type RegionProgress = Purge["regions"][number];
 
-/** Receipts count whole milliseconds, so a shorter axis would show only the rounding. */
+/**
+ * The shortest axis of the time line. Receipts count whole milliseconds, so a shorter one would show only the rounding.
+ */
 const MIN_AXIS_MILLIS = 10;
 
-/** The next number that makes a readable end of an axis, and has a readable half. */
+/** Rounds up to a number that suits the end of an axis: both it and its half are easy to read. */
 function roundUp(value: number): number {
   const power = 10 ** Math.floor(Math.log10(value));
   return power * ([1, 1.5, 2, 3, 4, 5, 6, 8].find((step) => step * power >= value) ?? 10);

@@ -5,10 +5,12 @@
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 
-/** `now` is by the browser's clock. An idle page needs it to show the age of its figures. */
+/**
+ * Whether the page is live or idle. An idle page keeps `now`, by the browser's clock, to show the age of its figures.
+ */
 export type RefreshMode = { readonly kind: "live" } | { readonly kind: "idle"; readonly now: EpochMillis };
 
-/** Assumed until the API has listed the regions: as many as `init` writes. */
+/** The number of regions that is assumed until the API has listed them: as many as `init` writes. */
 const USUAL_REGIONS = 5;
 
 /** The pause between two refreshes of a deployment with so many regions. */

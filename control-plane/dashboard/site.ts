@@ -1,4 +1,5 @@
-// What the page says of the site: its name, what the cache saves it, and which URLs the table shows in which order.
+// Derives the Site view's data: what the cache saves the site, how URLs are named, and which of them the table shows in
+// which order.
 
 import { eligibleOf, type HitCounts, hitRatioOf } from "../../config/runtime/metrics/hit-ratio.ts";
 import { pathStart } from "../../config/runtime/url/normal-url.ts";
@@ -10,7 +11,7 @@ import type { SiteTraffic, UrlRow } from "./model.ts";
 export interface Choices {
   readonly hours: "1" | "24";
   readonly content: "all" | "page" | "file";
-  /** Scheme and host; empty for all sites. */
+  /** The site to show, as scheme and host; empty for all sites. */
   readonly site: string;
   readonly search: string;
   readonly order: keyof typeof WORST_FIRST;
@@ -28,7 +29,10 @@ export const FIRST_CHOICES: Choices = {
   caches: "notable",
 };
 
-/** The highest value comes first. A URL without a hit ratio has the fewest misses. */
+/**
+ * The sort keys of the table of URLs; the highest value comes first. Sorted by misses, a URL without a hit ratio comes
+ * last.
+ */
 const WORST_FIRST = {
   requests: (row: UrlRow): number => row.requests,
   misses: (row: UrlRow): number => -(hitRatioOf(row) ?? 2),
@@ -71,11 +75,11 @@ export const formatHits = (counts: HitCounts): string => formatRatio(hitRatioOf(
 export const hitsText = (counts: HitCounts): string =>
   `${formatCount(counts.hits)} of ${formatCount(eligibleOf(counts))} requests`;
 
-/** A large figure of the first panel. */
+/** One of the large figures in the summary panel, such as the hit ratio. */
 export interface Saving {
   readonly name: string;
   readonly value: string;
-  /** What the value is compared with. */
+  /** The smaller text beside the value, such as the origin's figure for comparison. */
   readonly beside: string;
 }
 
@@ -100,7 +104,7 @@ export function savingsOf({ total }: SiteTraffic): readonly Saving[] {
   ];
 }
 
-/** A sum that leaves out responses of unknown size is never shown as exact. */
+/** Formats a sum of bytes. If it leaves out responses of unknown size (`unsized`), it is shown as a lower bound. */
 function formatSum(bytes: number | undefined, unsized: number | undefined): string {
   if (unsized === 0) return formatBytes(bytes);
   return bytes ? `≥ ${formatBytes(bytes)}` : "unknown";

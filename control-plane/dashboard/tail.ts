@@ -1,5 +1,5 @@
-// The live tail as a value: its filters, whether it listens, and the latest requests. `api-client.browser.ts` reads
-// the stream.
+// The state of the live tail, which shows requests as they happen: its filters, whether it listens, and the latest
+// requests. `api-client.browser.ts` reads the stream.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
@@ -7,7 +7,7 @@ import type { PageProblem, PageTailEvent } from "./model.ts";
 
 export type PageTailRequest = Extract<PageTailEvent, { kind: "request" }>;
 
-/** As in the query of `GET /v1/tail`; an empty one matches every request. */
+/** The filters of the live tail, as in the query of `GET /v1/tail`. An empty one matches every request. */
 export interface TailFilters {
   readonly status: string;
   readonly outcome: string;
@@ -18,7 +18,10 @@ export interface TailFilters {
 
 export interface TailState {
   readonly filters: TailFilters;
-  /** `paused`: by the user. `suspended`: by an idle page, until the next touch. */
+  /**
+   * The state of the stream. `paused`: the user stopped it. `suspended`: it stopped because the page is idle, and
+   * resumes when the user returns.
+   */
   readonly stream:
     | { readonly kind: "paused" | "suspended" | "connecting" | "listening" }
     | { readonly kind: "failed"; readonly problem: PageProblem };
@@ -28,7 +31,9 @@ export interface TailState {
   readonly requests: readonly PageTailRequest[];
   /** Matching requests that are not shown because there were too many. */
   readonly omitted: number;
-  /** The list has a gap that the user did not request, and may not have seen in a hidden tab. */
+  /**
+   * Whether the stream was ever suspended by an idle page. The list then has a gap that the user may not have noticed.
+   */
   readonly wasSuspended: boolean;
 }
 
@@ -41,7 +46,7 @@ export const EMPTY_TAIL: TailState = {
   wasSuspended: false,
 };
 
-/** The state after `events`, oldest first. Only the latest requests are kept. */
+/** The state after `events`, which come oldest first. Only the latest requests are kept. */
 export function withEvents(tail: TailState, events: readonly PageTailEvent[]): TailState {
   let { stream, silent, omitted } = tail;
   const added: PageTailRequest[] = [];

@@ -1,5 +1,5 @@
-// The answer to "is it well, and if not, what?": one sentence, since when, what it means and what to do. The most
-// urgent alert decides; the others follow it as a list.
+// Computes the dashboard's verdict on whether all is well. If not, it says what is wrong, since when, what that means
+// and what to do. The most urgent alert supplies these texts, and the others follow as a list.
 
 import { formatPlural } from "../../config/runtime/text/wording.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -11,17 +11,17 @@ const LATELY_MILLIS = 900_000;
 
 export interface PageVerdict {
   readonly tone: "good" | "warn" | "bad" | "unknown";
-  /** Without a full stop. */
+  /** The headline, without a full stop. */
   readonly sentence: string;
   readonly detail: string;
   readonly action?: string;
-  /** Since when. `seen`: only this page's first sight of it is known. */
+  /** When the problem began. If `seen` is true, `at` is only when this page first saw it. */
   readonly since?: { readonly at: EpochMillis; readonly seen: boolean };
   /** Further alerts, the most urgent first. */
   readonly others: readonly AlertNow[];
 }
 
-/** Evaluates `state`. `silence` says what to do about a control API that does not respond. */
+/** The verdict for `state`. `silence` is the advice to show if the control API does not respond. */
 export function verdictOf(state: PageState, silence: string): PageVerdict {
   const { regions, connection } = state;
   const alerts = alertsIn(state);

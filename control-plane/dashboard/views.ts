@@ -2,7 +2,7 @@
 // `#purges?receipt=…` with a URL or a receipt that is open above the view. So all can be linked, and the browser's
 // back button works.
 
-/** Each with the responses that only it shows, by the last part of their paths. */
+/** Each view's title, and the API calls that only it needs: `top` stands for `GET /v1/top`. */
 export const VIEWS = {
   site: { title: "Site", calls: [] },
   caching: { title: "Caching", calls: ["top"] },
@@ -16,19 +16,19 @@ export type ViewName = keyof typeof VIEWS;
 
 export const VIEW_NAMES = Object.keys(VIEWS) as readonly ViewName[];
 
-/** Views of releases up to 0.10.0. */
+/** Names of views in releases up to 0.10.0. Links to them open the Network view. */
 const IN_NETWORK = ["regions", "origins", "config"];
 
 export interface Address {
   readonly view: ViewName;
   readonly url?: string | undefined;
-  /** The place of that URL's visitor: a country, an IP address or `latitude,longitude`. */
+  /** The visitor's place for which `url` is explained: a country, an IP address or `latitude,longitude`. */
   readonly from?: string | undefined;
   /** The id of a purge. An address has a URL or a receipt, never both. */
   readonly receipt?: string | undefined;
 }
 
-/** What a page's fragment names. An unknown view is the site. */
+/** Parses the fragment of the page's URL. An unknown name opens the Site view. */
 export function addressOf(fragment: string): Address {
   const [, name = "", query] = /^#?([^?]*)(.*)/.exec(fragment) ?? [];
   const { url, from, receipt } = Object.fromEntries(new URLSearchParams(query));

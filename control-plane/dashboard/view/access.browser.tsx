@@ -1,4 +1,4 @@
-// Who did what, and which tokens exist. Both are only read here: `meridian token` creates and revokes tokens.
+// The Access view: the audit log and the list of tokens. It is read-only: `meridian token` creates and revokes tokens.
 
 import type { JSX } from "preact";
 import { someOf } from "../../../config/runtime/text/wording.ts";
@@ -12,7 +12,6 @@ import { panel, table, whenLoaded } from "./table.browser.tsx";
 type AuditRow = Responses["audit"]["entries"][number];
 type TokenRow = Responses["tokens"]["tokens"][number];
 
-/** The view. */
 export function accessView(state: PageState): readonly JSX.Element[] {
   const { audit, tokens } = state.responses;
   return [
@@ -51,7 +50,7 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
     ],
   });
 
-/** A purge's entry in the log has the id of its receipt. */
+/** An audit entry's action. A purge links to its receipt, which has the same id as the entry. */
 const actionOf = ({ id, action, outcome }: AuditRow): JSX.Element | string =>
   action === "purge" && outcome === "done" ? <a href={linkToReceipt(id, "access")}>{action}</a> : action;
 

@@ -22,7 +22,7 @@ const MORE_HITS = "Caching advice";
 
 type Counted = Omit<TopRow, "causes">;
 
-/** The hit ratio, and the requests that it excludes if any row has some. */
+/** The "Hit ratio" column, after an "Excluded" column if any row has requests that the ratio leaves out. */
 const hitColumns = (rows: readonly Counted[]): PageColumn<Counted>[] => [
   ...(rows.some(({ excluded }) => excluded) ? [EXCLUDED] : []),
   { name: "Hit ratio", kind: "number", cell: (top) => formatRatio(listedRatioOf(top)) },
@@ -33,7 +33,6 @@ const EXCLUDED: PageColumn<Counted> = {
   cell: (top) => formatCount(top.excluded ?? 0),
 };
 
-/** The view. */
 export function cachingView({ responses: { top } }: PageState): readonly (JSX.Element | false)[] {
   if (top?.kind !== "value") return [panel("advice", WHY, whenLoaded(top, whyTable))];
   const { advice = [], withheldAdvice: withheld = [], refusedPurges = [], routes, outdated, missing } = top.value;
@@ -127,8 +126,9 @@ function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): s
 const isAside = ({ cause, excluded }: MissCause): boolean => excluded ?? cause === MEASURED;
 
 /**
- * All causes, the most frequent first and measurements and excluded requests last. Each request has one route, so the routes' causes are those of all requests. A
- * token that is limited to some hosts sees no routes: then they are those of the URLs with the most misses.
+ * Sums the misses by cause, most frequent first. Meridian's own test requests and those excluded from hit ratios come
+ * last. The sums are over all routes, since each request has exactly one. A token that is limited to some hosts sees no
+ * routes, so the URLs with the most misses are used instead.
  */
 function causesOf({ routes, missed }: TopLists): readonly MissCause[] {
   const all = (routes.length > 0 ? routes : missed).flatMap(({ causes }) => causes);

@@ -11,7 +11,7 @@ interface FieldOf {
   readonly wide?: true;
 }
 
-/** A labelled text field in a row of fields. Without `onInput`, `value` is only its first text. */
+/** A labelled text field in a row of fields. Without `onInput`, `value` is only its initial text. */
 export const field = ({ id, name, value, example, wide }: FieldOf, onInput?: (value: string) => void): JSX.Element => (
   <div class={wide ? "field wide" : "field"}>
     <label for={id}>{name}</label>

@@ -1,6 +1,6 @@
-// The whole page: the sign-in card, or one view; the first has the site and the verdict. Views are functions of the state. The page
-// is redrawn every two seconds, and Preact's diff preserves focus, scroll position and half-typed text. A new view needs
-// a name in ../views.ts and a case here; test/scenario/dashboard-views.test.ts then checks its accessibility.
+// The whole page: the sign-in card, or the header and one view. Views are functions of the state. The page is redrawn
+// every two seconds, and Preact's diff preserves focus, scroll position and half-typed text. A new view needs a name in
+// ../views.ts and a case here; test/scenario/dashboard-views.test.ts then checks its accessibility.
 
 import type { JSX } from "preact";
 import type { PageControls } from "../controls.ts";
@@ -28,7 +28,6 @@ import { urlDialog } from "./site/url.browser.tsx";
 import { urlsPanel } from "./site/urls.browser.tsx";
 import { failure, verdict } from "./verdict.browser.tsx";
 
-/** The page for `state`. */
 export function page(state: PageState, controls: PageControls): JSX.Element | null {
   if (state.session.kind === "checking") return null;
   if (state.session.kind === "signed-out") return signIn(state.session.message, controls);

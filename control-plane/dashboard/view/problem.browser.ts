@@ -1,8 +1,7 @@
-// Words a problem for people: the API's detail, or the meaning of its silence or refusal, and what to do.
+// Explains a failed API request to the user: what went wrong, and what to do.
 
 import type { PageProblem } from "../model.ts";
 
-/** One or two sentences. */
 export function explain(problem: PageProblem): string {
   const said = problem.detail ?? `${problem.title}.`;
   switch (problem.status) {

@@ -1,4 +1,4 @@
-// Text in which commands stand between backticks, as in the rest of the documentation.
+// Renders messages that have commands between backticks, as in Markdown.
 
 import type { ComponentChild } from "preact";
 import { parseDot } from "../../purge/vector.ts";
@@ -11,7 +11,10 @@ const CODE = /(`[^`]*`|(?<=[\s(])docs\/(?:guide|reference)\/[\w-]+\.md(?:#[\w-]+
 export const prose = (text: string): readonly ComponentChild[] =>
   text.split(CODE).map((part, index) => (index % 2 === 1 ? code(part) : part));
 
-/** A browser cannot know where the package is, so a path is that of a project which has installed it. */
+/**
+ * Renders a command, or a path in the manual. A browser cannot know where the package is, so paths start with
+ * `node_modules/meridian/`.
+ */
 function code(part: string): ComponentChild {
   if (part.startsWith("`")) return quoted(part.slice(1, -1));
   return <code key={part} title={`In a clone: ${part}`}>{`node_modules/meridian/${part}`}</code>;

@@ -1,6 +1,6 @@
-// A table for every list of the dashboard. On a phone each row becomes a card whose cells carry their column's
-// name. That removes the elements' own meaning for screen readers, so the roles are explicit. The linter's
-// rules against explicit roles are off for views, also because a status that contains headings must be a `div`.
+// A table for every list of the dashboard. On a phone each row becomes a card whose cells carry their column's name.
+// That styling hides the table's structure from screen readers, so the ARIA roles are explicit. The linter allows
+// explicit roles in views for this reason, and because a status region with headings must be a `div`.
 
 import type { ComponentChildren, JSX } from "preact";
 import type { PageResult } from "../model.ts";
@@ -12,7 +12,7 @@ export interface PageColumn<Row> {
   /** `number` is aligned to the right; `wide` takes the remaining width and wraps; `name` wraps if it is long. */
   readonly kind?: "number" | "wide" | "name";
   readonly cell: (row: Row) => ComponentChildren;
-  /** Its heading sorts the rows. `now` is their order, if they are sorted by this column. */
+  /** Set if a click on the heading sorts the rows. `now` is the direction, if they are sorted by this column. */
   readonly sort?: { readonly now: "ascending" | "descending" | undefined; readonly choose: () => void };
 }
 
@@ -20,11 +20,11 @@ interface TableOf<Row> {
   readonly label: string;
   /** The first column names the row. */
   readonly columns: readonly [PageColumn<Row>, ...PageColumn<Row>[]];
-  /** Absent until they are known. */
+  /** Undefined while the rows are loading. */
   readonly rows: readonly Row[] | undefined;
   readonly keyOf: (row: Row) => string;
   readonly classOf?: (row: Row) => string;
-  /** What it means that there are no rows. */
+  /** The sentence to show if there are no rows. */
   readonly empty: string;
 }
 

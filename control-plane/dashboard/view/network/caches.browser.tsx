@@ -20,7 +20,6 @@ const NAMES = { memory: "memory", disk: "disk", edge: "edges" } as const;
 const NOTE =
   "The fill is that of the fullest shard. The counts cover the last 10 to 15 minutes. A purge is no eviction.";
 
-/** The panel. */
 export function cachesPanel({ regions, sample, choices }: PageState, { choose }: PageControls): JSX.Element {
   const all = sample && regions?.flatMap(({ id, shards }) => cacheRowsOf(id, reportOf(sample, id)?.caches, shards));
   const notable = notableCaches(all ?? []);
@@ -60,13 +59,16 @@ export function cachesPanel({ regions, sample, choices }: PageState, { choose }:
   return panel("caches", "Caches", [toggle, ...advice, list, rest], hasTable ? NOTE : undefined);
 }
 
-/** A cache that is too small always stands out, but is a warning only if it costs fetches. */
+/**
+ * A row's CSS classes. A cache that is too small is always highlighted, but as a warning only if that causes extra
+ * fetches.
+ */
 function classOf(row: CacheRow, all: readonly CacheRow[]): string {
   if (row.verdict === "too small") return costsFetches(row, all) ? "too-small warn" : "too-small";
   return row.verdict === "large enough" ? "good" : "";
 }
 
-/** A bar, and the fill in words. */
+/** A table cell that shows how full a cache is, as a bar and as text. */
 export function fillCell({ fill }: Pick<CacheRow, "fill">): JSX.Element | string {
   if (fill === undefined) return UNKNOWN;
   return (

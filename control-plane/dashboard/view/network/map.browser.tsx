@@ -13,7 +13,7 @@ import { type CutLink, HEALTHS, healthOf, type PageHealth } from "../../model.ts
 import type { PageState } from "../../state.ts";
 import { missCaption, missesIn, missLayer } from "./misses.browser.tsx";
 
-/** Filled in by the build. */
+/** The land's SVG path and its projection, filled in by the build. */
 declare const WORLD: {
   readonly path: string;
   readonly width: number;
@@ -124,7 +124,7 @@ function markers(
   });
 }
 
-/** Centred on the marker; the style scales it. */
+/** The SVG path of a lost region's cross, centred on its marker. The style sheet scales it. */
 const CROSS = "M-5-5 5 5M5-5-5 5";
 const ANCHORS = { below: "middle", left: "end", right: "start" } as const;
 

@@ -12,9 +12,9 @@ import { healthOf } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 
 const MAX_PATHS_AT_ONCE = 3;
-/** Among more markers, only the origins of the chosen path have a label. */
+/** If the map has more origin markers than this, only those on the chosen path get a label. */
 const MAX_LABELLED_MARKERS = 5;
-/** The choice of all paths. No path has this name. */
+/** The menu entry that shows all paths at once. No path has this name. */
 const ALL = "all paths";
 
 /** What the map shows of misses. */
@@ -23,17 +23,20 @@ export interface Misses extends Pick<MissPaths, "origins" | "omittedPaths"> {
   readonly choice: string;
   readonly shown: readonly { readonly name: string; readonly flows: readonly MissFlow[] }[];
   readonly flows: readonly MissFlow[];
-  /** Regions that do not use the stable version. */
+  /** Regions that use another version of the configuration than the stable one. */
   readonly otherVersions: readonly string[];
 }
 
-/** The misses of the `chosen` path. Undefined outside the network view, which alone refreshes the configuration. */
+/**
+ * The flows of misses to draw for the `chosen` path. Undefined outside the Network view, because only that view
+ * refreshes the configuration.
+ */
 export function missesIn(state: PageState, chosen: string): Misses | undefined {
   const { address, responses, regions = [], lostRegions, cutLinks } = state;
   const config = address.view === "network" && responses.config?.kind === "value" ? responses.config.value : undefined;
   if (config?.missPaths === undefined) return undefined;
   const { origins, omittedPaths } = config.missPaths;
-  // Residency is the exception, so the map begins without it.
+  // Paths with a residency rule are the exception, so they come last and are not the default.
   const paths = [...config.missPaths.paths].sort((a, b) => Number(a.isRestricted) - Number(b.isRestricted));
   const names = paths.map(pathName);
   const all = names.length > 1 && names.length <= MAX_PATHS_AT_ONCE ? [ALL] : [];
@@ -56,7 +59,7 @@ interface MapFrame {
   readonly points: ReadonlyMap<string, MapPoint>;
 }
 
-/** The lines, and the origins' markers. */
+/** The map layer with the lines of misses and the origins' markers. */
 export function missLayer({ origins, flows }: Misses, { project, width, points }: MapFrame): JSX.Element {
   const requested = new Set(flows.flatMap((flow) => (flow.kind === "unknown" ? [] : flow.servers)));
   const placed = origins

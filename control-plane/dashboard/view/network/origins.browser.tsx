@@ -14,7 +14,7 @@ const STATES = {
   down: { tone: "bad", text: "down" },
 } as const;
 
-/** The panel, with a row for each verdict on an origin. */
+/** The table of origins. An origin has several rows if regions disagree about its health. */
 export function originsPanel(state: PageState): JSX.Element {
   const verdicts = (state.sample?.regions ?? []).flatMap((report) =>
     verdictsOf(report).map((verdict) => ({ ...verdict, region: report.region })),

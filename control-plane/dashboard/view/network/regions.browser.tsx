@@ -9,7 +9,6 @@ import { nowOf, type PageState } from "../../state.ts";
 import { type PageColumn, panel, table, withDot } from "../table.browser.tsx";
 import { versionIn } from "./versions.browser.tsx";
 
-/** The panel. */
 export function regionsPanel(state: PageState, controls: PageControls): JSX.Element {
   const report = ({ id }: Region) => reportOf(state.sample, id);
   const number = (name: string, cell: PageColumn<Region>["cell"]): PageColumn<Region> => ({

@@ -20,10 +20,9 @@ interface ShardRow {
 }
 
 const NOTE = "Consistent hashing gives each shard a share of its region's keys. Shards may share their memory.";
-/** A narrower part of the bar has no room for its figure. */
+/** The smallest share of keys whose part of the bar has room for a label. */
 const MIN_LABELLED_SHARE = 0.07;
 
-/** The panel. */
 export const shardsPanel = (state: PageState): JSX.Element => <ShardsPanel key="shards" state={state} />;
 
 function ShardsPanel({ state: { regions, sample } }: { readonly state: PageState }): JSX.Element {
@@ -38,7 +37,7 @@ function ShardsPanel({ state: { regions, sample } }: { readonly state: PageState
 }
 
 function shardsOf({ id, ring }: Region, caches: RegionCaches | undefined, isOpen: boolean): JSX.Element {
-  // Only a region's hub knows the weights in force.
+  // Only a region's hub knows its ring's current weights, so an unreachable region has no rows.
   const rows = (ring ? keyShares(id, ring.weights) : []).map(
     (share, shard): ShardRow => ({ shard, share, report: caches?.shards.find((one) => one.shard === shard) }),
   );

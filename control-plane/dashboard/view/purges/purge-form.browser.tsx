@@ -26,7 +26,6 @@ import { submitted, tabs } from "../fields.browser.tsx";
 import { explain } from "../problem.browser.ts";
 import { receiptView } from "./purge-list.browser.tsx";
 
-/** The panel with the form. */
 export function purgeFormPanel(state: PageState, controls: PageControls): JSX.Element {
   const { form, refill } = state;
   const ready = (bodyOf(form) ?? listProblem(form)) !== undefined && form.submission.kind !== "sending";
@@ -144,7 +143,7 @@ const KINDS: Readonly<Record<ScopeKind, { readonly name: string; readonly hint: 
 
 const edit = (controls: PageControls, change: FormEdit) => controls.dispatch({ kind: "form-edited", edit: change });
 
-/** Selects the kind of scope. The others show how many lines they have. */
+/** The tabs that select the kind of scope. Unselected tabs show how many lines they have. */
 function kindChoice(form: PurgeForm, controls: PageControls): JSX.Element {
   const options = (Object.keys(KINDS) as ScopeKind[]).map((kind) => {
     const count = kind === "everything" || kind === form.kind ? 0 : countLines(form.text[kind]);
@@ -153,7 +152,7 @@ function kindChoice(form: PurgeForm, controls: PageControls): JSX.Element {
   return tabs("What to purge", options, form.kind, (kind) => edit(controls, { kind }));
 }
 
-/** The list of the selected kind. Errors of other kinds appear here too, with their name. */
+/** The text field for the selected kind of scope. Errors in other kinds appear here too, with the kind's name. */
 function scopeField(form: PurgeForm, errors: readonly FieldError[], controls: PageControls): JSX.Element {
   const { kind } = form;
   const own = errors.filter(({ field }) => field !== "reason");

@@ -1,4 +1,4 @@
-// One purge's receipt, above any view: its state, when each region applied it, what it purged, and its signature.
+// The dialog that shows one purge's receipt: its state, when each region applied it, what it purged, and its signature.
 // Scopes, names and reasons are foreign input, and are shown as text. The page does not verify the signature, because
 // it comes from the same API as the receipt. It shows the command that does.
 
@@ -63,7 +63,10 @@ export function receiptDialog(state: PageState, controls: PageControls): JSX.Ele
 
 const problemText = (problem: PageProblem): string => missingReceiptText(problem) ?? explain(problem);
 
-/** Only the purges in the list follow their progress by themselves. */
+/**
+ * Whether the dialog needs a Refresh button: a retry may help, or the purge is incomplete and not in the list, which
+ * updates itself.
+ */
 function needsRefresh({ opened: { receipt }, purges }: PageState): boolean {
   if (receipt === undefined) return false;
   if (receipt.kind === "problem") return missingReceiptText(receipt.problem) === undefined;

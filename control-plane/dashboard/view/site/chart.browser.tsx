@@ -1,5 +1,6 @@
-// A small chart: bars for counts, and lines with gaps for what needs requests to be measured. uPlot draws it on a canvas,
-// in the style sheet's colours. A canvas is opaque to screen readers, so each chart has a label with its figures.
+// A small chart: bars for counts, and lines for ratios and times, with gaps where there were no requests. uPlot draws
+// it on a canvas, in the style sheet's colours. A canvas is opaque to screen readers, so each chart has a label with
+// its figures.
 
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -59,7 +60,7 @@ export function Chart(props: ChartProps): JSX.Element {
   return <div class="plot" ref={box} role="img" aria-label={props.label} />;
 }
 
-/** A span's values stand at its middle. */
+/** The chart's data in uPlot's format. Each interval's values are plotted at its midpoint. */
 const columns = ({ traffic: { series, spanSeconds }, lines }: ChartProps): uPlot.AlignedData => [
   series.map(({ at }) => instantOf(at) / 1000 + spanSeconds / 2),
   ...lines.map(({ valueIn }) => series.map(valueIn)),
@@ -115,7 +116,10 @@ function colourOf(tone: ChartLine["tone"], element: HTMLElement): string {
   return color;
 }
 
-/** A triangle above the chart at each instant. Lines would hide the data of a site that purges often. */
+/**
+ * Draws a triangle above the chart at each instant, such as a purge. Vertical lines would hide the data of a site that
+ * purges often.
+ */
 function mark(plot: uPlot, instants: readonly string[], colour: string): void {
   const size = 4 * uPlot.pxRatio;
   plot.ctx.save();

@@ -1,5 +1,5 @@
-// Where the requests of the chosen period ended: one bar, whose parts add up to the requests, and each part's figures.
-// Parts differ in name, order and pattern, so nobody needs to tell their colours apart.
+// Shows which tier served the chosen period's requests, as one stacked bar with figures for each part. Parts differ in
+// name, order and pattern, so nobody needs to tell their colours apart.
 
 import type { JSX } from "preact";
 import { type Ending, endingsOf } from "../../../../config/runtime/metrics/endings.ts";
@@ -58,7 +58,10 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
 
 const swatch = (ending: Ending): JSX.Element => <i class={`swatch at-${ending}`} />;
 
-/** Meridian's own responses stand apart, because they come from neither a cache nor an origin. */
+/**
+ * A legend entry for responses that Meridian made itself. They are listed apart, because they come from neither a cache
+ * nor an origin.
+ */
 const otherPart = ({ ending, requests, share }: EndingPart): JSX.Element => (
   <li key={ending} title={ENDING_TEXTS[ending]}>
     {swatch(ending)}

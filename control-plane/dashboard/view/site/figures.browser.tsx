@@ -9,10 +9,10 @@ import { Chart, type ChartLine } from "./chart.browser.tsx";
 
 interface Figure {
   readonly title: string;
-  /** The first line's total is the figure, and the others' stand beside it. */
+  /** The chart's lines. The first line's total is the large number, and the other totals appear beside it. */
   readonly lines: readonly ChartLine[];
   readonly format: (value: number | undefined) => string;
-  /** What the figure is, if its title does not say so. */
+  /** A qualifier after the title, such as "median". */
   readonly measure?: string;
   readonly isCount?: true;
   readonly max?: number;

@@ -1,4 +1,5 @@
-// One URL, above any view: how it fails, or else whether it is cached, and why not. A button purges it.
+// The dialog about one URL. It shows the latest error if the URL is failing, and otherwise whether it is cached, or why
+// not. A button purges the URL.
 
 import type { JSX } from "preact";
 import { epochMillis } from "../../../../config/runtime/units.ts";
@@ -17,7 +18,10 @@ import { table, whenLoaded } from "../table.browser.tsx";
 
 type Live = NonNullable<PageExplanation["live"]>[number];
 
-/** The dialog, if the address has a URL. One that ends with `?` stands for all queries, which only a prefix purges. */
+/**
+ * The dialog, if the page's address names a URL. A URL that ends with `?` stands for all its query strings, so it is
+ * purged as a prefix.
+ */
 export function urlDialog(state: PageState, controls: PageControls): JSX.Element | false {
   const { url, from = "" } = state.address;
   if (url === undefined) return false;
@@ -64,7 +68,10 @@ const formatSeconds = (seconds: number): string => formatFor(epochMillis(0), epo
 const countsOf = (row: UrlRow): string =>
   `Requests: ${formatCount(row.requests)}. ${row.excluded ? `Excluded: ${formatCount(row.excluded)}. ` : ""}Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Mean time: ${formatMillis(row.meanMillis)}.`;
 
-/** The row knows the cause for longer than the explanation does. */
+/**
+ * Says whether the URL is cached, or why not. If the explanation has no recent miss cause, that of the URL's table row
+ * is used, which is kept for longer.
+ */
 function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {
   const recentCause = found.recentCause ?? row?.mainCause?.cause;
   const { tone, sentence, remedy } = urlVerdictOf({ ...found, recentCause }, formatSeconds);
@@ -98,7 +105,7 @@ function details({ advice, live = [], regions: [first], route, origin, key }: Pa
   );
 }
 
-/** The variant for the request, which is first; others cannot serve that request. */
+/** Describes what a region has stored for the request. Only the first variant can match it. */
 function storedText([first, ...others]: Live["stored"]): string {
   if (first === undefined) return "nothing";
   if (!first.matches) return `${others.length + 1} for other requests`;

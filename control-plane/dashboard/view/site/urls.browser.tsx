@@ -16,10 +16,12 @@ import { type PageColumn, panel, table, whenLoaded } from "../table.browser.tsx"
 
 const CONTENTS = Object.entries({ all: "All", page: "Pages", file: "Files" }) as [Choices["content"], string][];
 
-/** Every cached URL has a few misses, and their cause would only distract from those that matter. */
+/**
+ * From this hit ratio up, a URL's miss cause is hidden. Every cached URL has a few misses, which would only distract.
+ */
 const USUAL_HITS = 0.9;
 
-/** A link that opens a URL above the present view. One that is masked or cut off would open another. */
+/** A link to a URL's dialog. A masked or truncated URL (with `…`) gets no link, since it is not the real URL. */
 export function urlLink(url: string, state: PageState): JSX.Element {
   const href = url.includes("…") ? undefined : linkTo({ view: state.address.view, url });
   return (
@@ -29,7 +31,6 @@ export function urlLink(url: string, state: PageState): JSX.Element {
   );
 }
 
-/** The panel. */
 export function urlsPanel(state: PageState, controls: PageControls): JSX.Element {
   const [{ search, content, site }, sites] = [state.choices, trafficIn(state)?.sites ?? []];
   const searched = { id: "search", name: "Search, or look up a path", value: search, example: "/products/1" };
@@ -92,7 +93,7 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
           {
             name: "Miss cause",
             kind: "wide",
-            // A URL with only excluded requests shows why it has no hit ratio.
+            // With `|| 1`, a URL whose requests are all excluded from the hit ratio still shows its cause.
             cell: (row) => row.hits < USUAL_HITS * (eligibleOf(row) || 1) && row.mainCause?.text,
           },
         ],
